@@ -24,10 +24,10 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	// An opening that was allowed before it became forbidden has to be over, or it would come last.
 	s.opening.Lock()
 	s.opening.Unlock() //nolint:staticcheck // the wait is the purpose
-	if err := s.endOpening(ctx); err != nil {
+	if err := s.endUnanswered(ctx); err != nil {
 		return nil, err
 	}
-	conn, id, err := s.ownSession(ctx)
+	conn, id, err := ownSession(ctx, s.db)
 	if err != nil {
 		return nil, fmt.Errorf("making the server read-only: %w", err)
 	}

@@ -149,7 +149,7 @@ func (s *Server) awaitAcknowledgements(ctx context.Context, wait bool) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.reader.ExecContext(ctx, flavor.SetGlobal(dialect.SemiSync.SourceEnabled, onOff(wait))); err != nil {
+	if err := s.sendInOrder(ctx, s.reader, flavor.SetGlobal(dialect.SemiSync.SourceEnabled, onOff(wait)), nil); err != nil {
 		return fmt.Errorf("setting whether commits wait for acknowledgements: %w", err)
 	}
 	return nil

@@ -38,7 +38,7 @@ SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl\_semi\_sync\_%'`
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.endOpening(ctx); err != nil {
+	if err := s.endUnanswered(ctx); err != nil {
 		return nil, err
 	}
 	dialect, err := s.dialect(ctx)

@@ -36,7 +36,7 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	defer s.opening.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.sendOpening(ctx); err != nil {
+	if err := s.sendInOrder(ctx, s.db, flavor.OpenForWrites, s.o.MayOpen); err != nil {
 		return fmt.Errorf("opening for writes: %w", err)
 	}
 	ro, sro, err := s.readOnly(ctx)
@@ -48,42 +48,6 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	}
 	// Only now: nobody gets a session here that met a read-only server.
 	return s.AdmitClients(ctx)
-}
-
-// sendOpening sends the statement. Where no answer comes, the server may still carry it out, and the session is kept in mind.
-func (s *Server) sendOpening(ctx context.Context) error {
-	if err := s.endOpening(ctx); err != nil {
-		return err
-	}
-	conn, id, err := s.ownSession(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	if s.o.MayOpen != nil {
-		if err := s.o.MayOpen(); err != nil {
-			return err
-		}
-	}
-	_, err = conn.ExecContext(ctx, flavor.OpenForWrites)
-	if err != nil && number(err) == 0 {
-		s.unanswered.Store(id)
-	}
-	return err
-}
-
-// endOpening ends an opening that was not answered. Before that, nobody may take the server for closed, neither who reads it nor who
-// closes it: the role could be elsewhere by the time at which the statement is carried out.
-func (s *Server) endOpening(ctx context.Context) error {
-	id := s.unanswered.Load()
-	if id == 0 {
-		return nil
-	}
-	if err := s.end(ctx, id); err != nil {
-		return fmt.Errorf("ending an opening for writes that was not answered: %w", err)
-	}
-	s.unanswered.CompareAndSwap(id, 0)
-	return nil
 }
 
 // AdmitClients lets clients begin sessions again.

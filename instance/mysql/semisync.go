@@ -165,7 +165,12 @@ func (s *Server) change(ctx context.Context, now map[string]string, name, value 
 	case !known:
 		return false, fmt.Errorf("setting %s: the server does not have it, the plugin is not loaded", name)
 	}
-	return true, s.short(ctx, "setting "+name, flavor.SetGlobal(name, value))
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	if err := s.sendInOrder(ctx, s.db, flavor.SetGlobal(name, value), nil); err != nil {
+		return true, fmt.Errorf("setting %s: %w", name, err)
+	}
+	return true, nil
 }
 
 func (s *Server) restartReceiver(ctx context.Context, dialect flavor.Server) error {

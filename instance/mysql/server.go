@@ -63,15 +63,15 @@ type Server struct {
 
 	heartbeat heartbeat
 
-	// opening is held while writes are being opened. unanswered is the session of an opening that was not answered and may still
-	// be carried out; 0 for none.
-	opening    sync.Mutex
-	unanswered atomic.Uint64
+	// opening is held while writes are being opened.
+	opening sync.Mutex
 	// refuses tells that the server was last asked whether it is ready, and did not let the account in.
 	refuses atomic.Bool
 
 	mu     sync.Mutex
 	flavor *flavor.Server
+	// unanswered are the sessions of statements that were given up and may still be carried out.
+	unanswered []uint64
 }
 
 // Open makes no connection yet.
@@ -146,7 +146,7 @@ func (s *Server) RefusesLogin() bool { return s.refuses.Load() }
 // WaitReady waits until the server accepts connections and the account can log in. When ctx ends first,
 // the error says what the last try met.
 func (s *Server) WaitReady(ctx context.Context) error {
-	s.unanswered.Store(0) // it ended with the server before
+	s.forgetUnanswered(func(uint64) bool { return true }) // they ended with the server before
 	pause := 2 * time.Millisecond
 	var last error
 	for {

@@ -124,10 +124,7 @@ func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := mysqltest.Start(t, "one", mysqltest.Options{})
-			socket, deliver := holdBack(t, s.Socket, flavor.OpenForWrites)
-			late := mysql.Open(mysql.Options{Socket: socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
-				return mysqltest.Accounts.Control.Password, nil
-			}})
+			late, deliver := lateWith(t, s, flavor.OpenForWrites)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if err := late.OpenWrites(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -141,6 +138,43 @@ func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFewerAcknowledgementsThatWereGivenUpDoNotComeLater(t *testing.T) {
+	t.Parallel()
+	s := mysqltest.Start(t, "one", mysqltest.Options{})
+	must(t, s.SQL.SetSemiSync(t.Context(), true, false, 2))
+	for _, c := range []struct {
+		statement string
+		source    bool
+		waitFor   int
+	}{
+		{flavor.SetGlobal("rpl_semi_sync_source_wait_for_replica_count", "1"), true, 1},
+		{flavor.SetGlobal("rpl_semi_sync_source_enabled", "OFF"), false, 0},
+	} {
+		t.Run(c.statement, func(t *testing.T) {
+			late, deliver := lateWith(t, s, c.statement)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if err := late.SetSemiSync(ctx, c.source, false, c.waitFor); !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("set: %v", err)
+			}
+			must(t, late.SetSemiSync(t.Context(), true, false, 2))
+			late.Close()
+			deliver()
+			if got := read(t, s).SemiSync; !got.SourceEnabled || got.WaitFor != 2 {
+				t.Errorf("set later: %+v", got)
+			}
+		})
+	}
+}
+
+// lateWith reaches a server by a way that keeps one statement back.
+func lateWith(t *testing.T, s *mysqltest.Server, statement string) (late *mysql.Server, deliver func()) {
+	t.Helper()
+	socket, deliver := holdBack(t, s.Socket, statement)
+	control := mysqltest.Accounts.Control
+	return mysql.Open(mysql.Options{Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }}), deliver
 }
 
 // holdBack is a socket that leads to another one and keeps a statement back until deliver is called, even from somebody who has hung

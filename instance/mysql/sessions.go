@@ -29,8 +29,8 @@ type session struct {
 func (c session) killed() bool { return c.command == "Killed" }
 
 // ownSession is a connection for one statement, and the number by which its session can be ended from another.
-func (s *Server) ownSession(ctx context.Context) (conn *sql.Conn, id uint64, err error) {
-	if conn, err = s.db.Conn(ctx); err != nil {
+func ownSession(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id uint64, err error) {
+	if conn, err = pool.Conn(ctx); err != nil {
 		return nil, 0, fmt.Errorf("connecting: %w", err)
 	}
 	if err := conn.QueryRowContext(ctx, "SELECT CONNECTION_ID()").Scan(&id); err != nil {

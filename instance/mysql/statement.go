@@ -65,6 +65,9 @@ func number(err error) uint16 {
 func (s *Server) variables(ctx context.Context, names ...string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
+	if err := s.endUnanswered(ctx); err != nil {
+		return nil, err
+	}
 	var list strings.Builder
 	for i, n := range names {
 		if i > 0 {
