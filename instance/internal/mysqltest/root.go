@@ -1,6 +1,7 @@
 package mysqltest
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/go-logr/logr/funcr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -27,6 +29,36 @@ func Root(t testing.TB) string {
 	}
 	return root
 }
+
+// Flavor is what the server in Root says it is.
+func Flavor(t testing.TB) flavor.Server {
+	t.Helper()
+	Root(t)
+	server, err := detect()
+	check(t, err)
+	return server
+}
+
+var detect = sync.OnceValues(func() (flavor.Server, error) {
+	var text strings.Builder
+	var mu sync.Mutex
+	command := Command(os.Getenv(RootVariable), "usr/sbin/mysqld", "--no-defaults", "--version")
+	command.Output = func(line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		text.WriteString(line)
+	}
+	p, err := Reaper().Start(command)
+	if err == nil {
+		_, err = p.Wait(context.Background())
+	}
+	if err != nil {
+		return flavor.Server{}, fmt.Errorf("asking the server for its version: %w", err)
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	return flavor.Detect(text.String())
+})
 
 // Reaper is the one of this process.
 var Reaper = sync.OnceValue(func() *mysqld.Reaper { return mysqld.NewReaper(logr.Discard()) })

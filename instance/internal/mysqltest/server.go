@@ -16,7 +16,6 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -162,8 +161,7 @@ func (s *Server) Command() mysqld.Command { return Mysqld(s.Root, s.Cnf) }
 // writeCnf writes the same option file that an instance has.
 func (s *Server) writeCnf(t testing.TB, parameters map[string]string) {
 	t.Helper()
-	server, err := flavor.Detect("9.7.4")
-	check(t, err)
+	server := Flavor(t)
 	in := mycnf.Input{
 		Server: server, InstanceName: s.Name, ServerID: uint32(s.Port), ReportHost: "127.0.0.1", Port: uint16(s.Port),
 		DataDir: s.Layout.Data, BinlogDir: s.Layout.Binlog,
