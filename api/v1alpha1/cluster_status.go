@@ -360,12 +360,23 @@ func (s *ClusterStatus) Acknowledgements() int {
 	return int(s.SemiSync.Effective)
 }
 
+// AcksRaise is the higher number of acknowledgements that is announced; the zero value when none is.
+func (s *ClusterStatus) AcksRaise() SemiSyncRaise {
+	if s.SemiSync == nil || s.SemiSync.Raise == nil {
+		return SemiSyncRaise{}
+	}
+	return *s.SemiSync.Raise
+}
+
 // SemiSyncStatus is the state of semi-synchronous replication.
 type SemiSyncStatus struct {
 	// Configured is spec.minSyncReplicas.
 	Configured int32 `json:"configured"`
-	// Effective is the number of acknowledgements that the primary now waits for.
+	// Effective is how many replicas hold each acknowledged commit. The primary waits for no fewer.
 	Effective int32 `json:"effective"`
+	// Raise announces a higher number. It becomes the effective one once so many replicas hold what was committed before.
+	// +optional
+	Raise *SemiSyncRaise `json:"raise,omitempty"`
 	// Ackers are the replicas that acknowledge.
 	// +optional
 	Ackers []string `json:"ackers,omitempty"`
@@ -376,6 +387,14 @@ type SemiSyncStatus struct {
 	// was over.
 	// +optional
 	Lapse *SemiSyncLapse `json:"lapse,omitempty"`
+}
+
+// SemiSyncRaise is a number of acknowledgements that primaries keep to already, and that no election counts on yet.
+type SemiSyncRaise struct {
+	// To is the number. No primary opens with fewer, or goes back to fewer, while it is announced.
+	To int32 `json:"to"`
+	// ID tells this announcement from one that was withdrawn. It has no other meaning.
+	ID string `json:"id"`
 }
 
 // SemiSyncLapse is what is known of commits that clients were told of and that maybe no replica holds.

@@ -152,11 +152,11 @@ func (c *Cluster) SemiSyncEnabled() bool {
 	return c.Spec.MySQL.SemiSync != nil && c.Spec.MySQL.SemiSync.Enabled && c.Spec.MinSyncReplicas > 0
 }
 
-// AckCount is how many acknowledgements a primary begins with: the number that the operator has published. Before there is one,
-// it is all that are configured where these are required, else one, which the operator raises.
+// AckCount is how many acknowledgements a primary begins with, and the fewest it may go back to: the number that the operator has
+// published or announced. Before there is one, it is all that are configured where these are required, else one, which the operator raises.
 func (c *Cluster) AckCount() int {
-	if c.Status.AcksBegan() {
-		return c.Status.Acknowledgements()
+	if n := max(c.Status.Acknowledgements(), int(c.Status.AcksRaise().To)); n > 0 {
+		return n
 	}
 	if s := c.Spec.MySQL.SemiSync; s != nil && s.DataDurability == DurabilityRequired {
 		return max(1, int(c.Spec.MinSyncReplicas))

@@ -44,6 +44,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 		if err := r.Instances.SetSemiSync(call, key, d.Primary, *d.Settings); err != nil {
 			return ctrl.Result{}, fmt.Errorf("asking %s: %s: %w", d.Primary, d.wish(), err)
 		}
+		r.remember(key, d.Granted())
 		r.tell(ctx, c, d)
 	}
 	return ctrl.Result{RequeueAfter: d.pause()}, nil
@@ -64,7 +65,8 @@ func (d Decision) pause() time.Duration {
 // onlyTells reports whether nothing changes but what people read: who acknowledges, and whether the primary waits for that.
 func (d Decision) onlyTells(before *api.SemiSyncStatus) bool {
 	return d.Settings == nil && d.Status != nil && before != nil && d.Status.Configured == before.Configured &&
-		d.Status.Effective == before.Effective && equality.Semantic.DeepEqual(d.Status.Lapse, before.Lapse)
+		d.Status.Effective == before.Effective && equality.Semantic.DeepEqual(d.Status.Raise, before.Raise) &&
+		equality.Semantic.DeepEqual(d.Status.Lapse, before.Lapse)
 }
 
 // wish is what the primary is asked for.

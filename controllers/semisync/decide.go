@@ -11,23 +11,6 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// raise is a higher number of acknowledgements that the primary already waits for and the status does not
-// show yet.
-type raise struct {
-	generation int64
-	boot       string
-	waitFor    int32
-	// sequence is of the report in which the primary was first seen to wait for that many. The facts of one
-	// report are not of one instant, so only a later one is certain to hold all that was committed before.
-	sequence uint64
-	// executed is what the primary had executed in such a later report, once read is true.
-	executed gtid.Set
-	read     bool
-	// seen is when the primary was last seen to wait for that many. An operator that has not looked for longer than Freshness may
-	// have stood still while another had it wait for fewer, and begins anew.
-	seen time.Time
-}
-
 // closeBehind is about how far a replica may be behind in receiving to count towards a higher number of acknowledgements,
 // and commits stand still no longer than that: a replica receives faster than a primary commits. As nothing wakes the
 // reconciler for mere progress, it looks again after as long, and what it compares with may be up to twice as old.
@@ -41,7 +24,7 @@ type sample struct {
 	at         time.Time
 }
 
-// Decision is what is to be done, in this order: status, then remembering, then settings.
+// Decision is what is to be done, in this order: status, then remembering, then settings, then remembering Granted.
 type Decision struct {
 	Status    *api.SemiSyncStatus
 	Condition metav1.Condition
@@ -81,10 +64,12 @@ func Decide(f Facts) Decision {
 		now.Effective = min(now.Effective, published(s))
 		now.Lapse = f.lapse(primary)
 		if s.SourceEnabled && s.WaitFor != int(want) {
-			d.Settings = &protocol.SemiSyncSettings{WaitFor: int(want), Generation: c.Status.CurrentPrimaryGeneration}
+			d.Settings = f.settings(want)
 		}
-		d.raise(f, primary, ackers, want)
-		d.Waits = d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
+		if s.SourceEnabled && d.announce(f, want) {
+			d.raise(f, primary, ackers, want)
+		}
+		d.Waits = now.Raise != nil || d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
 		d.Presses = s.Stalled && f.lowers() && len(ackers) > 1
 		d.letGo(f, primary)
 	}
@@ -142,6 +127,11 @@ func (d *Decision) letGo(f Facts, primary *protocol.Report) {
 	}
 }
 
+// settings are the request to the current primary to wait for so many acknowledgements.
+func (f Facts) settings(waitFor int32) *protocol.SemiSyncSettings {
+	return &protocol.SemiSyncSettings{WaitFor: int(waitFor), Generation: f.Cluster.Status.CurrentPrimaryGeneration}
+}
+
 func (f Facts) configured() int32 { return f.Cluster.Spec.MinSyncReplicas }
 
 // lowers tells that availability goes first: commits wait for no more acknowledgements than can be given.
@@ -158,12 +148,13 @@ func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) in
 		return f.configured()
 	}
 	n := max(count(ackers), 1)
+	announced := f.Cluster.Status.AcksRaise().To
 	if before := f.Cluster.Status.SemiSync; f.Unasked && before != nil {
 		// An operator that has just started lowers nothing before it has asked everybody.
-		n = max(n, before.Effective)
+		n = max(n, before.Effective, announced)
 	}
 	n = min(n, f.configured())
-	has := published(primary.MySQL.SemiSync)
+	has := max(published(primary.MySQL.SemiSync), announced) // its report may be older than the request
 	if n <= has {
 		return n
 	}
@@ -217,39 +208,6 @@ func published(s protocol.SemiSync) int32 {
 
 // maxInstances is above every number of acknowledgements.
 const maxInstances = 100
-
-// raise shows the wanted number once that many replicas hold what the primary had executed when it was first
-// seen to wait for them, and it answers that it still does. A lapse has then ended, too.
-// Neither happens while outsiders may have acknowledged in a replica's place.
-func (d *Decision) raise(f Facts, primary *protocol.Report, ackers []string, want int32) {
-	s := primary.MySQL.SemiSync
-	if d.Status.Effective >= want && d.Status.Lapse == nil || !s.SourceEnabled || !s.SourceActive || s.WaitFor != int(want) || len(s.Outsiders) > 0 {
-		return
-	}
-	r := f.raise(primary, want)
-	d.raising = r
-	if !r.read || !f.asked {
-		return
-	}
-	if f.holding(ackers, r.executed) >= want {
-		d.Status.Effective, d.Status.Lapse, d.raising = want, nil, nil
-	}
-}
-
-// raise is the raise under way as this report carries it on, or a new one.
-func (f Facts) raise(primary *protocol.Report, want int32) *raise {
-	generation := f.Cluster.Status.CurrentPrimaryGeneration
-	r := f.raising
-	if r == nil || r.generation != generation || r.boot != primary.Boot || r.waitFor != want || f.Now.Sub(r.seen) > Freshness {
-		return &raise{generation: generation, boot: primary.Boot, waitFor: want, sequence: primary.Sequence, seen: f.Now}
-	}
-	on := *r
-	on.seen = f.Now
-	if !r.read && f.asked && primary.Sequence > r.sequence {
-		on.executed, on.read = primary.MySQL.Executed, true
-	}
-	return &on
-}
 
 // primary is the report of the instance that now has the role, as it has it; nil when it is not heard.
 func (f Facts) primary() *protocol.Report {

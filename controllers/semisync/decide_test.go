@@ -436,75 +436,6 @@ func TestClusterWithoutSemiSyncIsComparedToo(t *testing.T) {
 	}
 }
 
-func TestRaisedNumberIsShownOnlyWhenThatManyHoldWhatWasCommittedBefore(t *testing.T) {
-	f := healthy(t)
-	f.Cluster.Spec.MinSyncReplicas = 2
-	primary := f.Reports["c1-1"]
-	primary.MySQL.SemiSync.WaitFor = 2
-	step := func(what string, effective int32, waits bool) {
-		t.Helper()
-		d := Decide(f)
-		if d.Status.Effective != effective || (d.raising != nil) != waits {
-			t.Fatalf("%s: effective %d, waits %v", what, d.Status.Effective, d.raising != nil)
-		}
-		f.raising, f.Cluster.Status.SemiSync = d.raising, d.Status
-	}
-	step("first seen", 1, true)
-	step("the same report again", 1, true)
-	primary.Sequence = 11
-	step("it said that unasked, maybe before it was told another number", 1, true)
-	if doubted := f.Doubted(); !slices.Equal(doubted, []string{"c1-1"}) {
-		t.Errorf("asks %v", doubted)
-	}
-	f.asked, primary.MySQL.Executed = true, set(t, "1-120")
-	step("nobody holds it yet", 1, true)
-	f.Reports["c1-2"].MySQL.Replication.Received = set(t, "91-130")
-	primary.Sequence, primary.MySQL.Executed = 12, set(t, "1-200")
-	step("one holds it", 1, true)
-	f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-119")
-	step("the other holds nearly all of it", 1, true)
-	f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-120")
-	step("both hold what was committed at that moment", 2, false)
-	step("later", 2, false)
-}
-
-func TestWhatThePrimaryAnswersCountsBeforeItsOlderReports(t *testing.T) {
-	f := healthy(t)
-	f.Cluster.Spec.MinSyncReplicas = 2
-	late := f.Reports["c1-1"]
-	late.MySQL.SemiSync.WaitFor = 2
-	f.raising = Decide(f).raising
-	late.Sequence++
-	answer := healthy(t).Reports["c1-1"]
-	answer.Sequence, answer.MySQL.SemiSync.WaitFor = late.Sequence+1, 1
-	f.Answered(f.Doubted(), map[string]*protocol.Report{"c1-1": answer})
-	if d := Decide(f); d.Status.Effective != 1 || d.raising != nil {
-		t.Errorf("the primary waits for one acknowledgement; effective %d, raising %v", d.Status.Effective, d.raising)
-	}
-}
-
-// Another operator may have had the primary wait for fewer since a raise began.
-func TestARaiseIsShownOnlyByWhoHasWatchedItAndAskedOnceMore(t *testing.T) {
-	for name, tc := range map[string]struct {
-		away      time.Duration
-		asked     bool
-		effective int32
-	}{
-		"watched and asked": {protocol.WatchHeartbeat, true, 2},
-		"not answered":      {protocol.WatchHeartbeat, false, 1},
-		"stood still":       {Freshness + time.Second, true, 1},
-	} {
-		f := healthy(t)
-		f.Cluster.Spec.MinSyncReplicas, f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2, 2
-		f.raising = Decide(f).raising
-		f.raising.read = true
-		f.Now, f.asked = f.Now.Add(tc.away), tc.asked
-		if got := Decide(f).Status.Effective; got != tc.effective {
-			t.Errorf("%s: effective %d, want %d", name, got, tc.effective)
-		}
-	}
-}
-
 // Under load no replica ever holds what the primary has just reported. One that is close behind holds, soon after, what
 // the primary had a moment ago; one that is far behind does not.
 func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
@@ -546,20 +477,6 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 				t.Error("never raised")
 			}
 		})
-	}
-}
-
-func TestRaiseBeginsAnewWithAnotherPrimary(t *testing.T) {
-	f := healthy(t)
-	f.Cluster.Spec.MinSyncReplicas = 2
-	f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2
-	f.raising = &raise{generation: 2, boot: "b1", waitFor: 2, read: true}
-	if d := Decide(f); d.Status.Effective != 1 || d.raising == nil || d.raising.generation != 3 || d.raising.read {
-		t.Errorf("a raise of another generation was taken for this one: %+v", d.raising)
-	}
-	f.raising = &raise{generation: 3, boot: "b0", waitFor: 2, read: true}
-	if d := Decide(f); d.Status.Effective != 1 {
-		t.Error("a raise of another server process was taken for this one")
 	}
 }
 

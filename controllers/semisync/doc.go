@@ -4,8 +4,9 @@
 // What holds about status.semiSync.effective, by which a failover judges whether an acknowledged commit could
 // be only on instances that do not answer:
 //   - It is never above what the primary waits for. Lowering is written to the status before the primary is
-//     told. Raising tells the primary first, and is written only when that many replicas hold what the primary
-//     had executed at that moment: everything acknowledged before is then on as many of them.
+//     told. Raising is announced in status.semiSync.raise, below which no primary goes; then the primary is told; and it is
+//     written only when that many replicas hold what the primary had executed after that: everything acknowledged before is
+//     then on as many of them (docs/adr/0016-a-raise-is-announced.md).
 //   - A server whose state is not known changes nothing in it.
 //
 // Where dataDurability is preferred, the primary waits for no more acknowledgements than there are replicas to give

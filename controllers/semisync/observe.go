@@ -34,6 +34,8 @@ type Facts struct {
 // Memory is what a reconciler remembers of a Cluster. Lost with the process: then it waits anew, which is longer but as
 // safe.
 type Memory struct {
+	// granted is the announcement that the primary is known to keep to; zero when there is none.
+	granted api.SemiSyncRaise
 	// raising is what a raise under way waits for; nil when there is none.
 	raising *raise
 	// compared is what replicas have to hold to count towards a higher number; nil when none is held back.

@@ -73,9 +73,9 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	return nil
 }
 
-// lookedAt are the parts of the status that matter here. Our own number is one: another operator may have written it.
+// lookedAt are the parts of the status that matter here. Our own numbers are: another operator may have written them.
 func lookedAt(s *api.ClusterStatus) any {
-	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances, s.Acknowledgements()}
+	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances, s.Acknowledgements(), s.AcksRaise()}
 }
 
 // Reconcile compares one Cluster's servers with what is configured.

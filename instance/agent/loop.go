@@ -300,7 +300,7 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 			}
 			ahead = nil
 			m.cluster, m.intent = cluster, intentOf(cluster, l.o.Name)
-			m.intent.Live = true
+			m.intent.Live, m.facts.SemiSync = true, cluster.SemiSyncEnabled()
 			m.facts.Lease = l.o.Keeper.Facts()
 			m.facts.ShuttingDown, m.facts.StepDownDue = l.o.Stopping.Facts()
 		default:

@@ -17,7 +17,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.TuneSemiSync:
 		return s.TuneSemiSync(ctx, time.Duration(m.intent.AckTimeoutMillis)*time.Millisecond, !m.intent.RelayLogChosen)
 	case role.SourceSemiSync:
-		return s.SetSemiSync(ctx, m.facts.SemiSync, false, m.intent.AckCount)
+		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:
 		return s.SetSemiSync(ctx, false, now.ReplicaEnabled, 0)
 	case role.Acknowledge:
@@ -51,6 +51,10 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 	}
 	if !facts.Writable() {
 		return fmt.Errorf("%w: the server is not writable", ErrRefused)
+	}
+	if !facts.SemiSync.SourceEnabled {
+		// The role switches that on, with a number that it may have decided on already.
+		return fmt.Errorf("%w: commits do not wait for acknowledgements yet", ErrRefused)
 	}
 	m := l.o.Watcher.Cluster()
 	if m != nil && want.WaitFor < facts.SemiSync.WaitFor {

@@ -134,6 +134,8 @@ func keepPrimary(f Facts, i Intent) Decision {
 	}
 	s := f.MySQL.SemiSync
 	switch {
+	case !f.SemiSync && s.SourceEnabled && !i.Live:
+		return do(Primary, Confirm, "reading the Cluster once more before commits stop waiting for acknowledgements")
 	case !f.SemiSync && s.SourceEnabled:
 		return do(Primary, SourceSemiSync, "commits do not wait for acknowledgements any more")
 	case f.AcksOverdue && s.SourceEnabled && s.Waiting > 0:
@@ -167,6 +169,8 @@ func beginToWait(f Facts, i Intent) (Decision, bool) {
 		return do(Primary, AskPeers, "looking whether replicas have received everything, to wait for their acknowledgements"), true
 	case i.AcksBeginWith > 0 && f.Peers.holding(f.MySQL.Executed) < i.AcksBeginWith:
 		return Decision{}, false
+	case i.AcksBeginWith > 0 && s.WaitFor > i.AckCount && !i.Live:
+		return do(Primary, Confirm, "reading the Cluster once more before commits wait for fewer acknowledgements than they last did"), true
 	}
 	return do(Primary, SourceSemiSync, "commits wait for acknowledgements"), true
 }

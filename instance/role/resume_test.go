@@ -114,7 +114,8 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 		{"also with semi-sync", promoted, semiSync, role.OpenWrites, nil},
 		{"not when its Pod is being stopped", promoted, func(s *scenario) { s.f.ShuttingDown = true }, role.Wait, nil},
 		{"an open primary switches semi-sync on when it is configured", healthyPrimary, func(s *scenario) { s.f.SemiSync = true }, role.SourceSemiSync, nil},
-		{"an open primary switches semi-sync off when it is not", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled = true }, role.SourceSemiSync, nil},
+		{"an open primary switches semi-sync off when it is not", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, true }, role.SourceSemiSync, nil},
+		{"but not on the word of a watch", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, false }, role.Confirm, nil},
 	})
 }
 

@@ -41,6 +41,12 @@ func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 			s.i.AcksBeginWith, s.f.MySQL.SemiSync.Clients = 1, 1
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed}}}
 		}, role.SourceSemiSync, nil},
+		{"for fewer than it once did only when that is confirmed", healthyPrimary, func(s *scenario) {
+			on(s)
+			s.i.AcksBeginWith, s.i.AckCount, s.i.Live = 1, 1, false
+			s.f.MySQL.SemiSync.Clients, s.f.MySQL.SemiSync.WaitFor = 1, 2
+			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed}}}
+		}, role.Confirm, nil},
 		{"its replicas give them", healthyReplica, on, role.Acknowledge, nil},
 		{"after a failover the first server acknowledges what the winner sends", healthyReplica, func(s *scenario) {
 			on(s)

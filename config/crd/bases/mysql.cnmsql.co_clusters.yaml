@@ -3707,8 +3707,8 @@ spec:
                     format: int32
                     type: integer
                   effective:
-                    description: Effective is the number of acknowledgements that
-                      the primary now waits for.
+                    description: Effective is how many replicas hold each acknowledged
+                      commit. The primary waits for no fewer.
                     format: int32
                     type: integer
                   lapse:
@@ -3734,6 +3734,23 @@ spec:
                     required:
                     - executed
                     - generation
+                    type: object
+                  raise:
+                    description: Raise announces a higher number. It becomes the effective
+                      one once so many replicas hold what was committed before.
+                    properties:
+                      id:
+                        description: ID tells this announcement from one that was
+                          withdrawn. It has no other meaning.
+                        type: string
+                      to:
+                        description: To is the number. No primary opens with fewer,
+                          or goes back to fewer, while it is announced.
+                        format: int32
+                        type: integer
+                    required:
+                    - id
+                    - to
                     type: object
                 required:
                 - active

@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/semisync"
@@ -31,7 +33,7 @@ func concernsAcks(a, b *api.Cluster) bool {
 	s, t := &a.Status, &b.Status
 	return a.SemiSyncEnabled() != b.SemiSyncEnabled() || s.CurrentPrimary != t.CurrentPrimary || s.CurrentPrimaryGeneration != t.CurrentPrimaryGeneration ||
 		len(s.InstanceNames) != len(t.InstanceNames) || len(s.DivergedInstances) != len(t.DivergedInstances) ||
-		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements()
+		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements() || s.AcksRaise() != t.AcksRaise()
 }
 
 // keepAcks is one pass: it observes, asks whoever is in doubt, decides.
@@ -129,8 +131,8 @@ func sameAcks(a, b *api.SemiSyncStatus) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	lapse := a.Lapse == b.Lapse || a.Lapse != nil && b.Lapse != nil && *a.Lapse == *b.Lapse
-	return lapse && a.Effective == b.Effective && a.Configured == b.Configured && a.Active == b.Active && slices.Equal(a.Ackers, b.Ackers)
+	return ptr.Equal(a.Lapse, b.Lapse) && ptr.Equal(a.Raise, b.Raise) &&
+		a.Effective == b.Effective && a.Configured == b.Configured && a.Active == b.Active && slices.Equal(a.Ackers, b.Ackers)
 }
 
 // lapsed tells that the status has what was committed without acknowledgements.
@@ -171,6 +173,7 @@ func (o *operator) tellAcks(d semisync.Decision, then func()) {
 		case over:
 			return
 		case ok:
+			o.acks.memory = d.Granted()
 			then()
 		default:
 			o.acks.failed()

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"strconv"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -153,6 +154,7 @@ func parsed(c *api.Cluster) *gtid.Set {
 
 // store makes this the present Cluster, and tells who watches.
 func (a *apiServer) store(c *api.Cluster) {
+	c.ResourceVersion = strconv.Itoa(a.version)
 	now := &stored{version: a.next(), c: c, promoted: a.cluster.promoted}
 	if c.Status.PromotionGTIDExecuted != a.cluster.c.Status.PromotionGTIDExecuted {
 		now.promoted = parsed(c)

@@ -192,7 +192,7 @@ func (m *manager) setAcks(want protocol.SemiSyncSettings, gone func() bool, done
 
 func (m *manager) countAcks(c *stored, want protocol.SemiSyncSettings, gone func() bool, done func(bool)) {
 	s := m.srv()
-	if gone() || c == nil || m.w.rules.acksRefused(m, c, want) || !s.accepting() {
+	if gone() || c == nil || m.w.rules.acksRefused(m, c, want) || !s.accepting() || !s.sourceOn {
 		done(false)
 		return
 	}

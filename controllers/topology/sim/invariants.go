@@ -106,6 +106,16 @@ func (w *World) acknowledged(s *server, id txn) {
 	if said := st.Acknowledgements(); said > 1 && w.holders(id, st) < said {
 		w.violate("I2", "transaction %d is acknowledged and %d replicas hold it, while the status says %d", id, w.holders(id, st), said)
 	}
+	w.awaited(st)
+}
+
+// awaited looks at the number of replicas that the primary's commits wait for.
+//
+// I2: that is no fewer than the status says, also where more of them happen to be quick.
+func (w *World) awaited(st *api.ClusterStatus) {
+	if s := w.inst[ordinal(st.CurrentPrimary)].srv; s.waitFor < st.Acknowledgements() && s.sourceOn && s.accepting() {
+		w.violate("I2", "%s waits for %s, while the status says %d", st.CurrentPrimary, api.Acknowledgements(s.waitFor), st.Acknowledgements())
+	}
 }
 
 // holders is how many of a Cluster's replicas hold a transaction.
@@ -129,6 +139,7 @@ func (w *World) published(a, b *api.ClusterStatus) {
 	if b.Acknowledgements() <= a.Acknowledgements() {
 		return
 	}
+	w.awaited(b)
 	sure := w.led.acked.minus(&w.led.alone)
 	for _, id := range sure.list() {
 		if n := w.holders(id, b); n < b.Acknowledgements() {

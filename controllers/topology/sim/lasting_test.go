@@ -26,17 +26,6 @@ func TestACutThatLastsLeavesAPrimaryThatClientsReach(t *testing.T) {
 	t.Logf("%d schedules", n)
 }
 
-func TestRandomSchedulesWithACutThatLastsViolateNothing(t *testing.T) {
-	sets := &Sets{}
-	for seed := range uint64(schedules) {
-		p := Lasting(seed, nil)
-		if r := Run(p, sets, nil); r.Violation != nil {
-			story, _ := Tell(Shrink(p))
-			t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
-		}
-	}
-}
-
 // Where nobody could do better, or nobody can decide, the primary keeps its role through it all.
 func TestNobodyIsPromotedWhileTheAPIServerIsAwayForTheOperatorToo(t *testing.T) {
 	const long = 2 * time.Minute

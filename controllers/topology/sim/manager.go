@@ -303,7 +303,7 @@ func (m *manager) decide(mo *moment, round int) {
 				return
 			}
 			mo.cluster, mo.intent = c, m.intentOf(c)
-			mo.intent.Live = true
+			mo.intent.Live, mo.facts.SemiSync = true, c.c.SemiSyncEnabled()
 			mo.facts.Lease = m.keeper.facts()
 			mo.facts.ShuttingDown, mo.facts.StepDownDue = m.stopping, m.stepDownDue
 			m.decide(mo, round+1)

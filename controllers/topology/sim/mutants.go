@@ -41,7 +41,7 @@ func FindMutant(name string) (Mutant, bool) {
 
 // Mutants is all of them.
 var Mutants = []Mutant{
-	{Name: "held is compared, not executed", from: 6100, change: executedOnly, Kinds: []FaultKind{SlowApplier, SlowReceiver, KillServer}},
+	{Name: "held is compared, not executed", change: executedOnly, scene: unapplied},
 	{Name: "the lease is renewed in time and fenced before it expires", change: func(r *Rules) {
 		r.Vouch = false
 		r.Times.Renew, r.Times.Fence, r.Times.Kill = 30*time.Second, 30*time.Second, 33*time.Second
@@ -52,7 +52,7 @@ var Mutants = []Mutant{
 	{Name: "a lease is waited for", change: func(r *Rules) { r.Impatient = true }},
 	{Name: "expiry is judged by the observer's clock", change: func(r *Rules) { r.TrustRenewTime = true }},
 	{Name: "who vouched does not take the lease", from: 14500, change: func(r *Rules) { r.ForgetPromises = true }, Kinds: []FaultKind{CutAPI, CutFromAPI, AskSwitchover}},
-	{Name: "a confirmation counts from when it was asked for", from: 1300, change: func(r *Rules) { r.CountFromAnswer = true }, scene: renewedLate},
+	{Name: "a confirmation counts from when it was asked for", from: 1850, change: func(r *Rules) { r.CountFromAnswer = true }, scene: renewedLate},
 	{Name: "the claim comes before the writes", change: openFirst},
 	{Name: "facts are read anew, and compared again under the lease", change: staleFacts, Kinds: []FaultKind{KillServer, SlowReceiver}},
 	{Name: "a transition is of the next generation, and a claim of the state that was read", change: anyGeneration},
@@ -65,12 +65,14 @@ var Mutants = []Mutant{
 	{Name: "a lower number of acknowledgements is published before the primary is told", change: func(r *Rules) { r.TellFirst = true }, config: Config{SemiSync: 2, Preferred: true}, scene: oneLess},
 	{Name: "a higher number of acknowledgements is published when so many replicas hold everything", change: publishAtOnce, config: Config{SemiSync: 2, Preferred: true}, scene: oneBack},
 	{Name: "a primary waits for no fewer replicas than is published", change: func(r *Rules) { r.LowerBlindly = true }, config: Config{SemiSync: 2, Preferred: true}, scene: loweredLate},
+	{Name: "a higher number of acknowledgements is announced before it is published", change: raiseUnannounced, config: Config{SemiSync: 2, Preferred: true}, scene: reopenedInARaise},
+	{Name: "the primary has granted a higher number before it is published", from: 1000, change: raiseUngranted, config: Config{SemiSync: 2, Preferred: true}, scene: loweredInARaise},
 	{Name: "commits wait for fewer replicas when one is lost", change: neverLower, config: Config{SemiSync: 2, Preferred: true}, scene: oneLess},
 	{Name: "that outsiders acknowledge is on record", change: forgetLapse, config: Config{Preferred: true}, scene: acknowledgedOutside(14*time.Second, 4*time.Second)},
 	{Name: "nobody is promoted who may lack what an outsider has", change: trustOutsiders, scene: acknowledgedOutside(ForGood, 38500*time.Millisecond)},
 	{Name: "what is answered without acknowledgements is on record", change: forgetLapse, config: Config{AckTimeout: 2}, scene: answeredAlone},
 	{Name: "nobody is promoted who lacks what is on record", change: ignoreLapse, config: Config{AckTimeout: 2}, scene: answeredAlone},
-	{Name: "enough witnesses answer", from: 4450, change: noWitnesses, Kinds: []FaultKind{CrashMachine, PauseMachine, SlowReceiver, KillContainer, LoseMachine, CutOperator}},
+	{Name: "enough witnesses answer", change: noWitnesses, scene: lostTogether},
 	{Name: "who was lost with the primary is waited for", change: awaitNobody, config: Config{Preferred: true}, scene: lostTogether},
 	{Name: "the relay log outlives a crash", change: func(r *Rules) { r.LoseRelayLog = true }, scene: receivedAlone},
 	{Name: "a claim is of the state that was read", change: func(r *Rules) { r.ClaimBlindly = true }, scene: []Fault{
@@ -78,7 +80,7 @@ var Mutants = []Mutant{
 		{Kind: KillContainer, A: 1, At: 3200 * time.Millisecond},
 	}},
 	{Name: "a status is of the state that was read", change: func(r *Rules) { r.CommitBlindly = true }, Kinds: []FaultKind{SlowOperator, StaleOperator, KillServer, AskSwitchover, KillContainer, PauseOperator}},
-	{Name: "the state is confirmed before writes open", from: 13500, change: neverConfirm, Kinds: []FaultKind{StaleInstance, KillServer, CrashMachine, PauseMachine, CutFromAPI}},
+	{Name: "the state is confirmed before writes open", change: neverConfirm, scene: backUnaware},
 	{Name: "a server that lost its tail does not resume", change: forgetOwn, Kinds: []FaultKind{TearDisk}},
 	{Name: "a server that lost what it was promoted with does not resume", change: forgetPromotion, config: Config{Instances: 2}, scene: promotedAndTorn},
 	{Name: "who takes the role has all that was handed over", change: ignoreHandoff, Kinds: []FaultKind{AskSwitchover, SlowReceiver}},

@@ -241,6 +241,31 @@ func publishAtOnce(r *Rules) {
 	}
 }
 
+// raiseUnannounced keeps to itself that a higher number is going to be published.
+func raiseUnannounced(r *Rules) {
+	r.Acks = func(f semisync.Facts) semisync.Decision {
+		c := *f.Cluster
+		c.ResourceVersion, f.Cluster = "", &c // it is always the same raise
+		d := takenAsGranted(f)
+		if d.Status != nil {
+			d.Status.Raise = nil
+		}
+		return d
+	}
+}
+
+func raiseUngranted(r *Rules) { r.Acks = takenAsGranted }
+
+// takenAsGranted asks nothing of a primary that waits for the announced number already.
+func takenAsGranted(f semisync.Facts) semisync.Decision {
+	d := semisync.Decide(f)
+	if d.Settings == nil || d.Status.Raise == nil {
+		return d
+	}
+	f.Memory = d.Granted()
+	return semisync.Decide(f)
+}
+
 func neverLower(r *Rules) {
 	r.Acks = func(f semisync.Facts) semisync.Decision {
 		f.Cluster = withDurability(f.Cluster, api.DurabilityRequired)

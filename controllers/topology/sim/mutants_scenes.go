@@ -37,10 +37,35 @@ var loweredLate = []Fault{
 	{Kind: ReplaceOperator, At: 4 * time.Second, For: 25 * time.Second}, {Kind: SlowReceiver, A: 2, At: 25 * time.Second, For: 20 * time.Second},
 }
 
+// In these a replica was away, and the number of acknowledgements is being raised again. Meanwhile the primary opens anew, or is
+// still at the request to wait for fewer.
+var (
+	reopenedInARaise = []Fault{
+		{Kind: PauseServer, A: 2, At: 1400 * time.Millisecond, For: 2500 * time.Millisecond},
+		{Kind: SlowOperator, At: 5400 * time.Millisecond, For: 15 * time.Second}, {Kind: MakeReadOnly, At: 6500 * time.Millisecond},
+	}
+	loweredInARaise = []Fault{
+		{Kind: TardyInstance, At: time.Second, For: 20 * time.Second}, {Kind: KillServer, A: 2, At: 3 * time.Second},
+		{Kind: KillOperator, At: 3100 * time.Millisecond},
+	}
+)
+
 // receivedAlone is a replica whose server ends together with the primary, while the other replica has still much to receive.
 var receivedAlone = []Fault{
 	{Kind: SlowReceiver, A: 2, At: time.Second, For: 30 * time.Second}, {Kind: SlowApplier, A: 1, At: time.Second, For: 30 * time.Second},
 	{Kind: KillServer, A: 1, At: 6 * time.Second}, {Kind: LoseMachine, A: 0, At: 6001 * time.Millisecond},
+}
+
+// unapplied is a primary that ends while one replica has received the most, and the other has applied the most.
+var unapplied = []Fault{
+	{Kind: SlowReceiver, A: 2, At: time.Second, For: 10 * time.Second}, {Kind: SlowApplier, A: 1, At: time.Second, For: 10 * time.Second},
+	{Kind: KillServer, A: 0, At: 6 * time.Second},
+}
+
+// backUnaware is a former primary that has not heard of its successor, and finds the lease free since that one has just ended.
+var backUnaware = []Fault{
+	{Kind: StaleInstance, A: 0, At: 2 * time.Second, For: 20 * time.Second}, {Kind: KillServer, A: 0, At: 3 * time.Second},
+	{Kind: KillServer, A: 1, At: 4 * time.Second},
 }
 
 // answeredAlone is a primary that goes on without acknowledgements, since no replica reaches it, and is lost a while later.

@@ -196,7 +196,7 @@ func (o *operator) news() {
 	o.wakeAcks()
 }
 
-// heard takes a report from a stream.
+// heard takes a report of a manager whose stream is open.
 func (o *operator) heard(i int, r *protocol.Report) {
 	s := &o.sights[i]
 	if !s.open || r.PodUID != s.report.PodUID || r.Boot != s.report.Boot || r.Sequence <= s.report.Sequence {

@@ -59,7 +59,7 @@ func (o *operator) refresh(then func(*answers)) {
 	})
 }
 
-// askAll asks every instance.
+// askAll asks every instance. An answer is kept like a report.
 func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) {
 	w := o.w
 	reports := make([]*protocol.Report, MaxInstances)
@@ -70,6 +70,7 @@ func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) 
 		w.call(o.p, w.net.operator, i, peer.p, timeout, func() bool { r = peer.fresh(); return true }, func(ok bool) {
 			if ok {
 				reports[i] = r
+				o.heard(i, r)
 			}
 			if left--; left == 0 {
 				then(reports)

@@ -17,12 +17,16 @@ const schedules = 300
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for seed := range uint64(schedules) {
-		p := Random(seed, nil)
-		if r := Run(p, sets, nil); r.Violation != nil {
-			story, _ := Tell(Shrink(p))
-			t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
-		}
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a cut that lasts": Lasting, "with a raise": Raising} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(schedules) {
+				p := plan(seed, nil)
+				if r := Run(p, sets, nil); r.Violation != nil {
+					story, _ := Tell(Shrink(p))
+					t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
+				}
+			}
+		})
 	}
 }
 

@@ -86,7 +86,7 @@ func (s *server) take(mo *moment, step role.StepKind) {
 	case role.TuneSemiSync:
 		s.timeout = time.Duration(mo.intent.AckTimeoutMillis) * time.Millisecond
 	case role.SourceSemiSync:
-		s.setSemiSync(mo.facts.SemiSync, false, mo.intent.AckCount)
+		s.setSemiSync(mo.facts.SemiSync, false, role.WaitFor(mo.facts, mo.intent))
 	case role.EndWait:
 		s.lapse()
 		s.setSemiSync(false, s.replicaOn, 0)

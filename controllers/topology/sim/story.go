@@ -33,6 +33,9 @@ func moved(a, b *api.ClusterStatus) string {
 	if a.Acknowledgements() != b.Acknowledgements() {
 		all = append(all, fmt.Sprintf("acknowledgements=%d", b.Acknowledgements()))
 	}
+	if a.AcksRaise() != b.AcksRaise() {
+		all = append(all, fmt.Sprintf("raise=%d", b.AcksRaise().To))
+	}
 	if lapsed(a) != lapsed(b) {
 		all = append(all, fmt.Sprintf("lapse=%t", lapsed(b)))
 	}

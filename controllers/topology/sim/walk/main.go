@@ -24,16 +24,14 @@ func main() {
 	stop := flag.Int("stop", 10, "stop after so many violations")
 	pairs := flag.Bool("pairs", false, "run every pair of faults instead of random schedules; seed is then its number")
 	lasting := flag.Bool("lasting", false, "leave one cut in place in each schedule")
+	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
 	file := flag.String("file", "", "tell the story of the schedule in this file, or of the first of its seeds that shows a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
 	flag.Parse()
 	debug.SetGCPercent(1600) // what is alive is small
-	plan := func(seed uint64) sim.Plan { return sim.Random(seed, nil) }
-	if *lasting {
-		plan = func(seed uint64) sim.Plan { return sim.Lasting(seed, nil) }
-	}
-	again := "make sim SEED=%d REPLAY=1"
 	var rules *sim.Rules
+	plan := func(seed uint64) sim.Plan { return sim.Random(seed, rules) }
+	again := "make sim SEED=%d REPLAY=1"
 	if *mutant != "" {
 		m, ok := sim.FindMutant(*mutant)
 		if !ok {
@@ -43,14 +41,22 @@ func main() {
 		plan, rules = m.Plan, m.Rules()
 		again += fmt.Sprintf(" MUTANT=%q", *mutant)
 	}
-	if *pairs {
+	switch {
+	case *pairs:
 		all := slices.Collect(sim.Pairs())
 		*schedules = min(*schedules, len(all))
-		plan = func(n uint64) sim.Plan { return all[(n-1)%uint64(len(all))] }
+		plan = func(n uint64) sim.Plan {
+			p := all[(n-1)%uint64(len(all))]
+			p.Config.Rules = rules
+			return p
+		}
 		again += " PAIRS=1"
-	}
-	if *lasting && *mutant == "" && !*pairs {
+	case *lasting:
+		plan = func(seed uint64) sim.Plan { return sim.Lasting(seed, rules) }
 		again += " LASTING=1"
+	case *raising:
+		plan = func(seed uint64) sim.Plan { return sim.Raising(seed, rules) }
+		again += " RAISING=1"
 	}
 	if *file != "" {
 		os.Exit(kept(os.Stdout, *file, rules))

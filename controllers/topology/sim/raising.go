@@ -1,0 +1,32 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// lateWords have something arrive that was said long before.
+var lateWords = []FaultKind{SlowOperator, TardyOperator, TwiceOperator, TardyInstance, StaleInstance, ReplaceOperator}
+
+// besideRaises are those, and what has a primary open anew or a replica miss its turn.
+var besideRaises = append(slices.Clone(lateWords),
+	KillServer, KillContainer, CrashMachine, MakeReadOnly, AskSwitchover, PauseServer, PauseManager, PauseOperator, KillOperator,
+	StaleOperator, SlowInstance, SlowReceiver, CutInstances, CutOperator, HurryCommits, SwitchAcksOff, ScaleDown,
+)
+
+// Raising is the plan that belongs to a seed in which the number of acknowledgements is lowered and raised again while messages are
+// late. Few plans of Random get there: commits have to wait for all replicas, with durability preferred, and one has to be away.
+func Raising(seed uint64, rules *Rules) Plan {
+	p := RandomOf(seed, rules, besideRaises)
+	r := rand.New(rand.NewPCG(seed, 4)) // #nosec G404 -- chance is to be repeatable
+	c := &p.Config
+	c.Instances = max(c.Instances, 3)
+	c.SemiSync, c.Preferred = c.Instances-1, true
+	within := func(d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))) }
+	away := Fault{Kind: PauseServer, A: c.Instances - 1, At: within(p.Faults[0].At), For: within(5 * time.Second)}
+	late := Fault{Kind: lateWords[r.IntN(len(lateWords))], At: away.At + within(5*time.Second), For: within(30 * time.Second)}
+	p.Faults = append(p.Faults, away.written(), late.written())
+	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return int(a.At - b.At) })
+	return p
+}

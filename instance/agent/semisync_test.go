@@ -1,0 +1,77 @@
+package agent
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// unwatched changes the Cluster while no watch hears of it.
+func (a *testAPI) unwatched(change func(*api.Cluster)) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.cluster = a.cluster.DeepCopy()
+	change(a.cluster)
+	a.cluster.ResourceVersion = a.next()
+}
+
+func closeByHand(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true }
+
+func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) {
+	for name, then := range map[string]func(*world){
+		"an earlier request arrives": func(w *world) { w.refuses(1) },
+		"it opens anew":              func(w *world) { w.server.alter(closeByHand) },
+		"it begins to wait anew": func(w *world) {
+			w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceEnabled = false })
+			w.refuses(3)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.acknowledgedPrimary()
+				w.api.cluster.Status.InstanceNames = []string{w.api.cluster.Status.CurrentPrimary} // nobody has to agree to an opening
+				w.start()
+				w.api.unwatched(func(c *api.Cluster) { c.Status.SemiSync.Raise = &api.SemiSyncRaise{To: 2, ID: "7"} })
+				if err := w.loop.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 2, Generation: 3}); err != nil {
+					t.Fatal(err)
+				}
+				then(w)
+				w.wantWaitingFor(2)
+			})
+		})
+	}
+}
+
+func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.acknowledgedPrimary()
+		w.api.cluster.Status.InstanceNames = []string{w.api.cluster.Status.CurrentPrimary}
+		w.api.cluster.Spec.MySQL.SemiSync.Enabled = false
+		w.start()
+		w.wantSteps("open writes")
+		w.api.unwatched(func(c *api.Cluster) { c.Spec.MySQL.SemiSync.Enabled = true })
+		w.server.alter(closeByHand)
+		w.wantWaitingFor(1)
+		w.wantSteps("open writes", "semi-sync", "open writes")
+	})
+}
+
+func (w *world) refuses(waitFor int) {
+	w.t.Helper()
+	if err := w.loop.SetSemiSync(w.t.Context(), protocol.SemiSyncSettings{WaitFor: waitFor, Generation: 3}); !errors.Is(err, ErrRefused) {
+		w.t.Errorf("asked for %d: %v", waitFor, err)
+	}
+}
+
+func (w *world) wantWaitingFor(n int) {
+	w.t.Helper()
+	time.Sleep(10 * time.Second)
+	if m := w.server.now(); !m.Writable() || !m.SemiSync.SourceEnabled || m.SemiSync.WaitFor != n {
+		w.t.Errorf("writable %t, semi-sync %+v", m.Writable(), m.SemiSync)
+	}
+}
