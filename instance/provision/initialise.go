@@ -21,6 +21,7 @@ var initialiseOptions = []string{
 	"--initialize-insecure", // the accounts file gives root its password
 	"--super-read-only=OFF",
 	"--read-only=OFF",
+	"--autocommit=ON", // else MySQL 8.0 fails in a transaction that its own statements leave open
 	"--skip-log-bin",
 	"--performance-schema=OFF",
 	"--innodb-flush-method=nosync",
