@@ -43,9 +43,6 @@ type Server struct {
 	// CommitOrderPreserved: the applier commits in the source's order and in parallel unless told otherwise. Where it
 	// is false, both have to be configured.
 	CommitOrderPreserved bool
-	// ReceivesOwn: with GTIDs a replica may be told to take what it was itself the author of, and may have lost. Earlier servers
-	// do not start with that and a binary log.
-	ReceivesOwn bool
 	// NativePassword: accounts with the old mysql_native_password can log in without further settings.
 	NativePassword bool
 
@@ -105,7 +102,6 @@ func For(f Flavor, v Version) (Server, error) {
 		ClonePlugin:          "mysql_clone.so",
 		TaggedGTIDs:          v.AtLeast(8, 3, 0),
 		CommitOrderPreserved: v.AtLeast(8, 0, 27),
-		ReceivesOwn:          v.AtLeast(8, 4, 0),
 		NativePassword:       !v.AtLeast(8, 4, 0),
 		ShowBinaryLogStatus:  "SHOW BINARY LOG STATUS",
 		ResetBinaryLogs:      "RESET BINARY LOGS AND GTIDS",

@@ -181,10 +181,8 @@ func (in Input) replication() []setting {
 		{"relay_log_purge", "ON"},
 		{"replica_preserve_commit_order", "ON"},
 		{"rpl_stop_replica_timeout", stopReplicaSeconds},
-	}
-	if in.Server.ReceivesOwn {
 		// A former primary that lost the end of its binary log gets its own transactions back from who has them.
-		out = append(out, setting{"replicate_same_server_id", "ON"})
+		{"replicate_same_server_id", "ON"},
 	}
 	if !in.Server.CommitOrderPreserved {
 		out = append(out, setting{"replica_parallel_type", "LOGICAL_CLOCK"})

@@ -54,7 +54,6 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the facts: %w", err)
 	}
-	m.DropsOwn = !dialect.ReceivesOwn
 	if m.SemiSync.SourceEnabled {
 		if m.SemiSync.Outsiders, err = s.outsiders(ctx); err != nil {
 			return nil, err

@@ -265,8 +265,6 @@ type MySQL struct {
 	SuperReadOnly bool `json:"superReadOnly"`
 	// Offline reports whether the server refuses the sessions of clients.
 	Offline bool `json:"offline,omitempty"`
-	// DropsOwn tells that, as a replica, it does not take from others what it was itself the author of.
-	DropsOwn bool `json:"dropsOwn,omitempty"`
 	// Executed is gtid_executed, Purged gtid_purged.
 	Executed gtid.Set `json:"executed"`
 	Purged   gtid.Set `json:"purged"`
@@ -356,14 +354,6 @@ func (m *MySQL) ReceivedFrom(serverUUID string) gtid.Set {
 func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
 	held := m.Held()
 	return held.Minus(executed).Minus(held.BySource(serverUUID)).Minus(m.ReceivedFrom(serverUUID))
-}
-
-// Lost is what this server was the author of and has no more, where it would not take it from a primary that has executed it.
-func (m *MySQL) Lost(executed gtid.Set) gtid.Set {
-	if !m.DropsOwn || !m.Closed() {
-		return gtid.Set{}
-	}
-	return executed.BySource(m.ServerUUID).Minus(m.Held())
 }
 
 // SemiSync is the running server's semi-synchronous replication.

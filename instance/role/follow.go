@@ -155,9 +155,6 @@ func attach(f Facts, i Intent, attached bool) Decision {
 		d.Errant = errant
 		return d
 	}
-	if lost := m.Lost(p.Executed); !lost.IsEmpty() {
-		return wait(Replica, fmt.Sprintf("lost %s of its own that it would not take from %s, and stays out until it is re-initialised: %s", transactions(lost), i.CurrentPrimary, lost))
-	}
 	if attached {
 		return do(Replica, StartReplica, "following "+i.CurrentPrimary)
 	}

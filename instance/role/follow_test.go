@@ -236,32 +236,12 @@ func TestWhoHoldsMoreThanThePrimaryStaysOut(t *testing.T) {
 	})
 }
 
-// MySQL before 8.4 would go on behind the gap.
-func TestWhoLostItsOwnTransactionsAndDoesNotTakeThemBackStaysOut(t *testing.T) {
-	torn := func(dropsOwn, attached bool) func(*scenario) {
-		return func(s *scenario) {
-			newPrimary(s)
-			s.f.MySQL.DropsOwn = dropsOwn
-			s.f.MySQL.Executed = s.set(uuidA + ":1-100," + uuidB + ":1-7")
-			s.f.Peers.Answers[0].Executed = s.set(uuidA + ":1-110," + uuidB + ":1-9")
-			if attached {
-				s.f.MySQL.Replication.SourceHost = "c.ns.svc"
-			}
-		}
-	}
-	runCases(t, []ruleCase{
-		{"before it follows", healthyReplica, torn(true, false), role.Wait, func(t *testing.T, _ *scenario, d role.Decision) {
-			if !strings.Contains(d.Why, "lost 2 transactions of its own") || !strings.Contains(d.Why, "stays out until it is re-initialised") {
-				t.Error(d.Why)
-			}
-		}},
-		{"before it goes on to follow", healthyReplica, torn(true, true), role.Wait, nil},
-		{"a later server is given them back", healthyReplica, torn(false, false), role.Follow, nil},
-		{"what others committed it is given, too", healthyReplica, func(s *scenario) {
-			newPrimary(s)
-			s.f.MySQL.DropsOwn = true
-		}, role.Follow, nil},
-	})
+func TestWhoLostItsOwnTransactionsIsGivenThemBack(t *testing.T) {
+	runCases(t, []ruleCase{{"it follows", healthyReplica, func(s *scenario) {
+		newPrimary(s)
+		s.f.MySQL.Executed = s.set(uuidA + ":1-100," + uuidB + ":1-7")
+		s.f.Peers.Answers[0].Executed = s.set(uuidA + ":1-110," + uuidB + ":1-9")
+	}, role.Follow, nil}})
 }
 
 func TestAnInstanceThatIsRemovedReceivesNothingMore(t *testing.T) {

@@ -7,9 +7,8 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// outrun reports whether a replica needs transactions which are in no binary log of the live primary any more, or lost some that it was
-// the author of and would not take back: it can only be made anew. missing are those that are known; the stamps of the heartbeat are in
-// no set.
+// outrun reports whether a replica needs transactions which are in no binary log of the live primary any more: it can only be made anew.
+// missing are those that are known; the stamps of the heartbeat are in no set.
 //
 // The primary says so itself to a replica that asks. One that is not connected is judged by what it holds: nothing comes
 // to it meanwhile, whereas of one that is connected the primary keeps the log that it reads.
@@ -22,8 +21,7 @@ func (p *pass) outrun(i *Instance) (missing gtid.Set, is bool) {
 	if p.pending() != nil || !p.primaryWritable() || r != nil && r.Connected {
 		return missing, false
 	}
-	primary := p.primary().Report.MySQL
-	missing = primary.Purged.Minus(i.Report.MySQL.Held()).Union(i.Report.MySQL.Lost(primary.Executed))
+	missing = p.primary().Report.MySQL.Purged.Minus(i.Report.MySQL.Held())
 	return missing, r.SourcePurged() || !missing.IsEmpty()
 }
 
@@ -31,9 +29,6 @@ func (p *pass) outrun(i *Instance) (missing gtid.Set, is bool) {
 func (p *pass) whyBroken(i *Instance) string {
 	reinit := fmt.Sprintf("kubectl cnmsql reinit %s %s makes it anew", p.c.Name, i.Name)
 	if missing, is := p.outrun(i); is {
-		if lost := i.Report.MySQL.Lost(p.primary().Report.MySQL.Executed); !lost.IsEmpty() {
-			return fmt.Sprintf("lost %d transactions that it had committed itself, and MySQL before 8.4 does not take them back from %s; %s", lost.Count(), p.st.CurrentPrimary, reinit)
-		}
 		what := "transactions that it needs"
 		if n := missing.Count(); n > 0 {
 			what = fmt.Sprintf("%d transactions that it needs", n)

@@ -45,11 +45,6 @@ func TestAReplicaThatThePrimarysBinaryLogsNoLongerReachIsSaidToBeSo(t *testing.T
 			w.i(3).Report.MySQL.Replication = nil
 			return w
 		}(), tooFar + "5 transactions that it needs" + remedy},
-		"since it would not take back what it lost of its own": {func() *world {
-			w := sound().held(1, "1:1-100,3:1-7", "").cutAt(3, "1:1-100,3:1-5")
-			w.i(3).Report.MySQL.DropsOwn = true
-			return w
-		}(), "c1-3 lost 2 transactions that it had committed itself, and MySQL before 8.4 does not take them back from c1-1" + remedy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
