@@ -97,8 +97,8 @@ sim: ## Random schedules of faults against the rules, in a modelled world (SEED=
 real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root)\b|CNMSQL_MYSQL_ROOT|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
 
-test-mysql: ## Tests against a real mysqld
-	@root=$$($(LAB) mysql-root); toolkit=$$($(LAB) percona-toolkit); CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit go test -count=1 -p 2 -parallel 2 -timeout 1h \
+test-mysql: ## Tests against a real mysqld (MYSQL_VERSION=8.4.2 for another than the lab has; that needs micromamba)
+	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)); toolkit=$$($(LAB) percona-toolkit); CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit go test -count=1 -p 2 -parallel 2 -timeout 1h \
 	  $(longest) $(filter-out $(longest),$(real))
 
 test-demo: bin/kubectl ## The demonstration on the lab, as a test: no acknowledged write may be missing

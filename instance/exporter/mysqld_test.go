@@ -93,6 +93,10 @@ func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
 		}
 		return namesOf(bodies...)
 	}
+	if v := mysqltest.Flavor(t).Version; !v.AtLeast(9, 7, 0) {
+		read()
+		t.Skipf("every collector works, but the names that are listed are those of 9.7, and this is %s", v)
+	}
 	if *update {
 		must(t, os.WriteFile(namesFile, []byte(strings.Join(read(), "\n")+"\n"), 0o600))
 	}

@@ -12,9 +12,12 @@ import (
 )
 
 // randomText writes a set the way nobody would, with a chance of tags, repetitions, overlaps and blanks.
-func randomText(r *rand.Rand) string {
+func randomText(r *rand.Rand, tagged bool) string {
 	sources := []string{a, b, strings.ToUpper(a), "ffffffff-0000-11ee-be56-0242ac120002"}
 	tags := []string{"", "", ":x", ":_y2", ":X"}
+	if !tagged {
+		tags = tags[:1]
+	}
 	var elements []string
 	for range r.IntN(6) {
 		element := sources[r.IntN(len(sources))] + tags[r.IntN(len(tags))]
@@ -41,7 +44,7 @@ func ask(t *testing.T, db *sql.DB, pairs [][2]string) []algebra {
 		texts = append(texts, p[0], p[1])
 	}
 	rows, err := db.QueryContext(t.Context(), `SELECT GTID_SUBTRACT(x, ''), GTID_SUBTRACT(x, y), GTID_SUBTRACT(x, GTID_SUBTRACT(x, y)),
-		GTID_SUBTRACT(CONCAT(x, ',', y), ''), GTID_SUBSET(y, x) FROM (VALUES `+strings.Repeat("ROW(?, ?), ", len(pairs)-1)+`ROW(?, ?)) AS pairs (x, y)`, texts...)
+		GTID_SUBTRACT(CONCAT(x, ',', y), ''), GTID_SUBSET(y, x) FROM (`+strings.Repeat("SELECT ?, ? UNION ALL ", len(pairs)-1)+`SELECT ?, ?) AS pairs (x, y)`, texts...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,13 +68,13 @@ func ask(t *testing.T, db *sql.DB, pairs [][2]string) []algebra {
 
 func TestSetsAgreeWithARealServer(t *testing.T) {
 	db := mysqltest.Start(t, "gtid", mysqltest.Options{}).DB(t)
-	r := rand.New(rand.NewPCG(1, 2))
+	r, hasTags := rand.New(rand.NewPCG(1, 2)), mysqltest.Flavor(t).TaggedGTIDs
 	const statements, each = 50, 200
 	tagged, subsets := 0, 0
 	for range statements {
 		pairs := make([][2]string, each)
 		for n := range pairs {
-			pairs[n] = [2]string{randomText(r), randomText(r)}
+			pairs[n] = [2]string{randomText(r, hasTags), randomText(r, hasTags)}
 			if one := pairs[n][0]; n%4 == 0 {
 				// Chance alone hardly ever makes one a part of the other.
 				pairs[n][1] = one[:max(0, strings.LastIndex(one, ","))]
@@ -97,6 +100,9 @@ func TestSetsAgreeWithARealServer(t *testing.T) {
 // TestMalformedTextIsMalformedToARealServer holds the parser to the server's grammar. It is stricter in what no server
 // prints: a reversed interval, or a source or tag without one, is nothing to the server and more likely damage.
 func TestMalformedTextIsMalformedToARealServer(t *testing.T) {
+	if v := mysqltest.Flavor(t).Version; !v.AtLeast(9, 7, 0) {
+		t.Skipf("the grammar is that of 9.7: %s differs in texts that no server prints, such as 1- and +1", v)
+	}
 	db := mysqltest.Start(t, "gtid", mysqltest.Options{}).DB(t)
 	for _, c := range []struct {
 		text     string

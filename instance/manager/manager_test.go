@@ -30,7 +30,7 @@ import (
 
 // small keeps a server's memory and its start small.
 var small = map[string]string{
-	"innodb_buffer_pool_size": "64M", "innodb_redo_log_capacity": "32M", "max_connections": "60",
+	"innodb_buffer_pool_size": "64M", "loose_innodb_redo_log_capacity": "32M", "max_connections": "60",
 	"performance_schema_max_table_instances": "400", "performance_schema_max_thread_instances": "300", "table_open_cache": "200",
 	"performance_schema_accounts_size": "10", "performance_schema_users_size": "10", "performance_schema_hosts_size": "10", "performance_schema_digests_size": "100",
 	"performance_schema_events_waits_history_long_size": "10", "performance_schema_events_statements_history_long_size": "10",

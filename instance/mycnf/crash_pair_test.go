@@ -73,7 +73,7 @@ func (p *pair) connect(t *testing.T) {
 	t.Helper()
 	p.wire.plugIn(t)
 	for _, s := range []*realServer{p.source, p.replica} {
-		s.query(t, "STOP REPLICA; RESET REPLICA ALL; SET GLOBAL super_read_only = OFF, GLOBAL read_only = OFF; SET sql_log_bin = 0; TRUNCATE d.t; RESET BINARY LOGS AND GTIDS")
+		s.query(t, "STOP REPLICA; RESET REPLICA ALL; SET GLOBAL super_read_only = OFF, GLOBAL read_only = OFF; SET sql_log_bin = 0; TRUNCATE d.t; "+p.source.in.Server.ResetBinaryLogs)
 	}
 	p.source.query(t, "SET GLOBAL rpl_semi_sync_source_enabled = ON")
 	p.replica.query(t, fmt.Sprintf(`SET GLOBAL rpl_semi_sync_replica_enabled = ON; CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d,

@@ -270,7 +270,7 @@ type running struct {
 
 // small keeps a server's memory and its start small.
 var small = []string{
-	"--innodb-redo-log-capacity=32M", "--innodb-buffer-pool-size=64M", "--performance-schema-max-table-instances=400",
+	"--loose-innodb-redo-log-capacity=32M", "--innodb-buffer-pool-size=64M", "--performance-schema-max-table-instances=400",
 	"--performance-schema-max-thread-instances=300", "--performance-schema-events-waits-history-long-size=10",
 	"--performance-schema-events-statements-history-long-size=10", "--performance-schema-events-stages-history-long-size=10",
 	"--performance-schema-events-transactions-history-long-size=10", "--performance-schema-digests-size=100",
@@ -338,7 +338,7 @@ func (r *running) stop(t *testing.T) {
 // initialise makes an empty server. No plugins are loaded meanwhile, so their options are not known.
 func (s *realServer) initialise(t *testing.T) {
 	t.Helper()
-	cmd, stderr := s.mysqld(t, "--initialize-insecure", "--innodb-redo-log-capacity=32M", "--skip-log-bin", "--performance-schema=OFF",
+	cmd, stderr := s.mysqld(t, "--initialize-insecure", "--loose-innodb-redo-log-capacity=32M", "--skip-log-bin", "--performance-schema=OFF",
 		"--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-flush-log-at-trx-commit=0")
 	// It loads no plugins while it initialises, and so does not know their options.
 	loose := strings.ReplaceAll(render(t, s.in), "\nrpl_semi_sync_", "\nloose_rpl_semi_sync_")

@@ -76,7 +76,7 @@ func TestARealServerKnowsTheOptionsThatTheTableSaysItDoes(t *testing.T) {
 	t.Parallel()
 	rows, series := optionTable(t)
 	s := newRealServer(t, semiSync)
-	column := slices.IndexFunc(series, func(series string) bool { return strings.HasPrefix(s.in.Server.Version.String(), series+".") })
+	column := slices.IndexFunc(series, func(series string) bool { return strings.HasPrefix(s.in.Server.Version.String()+".", series+".") })
 	if column < 0 {
 		t.Skipf("the table has no column for %s", s.in.Server.Version)
 	}

@@ -276,7 +276,8 @@ func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 	must(t, source.SQL.OpenWrites(t.Context()))
 	for _, password := range awkward {
 		quoted := "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(password) + "'"
-		source.Exec(t, "SET SESSION sql_mode = ''", fmt.Sprintf("ALTER USER cnmsql_control@localhost IDENTIFIED BY %s", quoted),
+		// Not replicated: the replica's own manager would be locked out with its next connection.
+		source.Exec(t, "SET SESSION sql_mode = '', sql_log_bin = 0", fmt.Sprintf("ALTER USER cnmsql_control@localhost IDENTIFIED BY %s", quoted),
 			fmt.Sprintf("ALTER USER cnmsql_replication@'%%' IDENTIFIED BY %s", quoted))
 		manager := mysql.Open(mysql.Options{Socket: source.Socket, User: "cnmsql_control", Password: func() (string, error) { return password, nil }})
 		if err := manager.Ping(t.Context()); err != nil {

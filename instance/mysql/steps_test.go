@@ -215,7 +215,9 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			// The server gives up after some seconds, and the applier goes on to the end of the transaction.
 			p.Eventually(func() error { return p.b.SQL.StopReplica(ctx) }).WithTimeout(3 * patience).Should(gomega.Succeed())
 		})
-		if m := read(t, p.b); !m.Executed.Contains(read(t, p.a).Executed) || m.Replication.IORunning || m.Replication.SQLRunning {
+		// Without workers, as in 8.0.26, it rolls back what it has begun and needs no rest.
+		goesOn := p.b.Query(t, "SELECT @@replica_parallel_workers") != "0"
+		if m := read(t, p.b); goesOn && !m.Executed.Contains(read(t, p.a).Executed) || m.Replication.IORunning || m.Replication.SQLRunning {
 			t.Errorf("executed %s of %s, %+v", m.Executed, read(t, p.a).Executed, m.Replication)
 		}
 	})

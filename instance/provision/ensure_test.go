@@ -165,9 +165,11 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 		return content, nil
 	}
 	began := time.Now()
-	v, err := provision.Ensure(t.Context(), p)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // it would try for ever
+	defer cancel()
+	v, err := provision.Ensure(ctx, p)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; last told: %+v", err, told.last())
 	}
 	v.Release()
 	t.Logf("two initialisations took %v", time.Since(began))
@@ -201,7 +203,7 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 		"SELECT COUNT(*) > 100 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'performance_schema'": "1",
 		"SELECT COUNT(*) FROM mysql.user WHERE user LIKE 'cnmsql%' AND password_lifetime = 0":            "2",
 		"SELECT @@performance_schema": "1",
-		"SELECT @@innodb_flush_method <> 'nosync' AND @@innodb_doublewrite = 'ON'": "1",
+		"SELECT @@innodb_flush_method <> 'nosync' AND CONCAT(@@innodb_doublewrite) IN ('ON', '1')": "1",
 	} {
 		if got := s.Query(t, query); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)

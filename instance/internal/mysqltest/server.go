@@ -33,7 +33,7 @@ var Accounts = provision.Accounts{
 // small keeps a server's memory and its start small.
 var small = map[string]string{
 	"innodb_buffer_pool_size":                                  "64M",
-	"innodb_redo_log_capacity":                                 "32M",
+	"loose_innodb_redo_log_capacity":                           "32M",
 	"innodb_log_buffer_size":                                   "1M",
 	"innodb_purge_threads":                                     "1",
 	"innodb_rollback_segments":                                 "32",
