@@ -372,7 +372,7 @@ func (s *ClusterStatus) AcksRaise() SemiSyncRaise {
 type SemiSyncStatus struct {
 	// Configured is spec.minSyncReplicas.
 	Configured int32 `json:"configured"`
-	// Effective is how many replicas hold each acknowledged commit. The primary waits for no fewer.
+	// Effective is how many replicas hold each acknowledged commit, unless there is a lapse. The primary waits for no fewer.
 	Effective int32 `json:"effective"`
 	// Raise announces a higher number. It becomes the effective one once so many replicas hold what was committed before.
 	// +optional
@@ -391,7 +391,7 @@ type SemiSyncStatus struct {
 
 // SemiSyncRaise is a number of acknowledgements that primaries keep to already, and that no election counts on yet.
 type SemiSyncRaise struct {
-	// To is the number. No primary opens with fewer, or goes back to fewer, while it is announced.
+	// To is the number. A primary that has read it neither opens for writes with fewer nor goes back to fewer.
 	To int32 `json:"to"`
 	// ID tells this announcement from one that was withdrawn. It has no other meaning.
 	ID string `json:"id"`

@@ -134,10 +134,6 @@ func keepPrimary(f Facts, i Intent) Decision {
 	}
 	s := f.MySQL.SemiSync
 	switch {
-	case !f.SemiSync && s.SourceEnabled && !i.Live:
-		return do(Primary, Confirm, "reading the Cluster once more before commits stop waiting for acknowledgements")
-	case !f.SemiSync && s.SourceEnabled:
-		return do(Primary, SourceSemiSync, "commits do not wait for acknowledgements any more")
 	case f.AcksOverdue && s.SourceEnabled && s.Waiting > 0:
 		return do(Primary, EndWait, fmt.Sprintf("commits have waited for acknowledgements for more than %d ms, and go on without", i.AckTimeoutMillis))
 	case f.LetGo && s.SourceEnabled && s.Waiting > 0:
@@ -150,6 +146,9 @@ func keepPrimary(f Facts, i Intent) Decision {
 	if r := f.MySQL.Replication; r != nil && !r.IORunning && f.MySQL.Unapplied().IsEmpty() && siblings(f.Instance, protocol.HostInstance(r.SourceHost)) {
 		// Nothing was received or applied since before it opened, and clients need not wait for this.
 		return do(Primary, ResetReplica, "removing what is left of replication")
+	}
+	if !f.SemiSync && s.SourceEnabled {
+		return stopWaiting(i) // last, since it needs the API server
 	}
 	if f.SemiSync && s.SourceMissing {
 		return rest(Primary, fmt.Sprintf("primary in generation %d; commits wait for no acknowledgement: %s", i.Generation, notLoaded("source")))
@@ -173,6 +172,14 @@ func beginToWait(f Facts, i Intent) (Decision, bool) {
 		return do(Primary, Confirm, "reading the Cluster once more before commits wait for fewer acknowledgements than they last did"), true
 	}
 	return do(Primary, SourceSemiSync, "commits wait for acknowledgements"), true
+}
+
+// stopWaiting switches acknowledgements off, but not on the word of a watch: they may have been asked for again since.
+func stopWaiting(i Intent) Decision {
+	if !i.Live {
+		return do(Primary, Confirm, "reading the Cluster once more before commits stop waiting for acknowledgements")
+	}
+	return do(Primary, SourceSemiSync, "commits do not wait for acknowledgements any more")
 }
 
 // siblings tells that two instances are of one Cluster: their names differ in the number only. From any other

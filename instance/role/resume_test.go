@@ -116,6 +116,9 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 		{"an open primary switches semi-sync on when it is configured", healthyPrimary, func(s *scenario) { s.f.SemiSync = true }, role.SourceSemiSync, nil},
 		{"an open primary switches semi-sync off when it is not", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, true }, role.SourceSemiSync, nil},
 		{"but not on the word of a watch", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, false }, role.Confirm, nil},
+		{"unless commits have waited for too long anyway", healthyPrimary, func(s *scenario) {
+			s.f.MySQL.SemiSync.SourceEnabled, s.f.MySQL.SemiSync.Waiting, s.f.AcksOverdue, s.i.Live = true, 1, true, false
+		}, role.EndWait, nil},
 	})
 }
 

@@ -3708,7 +3708,7 @@ spec:
                     type: integer
                   effective:
                     description: Effective is how many replicas hold each acknowledged
-                      commit. The primary waits for no fewer.
+                      commit, unless there is a lapse. The primary waits for no fewer.
                     format: int32
                     type: integer
                   lapse:
@@ -3744,8 +3744,8 @@ spec:
                           withdrawn. It has no other meaning.
                         type: string
                       to:
-                        description: To is the number. No primary opens with fewer,
-                          or goes back to fewer, while it is announced.
+                        description: To is the number. A primary that has read it
+                          neither opens for writes with fewer nor goes back to fewer.
                         format: int32
                         type: integer
                     required:
