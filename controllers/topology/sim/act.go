@@ -80,12 +80,13 @@ func (o *operator) commit(read *stored, d *core.Decision) {
 	if w.tell != nil {
 		o.say("decides: %s (%s) %s %s", d.Rule, d.Status.PhaseReason, moved(&read.c.Status, &d.Status), actions(*d))
 	}
-	stored := false
+	stored, looked := false, max(o.began, w.t-core.AnswersHold)
 	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool {
 		from := read
 		if w.rules.CommitBlindly {
 			from = w.api.cluster
 		}
+		w.led.looked = looked
 		_, stored = w.api.putCluster(from, &d.Status, "operator")
 		return true
 	}, func(ok bool) {

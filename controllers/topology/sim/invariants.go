@@ -166,7 +166,7 @@ func (w *World) logged(n int, id txn) {
 func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
-		w.led.givenUp, w.led.decided = w.away(b), w.t
+		w.led.givenUp, w.led.decided = w.away(b), w.led.looked
 	}
 	w.removed(a, b)
 	w.published(a, b)

@@ -22,10 +22,10 @@ type ledger struct {
 	// the present transition was decided.
 	readable [MaxInstances]time.Duration
 	givenUp  [MaxInstances]bool
-	// strays is when each transaction was written that a replica made by itself; zero for all others. decided is when the
-	// present transition was.
-	strays  [maxTxns]time.Duration
-	decided time.Duration
+	// strays is when each transaction was written that a replica made by itself; zero for all others. looked is when an operator
+	// began to look for the status that it wrote last, decided when for the present transition.
+	strays          [maxTxns]time.Duration
+	looked, decided time.Duration
 }
 
 func (l *ledger) init(*World) {

@@ -14,8 +14,10 @@ const operatorCall = 10 * time.Second
 
 // operator is the topology reconciler: caches, streams, one pass at a time.
 type operator struct {
-	w *World
-	p *proc
+	// began is when its present pass did, in the time of the world.
+	began time.Duration
+	w     *World
+	p     *proc
 	// stale tells that its watches stand still.
 	stale bool
 

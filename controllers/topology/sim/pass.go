@@ -11,6 +11,7 @@ import (
 // pass observes, decides, commits and acts.
 func (o *operator) pass() {
 	o.w.passes++
+	o.began = o.w.t
 	if o.cluster == nil || o.lease == nil {
 		o.rest(core.Soon)
 		return
