@@ -80,6 +80,14 @@ func quickStartRunsAsItStands(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
+		if command == "kubectl get mysql" && !strings.Contains(out, want[command]) {
+			// A kubelet that syncs a Pod just as its probe first succeeds may take Ready back until the next sync. A reader looks again.
+			t.Logf("not Ready any more right after the wait:\n%s", out)
+			g.Eventually(func() (string, error) {
+				out, err = shell.Typed(t.Context(), command)
+				return out, err
+			}, "5s", "200ms").Should(ContainSubstring(want[command]))
+		}
 		known := false
 		for begin, words := range want {
 			if strings.HasPrefix(command, begin) {
