@@ -143,17 +143,24 @@ func keepPrimary(f Facts, i Intent) Decision {
 	if f.MySQL.Offline {
 		return do(Primary, AdmitClients, "letting clients in")
 	}
-	if r := f.MySQL.Replication; r != nil && !r.IORunning && f.MySQL.Unapplied().IsEmpty() && siblings(f.Instance, protocol.HostInstance(r.SourceHost)) {
-		// Nothing was received or applied since before it opened, and clients need not wait for this.
-		return do(Primary, ResetReplica, "removing what is left of replication")
-	}
 	if !f.SemiSync && s.SourceEnabled {
-		return stopWaiting(i) // last, since it needs the API server
+		return stopWaiting(i) // after all else that clients wait for, since it needs the API server
+	}
+	if replicationLeftOver(f) && s.CanAcknowledge() {
+		// It can take a minute, in which the operator's request to wait for fewer replicas would not be taken.
+		return do(Primary, ResetReplica, "removing what is left of replication")
 	}
 	if f.SemiSync && s.SourceMissing {
 		return rest(Primary, fmt.Sprintf("primary in generation %d; commits wait for no acknowledgement: %s", i.Generation, notLoaded("source")))
 	}
 	return rest(Primary, fmt.Sprintf("primary in generation %d", i.Generation))
+}
+
+// replicationLeftOver reports whether a primary is still set to follow another instance, of which it receives nothing and has
+// applied everything.
+func replicationLeftOver(f Facts) bool {
+	r := f.MySQL.Replication
+	return r != nil && !r.IORunning && f.MySQL.Unapplied().IsEmpty() && siblings(f.Instance, protocol.HostInstance(r.SourceHost))
 }
 
 // beginToWait has the commits of a primary that takes writes wait for acknowledgements: for the first time only once enough

@@ -103,6 +103,22 @@ func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
 	})
 }
 
+// An applier that has a part of a transaction of the dead primary takes a minute to stop, and no other step is taken meanwhile.
+func TestWhatIsLeftOfReplicationHoldsNoCommitUp(t *testing.T) {
+	leftOver := func(clients int, asked bool) func(*scenario) {
+		return func(s *scenario) {
+			s.f.SemiSync, s.i.Live = asked, true
+			s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, SourceActive: true, WaitFor: 2, Clients: clients}
+			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "b1.ns.svc", SQLRunning: true, Received: s.set(uuidA + ":50-100")}
+		}
+	}
+	runCases(t, []ruleCase{
+		{"it stays while the number of acknowledgements has to be lowered", healthyPrimary, leftOver(1, true), role.Rest, nil},
+		{"and goes once commits get theirs", healthyPrimary, leftOver(2, true), role.ResetReplica, nil},
+		{"semi-sync is switched off before", healthyPrimary, leftOver(2, false), role.SourceSemiSync, nil},
+	})
+}
+
 func TestAPluginThatIsNotLoadedIsSaidAndNotWaitedFor(t *testing.T) {
 	without := func(s *scenario) {
 		s.f.SemiSync = true
