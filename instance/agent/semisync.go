@@ -17,6 +17,10 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.TuneSemiSync:
 		return s.TuneSemiSync(ctx, time.Duration(m.intent.AckTimeoutMillis)*time.Millisecond, !m.intent.RelayLogChosen)
 	case role.SourceSemiSync:
+		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
+			// SetSemiSync may have granted a number since this was decided.
+			return fmt.Errorf("%w: commits are to wait for acknowledgements again", errStale)
+		}
 		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:
 		return s.SetSemiSync(ctx, false, now.ReplicaEnabled, 0)

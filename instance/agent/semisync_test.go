@@ -61,6 +61,25 @@ func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T)
 	})
 }
 
+func TestASwitchOffThatWasOvertakenIsNotCarriedOut(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.acknowledgedPrimary()
+		w.start()
+		w.wantSteps("semi-sync", "open writes")
+		if err := w.loop.step.enter(t.Context()); err != nil { // as a request of the operator does
+			t.Fatal(err)
+		}
+		for _, enabled := range []bool{false, true} {
+			w.api.specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = enabled })
+			w.settle()
+		}
+		w.loop.step.leave()
+		w.wantWaitingFor(1)
+		w.wantSteps("semi-sync", "open writes")
+	})
+}
+
 func (w *world) refuses(waitFor int) {
 	w.t.Helper()
 	if err := w.loop.SetSemiSync(w.t.Context(), protocol.SemiSyncSettings{WaitFor: waitFor, Generation: 3}); !errors.Is(err, ErrRefused) {
