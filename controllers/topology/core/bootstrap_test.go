@@ -69,6 +69,27 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 	}
 }
 
+// A namespace is restored, and the Cluster comes before its volume claims.
+func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
+	for name, annotations := range map[string]map[string]string{
+		"a whole record": {api.AnnotationLastFailover: "2020-01-02T03:04:05Z", api.AnnotationLastFailoverTarget: "c1-2", api.AnnotationLastFailoverGeneration: "4"},
+		"a part of one":  {api.AnnotationLastFailoverTarget: "c1-2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := fresh()
+			w.Cluster.Annotations = annotations
+			d := Decide(w.Snapshot)
+			does(t, d)
+			says(t, d, "BootstrapRefused: the annotations tell of a failover")
+			for key := range annotations {
+				says(t, d, " "+key+"-")
+			}
+			w.then(d).Cluster.Annotations = nil
+			does(t, Decide(w.Snapshot), "create volumes c1-1")
+		})
+	}
+}
+
 // Who deletes a Cluster and applies it again at once has nothing to do.
 func TestVolumeClaimsOfAnEarlierClusterThatAreOnTheirWayOutAreWaitedFor(t *testing.T) {
 	w := fresh()

@@ -2,6 +2,8 @@ package core
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -55,7 +57,12 @@ type memory struct {
 
 // history reads both copies, each alone, and makes them one. A copy that cannot be read gives way to the other, and
 // that is told; where neither of two can be read, nothing is changed and nothing is known.
+//
+// Without a primary and without instances the annotations are all that is left of a Cluster: they stay as they are, for a person to remove.
 func (p *pass) history() {
+	if p.st.CurrentPrimary == "" && len(p.s.Instances) == 0 {
+		return
+	}
 	status, annotations := p.statusMemory(), p.annotationMemory()
 	if status.unreadable != "" && annotations.unreadable != "" {
 		p.unreadable = fmt.Sprintf("%s %s; %s %s", status.where, status.unreadable, annotations.where, annotations.unreadable)
@@ -71,6 +78,14 @@ func (p *pass) history() {
 		p.last = annotations.record
 	}
 	p.keepHistory()
+}
+
+// historyAnnotations are those of the record that the Cluster carries, whatever they say.
+func (p *pass) historyAnnotations() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys((*FailoverRecord)(nil).Annotations())), func(key string) bool {
+		_, there := p.c.Annotations[key]
+		return !there
+	})
 }
 
 // keepHistory makes both copies say the same.

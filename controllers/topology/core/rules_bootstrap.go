@@ -7,7 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// statusLost refuses to begin anew where volumes or a lease tell that there was something before. Where the data are
+// statusLost refuses to begin anew where volumes, a lease or the record of a failover tell that there was something before. Where the data are
 // there, they may show who is the primary.
 func (p *pass) statusLost() bool {
 	if p.st.CurrentPrimary != "" || p.pending() != nil {
@@ -38,6 +38,10 @@ func (p *pass) statusLost() bool {
 	}
 	if len(found) > 0 {
 		p.refuseBootstrap("volume claims of an earlier Cluster of this name exist (%s); delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
+		return true
+	}
+	if keys := p.historyAnnotations(); len(keys) > 0 {
+		p.refuseBootstrap("the annotations tell of a failover, so that this Cluster once had data, and there is no volume; restore its volume claims, or to begin with an empty server: kubectl annotate mysql %s -n %s %s-", p.c.Name, p.c.Namespace, strings.Join(keys, "- "))
 		return true
 	}
 	return false
