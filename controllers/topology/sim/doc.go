@@ -7,9 +7,9 @@
 // are late or lost, watches that stand still, servers with a binary log, a relay log and semi-synchronous
 // acknowledgements.
 //
-// After every event the invariants are looked at; see invariants.go. A Plan is a configuration, a list of faults and a
-// seed. The same Plan always runs the same way, so that a violation is replayed, and told as a story, from
-// its Plan alone.
+// After every event the invariants are looked at; see invariants.go, and contracts.go for what each decision is held to.
+// A Plan is a configuration, a list of faults and a seed. The same Plan always runs the same way, so that a violation is
+// replayed, and told as a story, from its Plan alone.
 //
 // The package is test support. It knows no clock, no file and no goroutine; chance comes from the seed.
 package sim

@@ -13,7 +13,7 @@ import (
 
 // Violation is an invariant that did not hold, and where.
 type Violation struct {
-	// Invariant is its name, I1 to I7, or F1 and F2 for those of fencing.
+	// Invariant is its name, I1 to I7, F1 and F2 for those of fencing, or C1 to C3 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string

@@ -6,7 +6,7 @@ import (
 )
 
 // Mutant is the rules with one guard removed. Where two guards stand one behind the other, so that no harm
-// comes of the loss of either, both are removed.
+// comes of the loss of either, both are removed; or one is, and a contract shows that.
 type Mutant struct {
 	// Name is the guard that is missing.
 	Name string
@@ -18,6 +18,8 @@ type Mutant struct {
 	// not say otherwise.
 	scene  []Fault
 	config Config
+	// contract is the one that shows it, where another guard keeps the harm off; empty where an invariant has to.
+	contract string
 	// change removes the guard.
 	change func(*Rules)
 }
@@ -42,6 +44,9 @@ func FindMutant(name string) (Mutant, bool) {
 // Mutants is all of them.
 var Mutants = []Mutant{
 	{Name: "held is compared, not executed", change: executedOnly, scene: unapplied},
+	{Name: "the operator alone compares held", change: electByExecuted, scene: unapplied, contract: "C1"},
+	{Name: "the winner compares once more", change: neverCompare, scene: unapplied, contract: "C3"},
+	{Name: "no client is led to a diverged instance", change: routeAll, Kinds: []FaultKind{FlushTables}, contract: "C2"},
 	{Name: "the lease is renewed in time and fenced before it expires", change: func(r *Rules) {
 		r.Vouch = false
 		r.Times.Renew, r.Times.Fence, r.Times.Kill = 30*time.Second, 30*time.Second, 33*time.Second

@@ -34,6 +34,15 @@ func withPeers(f role.Facts, change func(*role.Peer)) role.Facts {
 	return f
 }
 
+func neverCompare(r *Rules) {
+	r.Role = func(f role.Facts, i role.Intent) role.Decision {
+		if t := i.Transition; t != nil && t.To == f.Instance {
+			f.Peers = &role.Peers{SinceLease: true}
+		}
+		return role.Decide(f, i)
+	}
+}
+
 func openFirst(r *Rules) {
 	r.Role = func(f role.Facts, i role.Intent) role.Decision {
 		d := role.Decide(f, i)

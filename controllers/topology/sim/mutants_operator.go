@@ -16,6 +16,7 @@ import (
 
 // withReports changes what the operator hears of every manager.
 func withReports(s core.Snapshot, change func(*protocol.Report)) core.Snapshot {
+	s.Instances = slices.Clone(s.Instances) // the contracts go by what it was told
 	for n := range s.Instances {
 		if i := &s.Instances[n]; i.Report != nil {
 			report := *i.Report
@@ -121,19 +122,15 @@ func neverRecall(r *Rules) {
 
 // withMySQL changes what the operator reads of every server.
 func withMySQL(s core.Snapshot, change func(*protocol.MySQL)) core.Snapshot {
-	for n := range s.Instances {
-		i := &s.Instances[n]
-		if i.Report == nil || i.Report.MySQL == nil {
-			continue
+	return withReports(s, func(r *protocol.Report) {
+		if r.MySQL != nil {
+			r.MySQL = new(*r.MySQL)
+			change(r.MySQL)
 		}
-		report, m := *i.Report, *i.Report.MySQL
-		change(&m)
-		report.MySQL, i.Report = &m, &report
-	}
-	return s
+	})
 }
 
-func executedOnly(r *Rules) {
+func electByExecuted(r *Rules) {
 	r.Core = func(s core.Snapshot) core.Decision {
 		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
 			if m.Replication != nil {
@@ -142,6 +139,10 @@ func executedOnly(r *Rules) {
 			}
 		}))
 	}
+}
+
+func executedOnly(r *Rules) {
+	electByExecuted(r)
 	r.Role = func(f role.Facts, i role.Intent) role.Decision {
 		return role.Decide(withPeers(f, func(p *role.Peer) { p.Held = p.Executed }), i)
 	}
@@ -152,11 +153,16 @@ func staleFacts(r *Rules) {
 		s.Fresh = true
 		return core.Decide(s)
 	}
-	r.Role = func(f role.Facts, i role.Intent) role.Decision {
-		if t := i.Transition; t != nil && t.To == f.Instance {
-			f.Peers = &role.Peers{SinceLease: true}
+	neverCompare(r)
+}
+
+func routeAll(r *Rules) {
+	r.Core = func(s core.Snapshot) core.Decision {
+		d := core.Decide(s)
+		for n, a := range d.Actions {
+			d.Actions[n].Routable = a.Routable || a.Role == api.RoleReplica
 		}
-		return role.Decide(f, i)
+		return d
 	}
 }
 

@@ -17,7 +17,7 @@ func (o *operator) pass() {
 		return
 	}
 	read := o.cluster
-	d := o.w.rules.Core(o.snapshot(nil))
+	d := o.decide(nil)
 	if !d.Refresh {
 		o.carryOut(read, &d)
 		return
@@ -28,7 +28,7 @@ func (o *operator) pass() {
 			return
 		}
 		read = o.cluster
-		d := o.w.rules.Core(o.snapshot(a))
+		d := o.decide(a)
 		if d.Refresh {
 			o.rest(core.Soon)
 			return

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -37,6 +38,7 @@ const (
 
 // Result is what came of a run.
 type Result struct {
+	// Violation is the invariant that did not hold; where all did, the first contract that a decision broke.
 	Violation *Violation
 	// Events, Passes and Turns count what happened: events of the world, decisions of the operator and of
 	// the instances.
@@ -85,7 +87,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	}
 	recovered := w.recover(end)
 	r := Result{
-		Violation: w.violation, Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo,
+		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
 	}
 	if recovered {

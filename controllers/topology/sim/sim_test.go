@@ -98,7 +98,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 			for seed := range uint64(killWithin) {
 				p := m.Plan(m.from + seed)
 				r := Run(p, sets, nil)
-				if r.Violation == nil {
+				if r.Violation == nil || strings.HasPrefix(r.Violation.Invariant, "C") && r.Violation.Invariant != m.contract {
 					continue
 				}
 				p.Config.Rules = nil
@@ -116,7 +116,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // some were left out
 	}
 	// A check that never speaks would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "F1", "F2"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "F1", "F2", "C1", "C2", "C3"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

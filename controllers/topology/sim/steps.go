@@ -70,6 +70,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	case role.RecordReassert:
 		m.keeper.recordReassert(done)
 	case role.Claim:
+		m.w.claims(&mo.facts, mo.intent.Transition)
 		m.claim(mo, d, 0)
 	case role.OpenWrites:
 		m.open(done)

@@ -62,6 +62,8 @@ type World struct {
 	led       ledger
 
 	violation *Violation
+	// breached is the first contract that a decision broke.
+	breached *Violation
 	// healedAt is when everything was repaired.
 	healedAt time.Duration
 	passes   int

@@ -1,0 +1,103 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/instance/role"
+)
+
+// Many guards stand one behind the other: an operator that elects the wrong instance does no harm as long as that one refuses the
+// role. The loss of the first would not show in any invariant. So each decision is also held to a contract, by what it was made from.
+
+// breach notes the first decision that breaks a contract. The run goes on: harm that comes of it is the better story.
+func (w *World) breach(contract, format string, args ...any) {
+	if w.breached == nil {
+		w.breached = &Violation{Invariant: contract, At: w.t, Text: fmt.Sprintf(format, args...)}
+		w.say("BREACH", "%s: %s", contract, w.breached.Text)
+	}
+}
+
+// decide is a decision of the operator.
+func (o *operator) decide(asked *answers) core.Decision {
+	s := o.snapshot(asked)
+	d := o.w.rules.Core(s)
+	if d.Refresh {
+		return d
+	}
+	if t := d.Status.PrimaryTransition; t != nil && t.Attempt == s.NewAttempt && t.To != "" {
+		o.w.chosen(&s, &d.Status)
+	}
+	o.w.routed(&s, &d)
+	return d
+}
+
+// chosen looks at a transition that has just been decided.
+//
+// C1: its target is not marked as diverged, and in a failover holds what every instance that was read holds, but for what is marked.
+func (w *World) chosen(s *core.Snapshot, st *api.ClusterStatus) {
+	t := st.PrimaryTransition
+	if slices.Contains(st.DivergedInstances, t.To) {
+		w.breach("C1", "%s is chosen although it is marked as diverged", t.To)
+	}
+	if t.Kind != api.TransitionFailover {
+		return
+	}
+	winner := s.Instances[ordinal(t.To)].Report
+	if winner == nil || winner.MySQL == nil {
+		w.breach("C1", "%s is elected and was not read", t.To)
+		return
+	}
+	for _, i := range s.Instances {
+		if i.Report == nil || i.Report.MySQL == nil || !slices.Contains(st.InstanceNames, i.Name) {
+			continue
+		}
+		if more := i.Report.MySQL.Held().Minus(marked(st, i.Name)).Minus(winner.MySQL.Held()); !more.IsEmpty() {
+			w.breach("C1", "%s is elected, and %s holds more: %s", t.To, i.Name, more)
+		}
+	}
+}
+
+// routed looks at the labels that a decision leaves.
+//
+// C2: no Service leads to a replica that is marked as diverged.
+func (w *World) routed(s *core.Snapshot, d *core.Decision) {
+	for _, diverged := range d.Status.DivergedInstances {
+		pod := s.Instances[ordinal(diverged)].Pod
+		routable := pod != nil && pod.Routable
+		for _, a := range slices.Concat(d.First, d.Actions) {
+			if a.Kind == core.LabelPod && a.Instance == diverged {
+				routable = a.Routable
+			}
+		}
+		if routable && diverged != d.Status.CurrentPrimary {
+			w.breach("C2", "clients are led to %s, which is marked as diverged", diverged)
+		}
+	}
+}
+
+// claims looks at an instance that has decided to claim the role.
+//
+// C3: what it has executed cannot grow any more. After a switchover that is the handoff; after a failover it is all that those hold who
+// answered since it has the lease, but for what is marked.
+func (w *World) claims(f *role.Facts, t *role.Transition) {
+	m := f.MySQL
+	switch {
+	case m.Replication != nil && m.Replication.IORunning || !m.Unapplied().IsEmpty():
+		w.breach("C3", "%s claims the role while it still receives or applies", f.Instance)
+	case t.Kind == role.Switchover:
+		if h := f.Lease.Handoff; h == nil || !h.Equal(m.Executed) {
+			w.breach("C3", "%s claims the role with %s, which is not what was handed over", f.Instance, m.Executed)
+		}
+	case f.Peers == nil || !f.Peers.SinceLease:
+		w.breach("C3", "%s claims the role and has asked nobody since it took the lease", f.Instance)
+	default:
+		for _, p := range f.Peers.Answers {
+			if more := p.Held.Minus(p.Errant).Minus(m.Executed); !more.IsEmpty() {
+				w.breach("C3", "%s claims the role, and %s holds more: %s", f.Instance, p.Instance, more)
+			}
+		}
+	}
+}
