@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// namespace is where both sides live. It is made anew for each run of the program.
+// namespace is where a side lives. It is made anew for each.
 const namespace = "bench"
 
 // readyWithin is how long a side may take until all is well again.
@@ -27,8 +26,6 @@ type bench struct {
 	archive       string
 	out, progress io.Writer
 	begin         time.Time
-	// group is that of both sides that have one.
-	group *group
 }
 
 // side is one of the systems that are compared.
@@ -51,75 +48,59 @@ type side struct {
 	observe func(ctx context.Context, t *timeline) error
 }
 
-// run measures every way in turns of the sides.
+// run measures one side after the other: the servers of one would take the processors from those of another.
 func (b *bench) run(ctx context.Context) error {
 	b.begin = time.Now()
-	sides, err := b.setUp(ctx)
-	if err != nil {
-		return err
-	}
 	table, err := openTable(b.results)
 	if err != nil {
 		return err
 	}
-	err = b.takeTurns(ctx, sides, table)
-	table.print(b.out)
-	if err != nil || b.keep {
-		return err
+	defer table.print(b.out)
+	setUp := map[string]func(context.Context) (*side, error){product: b.ours, "scripted": b.scripted, "gr": b.groupFast, "gr-default": b.groupByDefault}
+	for _, name := range b.sides {
+		b.say("setting up: %s", name)
+		if err := b.freshNamespace(ctx); err != nil {
+			return err
+		}
+		s, err := setUp[name](ctx)
+		if err != nil {
+			return fmt.Errorf("setting up %s: %w", name, err)
+		}
+		for _, way := range b.ways {
+			if err := b.repeat(ctx, s, way, table); err != nil {
+				return err
+			}
+		}
 	}
-	return b.clean(ctx)
+	if b.keep {
+		return nil
+	}
+	return b.e.DeleteNamespace(ctx, namespace)
 }
 
-func (b *bench) takeTurns(ctx context.Context, sides []*side, table *table) error {
-	for _, way := range b.ways {
-		slowest := map[string]result{}
-		for n := range b.runs {
-			for _, s := range sides {
-				if s.ways[way].do == nil {
-					continue
-				}
-				r, err := b.measure(ctx, s, way)
-				if err != nil {
-					return fmt.Errorf("%s, %s, run %d: %w", s.name, way, n+1, err)
-				}
-				if err := table.add(way, s.name, r); err != nil {
-					return err
-				}
-				b.say("%-10s %-10s run %d: service %s, direct %s%s", way, s.name, n+1, serviceFigure(r), seconds(r.direct), lostFigure(r))
-				if r.direct > slowest[s.name].direct {
-					slowest[s.name] = r
-				}
-			}
+// repeat measures one way as often as was asked for, if the side has it.
+func (b *bench) repeat(ctx context.Context, s *side, way string, table *table) error {
+	if s.ways[way].do == nil {
+		return nil
+	}
+	var slowest result
+	for n := range b.runs {
+		r, err := b.measure(ctx, s, way)
+		if err != nil {
+			return fmt.Errorf("%s, %s, run %d: %w", s.name, way, n+1, err)
 		}
-		for _, s := range sides {
-			if r := slowest[s.name]; r.trace != nil {
-				r.trace.print(b.out, fmt.Sprintf("%s, %s: writes stood still for %s through the Service, %s directly", way, s.name, serviceFigure(r), seconds(r.direct)), r.since)
-			}
+		if err := table.add(way, s.name, r); err != nil {
+			return err
 		}
+		b.say("%-10s %-10s run %d: service %s, direct %s%s", way, s.name, n+1, serviceFigure(r), seconds(r.direct), lostFigure(r))
+		if r.direct > slowest.direct {
+			slowest = r
+		}
+	}
+	if r := slowest; r.trace != nil {
+		r.trace.print(b.out, fmt.Sprintf("%s, %s: writes stood still for %s through the Service, %s directly", way, s.name, serviceFigure(r), seconds(r.direct)), r.since)
 	}
 	return nil
-}
-
-func (b *bench) setUp(ctx context.Context) ([]*side, error) {
-	if err := b.freshNamespace(ctx); err != nil {
-		return nil, err
-	}
-	var sides []*side
-	for _, make := range []struct {
-		name string
-		side func(context.Context) (*side, error)
-	}{{product, b.ours}, {"scripted", b.scripted}, {"gr", b.groupFast}, {"gr-default", b.groupByDefault}} {
-		if !slices.Contains(b.sides, make.name) {
-			continue
-		}
-		b.say("setting up: %s", make.name)
-		s, err := make.side(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("setting up %s: %w", make.name, err)
-		}
-		sides = append(sides, s)
-	}
-	return sides, nil
 }
 
 func (b *bench) freshNamespace(ctx context.Context) error {
@@ -132,8 +113,6 @@ func (b *bench) freshNamespace(ctx context.Context) error {
 	}
 	return nil
 }
-
-func (b *bench) clean(ctx context.Context) error { return b.e.DeleteNamespace(ctx, namespace) }
 
 func (b *bench) say(format string, args ...any) {
 	_, _ = fmt.Fprintf(b.progress, "%6.1f s  %s\n", time.Since(b.begin).Seconds(), fmt.Sprintf(format, args...))

@@ -2,8 +2,8 @@
 // sees it, when the primary is moved or lost. Run it with `make bench-failover`,
 // from the root of the checkout.
 //
-// It does the same to several sides that run beside each other on the same nodes,
-// with the same server settings:
+// It does the same to several sides, one after the other on the same nodes, with
+// the same server settings:
 //
 //   - ours: a Cluster of three, with the operator.
 //   - scripted: three plain Pods. A script in this program takes the steps, with
@@ -13,9 +13,9 @@
 //   - gr: three plain Pods with Group Replication in single-primary mode, which
 //     detects and elects by itself. A suspected member is expelled at once
 //     (group_replication_member_expel_timeout=0), which is the fastest there is.
-//   - gr-default: the same three with that setting's default, 5 s.
+//   - gr-default: the same with that setting's default, 5 s.
 //
-// The sides take turns, so that what else the machine does falls on all. Ways:
+// Each has the machine to itself, unless -keep leaves the others there. Ways:
 //
 //   - switchover: a planned one; with kubectl cnmsql promote, in SQL, and with
 //     group_replication_set_as_primary.

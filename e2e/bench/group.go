@@ -59,19 +59,14 @@ func (b *bench) groupByDefault(ctx context.Context) (*side, error) {
 	return b.groupSide(ctx, "gr-default", expelByDefault)
 }
 
-// groupSide is the one group with a setting of its own. The first makes it.
+// groupSide makes a group, unless an earlier run has.
 func (b *bench) groupSide(ctx context.Context, name string, expelSeconds int) (*side, error) {
-	if b.group == nil {
-		p, err := b.plainServers(ctx, groupKind)
-		if err != nil {
-			return nil, err
-		}
-		b.group = &group{p}
-		if err := b.group.begin(ctx); err != nil {
-			return nil, err
-		}
+	p, err := b.plainServers(ctx, groupKind)
+	if err != nil {
+		return nil, err
 	}
-	return b.group.side(name, expelSeconds), nil
+	g := &group{p}
+	return g.side(name, expelSeconds), g.begin(ctx)
 }
 
 func (g *group) side(name string, expelSeconds int) *side {
