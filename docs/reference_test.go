@@ -78,6 +78,9 @@ func (r *reference) field(path string, of reflect.Type, schema apiextensions.JSO
 		}
 		break
 	}
+	if schema.Description == "" {
+		r.t.Errorf("kubectl explain says nothing of %s: give the field a comment of its own", path)
+	}
 	ours := inner.Kind() == reflect.Struct && strings.HasPrefix(inner.PkgPath(), "cnmsql.co/")
 	r.rows = append(r.rows, fmt.Sprintf("| `%s` | %s%s | %s |\n", path, what, typeName(inner, element, ours), describeField(schema, element)))
 	if ours {

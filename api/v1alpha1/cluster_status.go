@@ -13,9 +13,10 @@ type ClusterStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Flavor and Image are what the instances run.
+	// Flavor is the kind of server that the instances run.
 	// +optional
 	Flavor Flavor `json:"flavor,omitempty"`
+	// Image is spec.imageName as the operator last read it.
 	// +optional
 	Image string `json:"image,omitempty"`
 
@@ -23,11 +24,12 @@ type ClusterStatus struct {
 	// +optional
 	ServerVersion string `json:"serverVersion,omitempty"`
 
-	// Instances is how many instances exist, ReadyInstances how many of them are Ready. The API server fills in a
+	// Instances is how many instances exist. The API server fills in a
 	// 0 that a writer leaves out: so it is shown, and no writer sends a field that is another's.
 	// +kubebuilder:default=0
 	// +optional
 	Instances int32 `json:"instances,omitempty"`
+	// ReadyInstances is how many of the instances are Ready.
 	// +kubebuilder:default=0
 	// +optional
 	ReadyInstances int32 `json:"readyInstances,omitempty"`
@@ -55,6 +57,7 @@ type ClusterStatus struct {
 	// with the generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
 	// +optional
 	CurrentPrimary string `json:"currentPrimary,omitempty"`
+	// CurrentPrimaryTimestamp is when it claimed the role, by its own machine's date.
 	// +optional
 	CurrentPrimaryTimestamp *metav1.MicroTime `json:"currentPrimaryTimestamp,omitempty"`
 	// CurrentPrimaryGeneration counts promotions.
@@ -71,6 +74,7 @@ type ClusterStatus struct {
 	// (kubectl patch --subresource=status, or kubectl cnmsql promote). The operator fills the timestamp.
 	// +optional
 	TargetPrimary string `json:"targetPrimary,omitempty"`
+	// TargetPrimaryTimestamp is when the operator last began a change of primary.
 	// +optional
 	TargetPrimaryTimestamp *metav1.MicroTime `json:"targetPrimaryTimestamp,omitempty"`
 	// PrimaryTransition is the one change of primary that is under way.
@@ -92,12 +96,14 @@ type ClusterStatus struct {
 	// PrimaryHealthySince is the start of the present primary's last healthy stretch without a break.
 	// +optional
 	PrimaryHealthySince *metav1.MicroTime `json:"primaryHealthySince,omitempty"`
-	// LastFailoverTimestamp, LastFailoverTarget and LastFailoverGeneration are of the last automatic promotion that
-	// was completed. They are kept a second time in annotations of the Cluster.
+	// LastFailoverTimestamp is when the last automatic promotion was completed. With its target and generation it is kept
+	// a second time in annotations of the Cluster.
 	// +optional
 	LastFailoverTimestamp *metav1.Time `json:"lastFailoverTimestamp,omitempty"`
+	// LastFailoverTarget is the instance that was promoted then.
 	// +optional
 	LastFailoverTarget string `json:"lastFailoverTarget,omitempty"`
+	// LastFailoverGeneration is the generation that began then.
 	// +optional
 	LastFailoverGeneration int64 `json:"lastFailoverGeneration,omitempty"`
 	// LastFailoverSettled is when that failover had settled (failoverPolicy.primaryStabilityWindow), if a later
@@ -168,6 +174,7 @@ type ClusterStatus struct {
 	// GTIDExecutedByInstance is the last executed set seen of each instance, refreshed now and then.
 	// +optional
 	GTIDExecutedByInstance map[string]string `json:"gtidExecutedByInstance,omitempty"`
+	// GTIDExecutedUpdatedAt is when gtidExecutedByInstance was last refreshed.
 	// +optional
 	GTIDExecutedUpdatedAt *metav1.Time `json:"gtidExecutedUpdatedAt,omitempty"`
 
@@ -175,6 +182,7 @@ type ClusterStatus struct {
 	// heartbeat, refreshed now and then; 0 for less than can be measured. Instances of which it is not known are absent.
 	// +optional
 	ReplicationLagByInstance map[string]int64 `json:"replicationLagByInstance,omitempty"`
+	// ReplicationLagUpdatedAt is when replicationLagByInstance was last refreshed.
 	// +optional
 	ReplicationLagUpdatedAt *metav1.Time `json:"replicationLagUpdatedAt,omitempty"`
 
@@ -182,11 +190,12 @@ type ClusterStatus struct {
 	// +optional
 	Certificates *CertificatesStatus `json:"certificates,omitempty"`
 
-	// Phase is the state of the whole in one word, PhaseReason in a sentence. Ready: a writable primary and all instances. Degraded: something is
+	// Phase is the state of the whole in one word. Ready: a writable primary and all instances. Degraded: something is
 	// missing. Provisioning: instances are being made. Switchover and FailingOver: the primary is being changed. Blocked: a person must decide,
 	// or wait for what the reason names. Hibernated, Deleting.
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
+	// PhaseReason is the state in a sentence: what is missing, or waited for.
 	// +optional
 	PhaseReason string `json:"phaseReason,omitempty"`
 
@@ -253,13 +262,15 @@ type PrimaryTransition struct {
 	To string `json:"to"`
 	// Generation is what currentPrimaryGeneration becomes.
 	Generation int64 `json:"generation"`
-	// StartedAt is when it was written, Deadline when it is ended at the latest.
+	// StartedAt is when it was written.
 	StartedAt metav1.MicroTime `json:"startedAt"`
+	// Deadline is when it is ended at the latest.
 	// +optional
 	Deadline *metav1.MicroTime `json:"deadline,omitempty"`
-	// Cause is what led to it, Reason is that in a sentence.
+	// Cause is what led to it.
 	// +optional
 	Cause TransitionCause `json:"cause,omitempty"`
+	// Reason is the cause in a sentence.
 	// +optional
 	Reason string `json:"reason,omitempty"`
 }
@@ -297,32 +308,38 @@ type PrimaryOpening struct {
 
 // FailbackStatus is a move of the role that nobody asked for and that had to be ended.
 type FailbackStatus struct {
-	// Instance is where the role was to go, or the primary if that did not let go of it; Reason is why.
+	// Instance is where the role was to go, or the primary if that did not let go of it.
 	Instance string `json:"instance"`
-	Reason   string `json:"reason"`
-	// Attempts counts the tries in this generation, EndedAt is when the last was ended.
-	Attempts int32       `json:"attempts"`
-	EndedAt  metav1.Time `json:"endedAt"`
+	// Reason is why it was ended.
+	Reason string `json:"reason"`
+	// Attempts counts the tries in this generation.
+	Attempts int32 `json:"attempts"`
+	// EndedAt is when the last try was ended.
+	EndedAt metav1.Time `json:"endedAt"`
 }
 
 // Election is who was considered for a promotion.
 type Election struct {
 	// At is when it was held, or when the first of several in a row came to this verdict without a winner.
-	At      metav1.Time `json:"at"`
-	Verdict string      `json:"verdict"`
+	At metav1.Time `json:"at"`
+	// Verdict is why the winner may have the role and what may be lost by that, or why nobody won.
+	Verdict string `json:"verdict"`
 	// WaitingSince is since when it has waited for instances that are expected back and may hold more than those that
 	// answer, also while nobody could be promoted meanwhile; absent when it has waited for none. It goes on without them after 45 s, or
 	// 10 minutes where all went down together.
 	// +optional
 	WaitingSince *metav1.MicroTime `json:"waitingSince,omitempty"`
+	// Winner is the instance that was chosen; absent when none was.
 	// +optional
 	Winner string `json:"winner,omitempty"`
+	// Candidates are the instances that were considered.
 	// +optional
 	Candidates []Candidate `json:"candidates,omitempty"`
 }
 
 // Candidate is one instance in an election.
 type Candidate struct {
+	// Instance is its name.
 	Instance string `json:"instance"`
 	// Eligible tells that it could be promoted: it was chosen, or another comes first that holds as much.
 	Eligible bool `json:"eligible"`
@@ -345,83 +362,27 @@ type PrimaryLeaseStatus struct {
 	// Holder is <instance>/<Pod UID>; empty when the lease is free.
 	// +optional
 	Holder string `json:"holder"` // always written: an empty object, applied, would become null, which is refused
+	// Since is when the holder took it; absent while it is free.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 }
 
-// AcksBegan tells that commits have waited for acknowledgements since these were asked for.
-func (s *ClusterStatus) AcksBegan() bool { return s.Acknowledgements() > 0 }
-
-// Acknowledgements is how many replicas hold each commit that a client was told of; 0 where that is not known of any.
-func (s *ClusterStatus) Acknowledgements() int {
-	if s.SemiSync == nil {
-		return 0
-	}
-	return int(s.SemiSync.Effective)
-}
-
-// AcksRaise is the higher number of acknowledgements that is announced; the zero value when none is.
-func (s *ClusterStatus) AcksRaise() SemiSyncRaise {
-	if s.SemiSync == nil || s.SemiSync.Raise == nil {
-		return SemiSyncRaise{}
-	}
-	return *s.SemiSync.Raise
-}
-
-// SemiSyncStatus is the state of semi-synchronous replication.
-type SemiSyncStatus struct {
-	// Configured is spec.minSyncReplicas.
-	Configured int32 `json:"configured"`
-	// Effective is how many replicas hold each acknowledged commit, unless there is a lapse. The primary waits for no fewer.
-	Effective int32 `json:"effective"`
-	// Raise announces a higher number. It becomes the effective one once so many replicas hold what was committed before.
-	// +optional
-	Raise *SemiSyncRaise `json:"raise,omitempty"`
-	// Ackers are the replicas that acknowledge.
-	// +optional
-	Ackers []string `json:"ackers,omitempty"`
-	// Active is what the primary's server says: false while it commits without acknowledgements.
-	Active bool `json:"active"`
-	// Lapse tells that acknowledgements did not come within timeoutMillis, and the primary went on without them, or that it takes
-	// those of servers that are no instances. It goes once as many replicas as must acknowledge hold what was committed until that
-	// was over.
-	// +optional
-	Lapse *SemiSyncLapse `json:"lapse,omitempty"`
-}
-
-// SemiSyncRaise is a number of acknowledgements that primaries keep to already, and that no election counts on yet.
-type SemiSyncRaise struct {
-	// To is the number. A primary that has read it neither opens for writes with fewer nor goes back to fewer.
-	To int32 `json:"to"`
-	// ID tells this announcement from one that was withdrawn. It has no other meaning.
-	ID string `json:"id"`
-}
-
-// SemiSyncLapse is what is known of commits that clients were told of and that maybe no replica holds.
-type SemiSyncLapse struct {
-	// Generation is the primary's.
-	Generation int64 `json:"generation"`
-	// Executed is what the primary had executed when it was last seen, at most some seconds ago while it answers, or when outsiders
-	// began to acknowledge. A failover measures its loss by it.
-	Executed string `json:"executed"`
-	// Outsiders reports whether servers that are no instances acknowledged commits. What was answered after Executed may be with them
-	// and the primary alone.
-	// +optional
-	Outsiders bool `json:"outsiders,omitempty"`
-}
-
 // Divergence is what an instance holds that the primary does not.
 type Divergence struct {
+	// Instance is the one that has diverged.
 	Instance string `json:"instance"`
-	// GTIDSet holds the errant transactions, Count how many they are.
+	// GTIDSet holds the errant transactions.
 	GTIDSet string `json:"gtidSet"`
-	Count   int64  `json:"count"`
+	// Count is how many they are.
+	Count int64 `json:"count"`
+	// Since is when it was marked.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 }
 
 // ReinitStatus is the discarding of one instance's data. It ends when all that it names is gone.
 type ReinitStatus struct {
+	// Instance is the one that is made anew.
 	Instance string `json:"instance"`
 	// PodUID is of the Pod that goes; empty when there was none.
 	// +optional
@@ -437,21 +398,25 @@ type ReinitStatus struct {
 
 // DiscardedClaim is a volume claim that goes: no other of its name.
 type DiscardedClaim struct {
+	// Name is the claim's.
 	Name string `json:"name"`
-	UID  string `json:"uid"`
+	// UID tells it from a later claim of that name.
+	UID string `json:"uid"`
 }
 
 // InstanceProvisioning is how far the making of an instance's data is.
 type InstanceProvisioning struct {
+	// Instance is the one whose data are being made.
 	Instance string `json:"instance"`
 	// Step is what is being done: initialising, joining, cloning.
 	Step string `json:"step"`
 	// Percent is how much of a clone is copied.
 	// +optional
 	Percent int32 `json:"percent,omitempty"`
-	// Attempts counts the tries, LastError is why the last one failed.
+	// Attempts counts the tries.
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
+	// LastError is why the last try failed.
 	// +optional
 	LastError string `json:"lastError,omitempty"`
 }

@@ -346,8 +346,10 @@ const (
 
 // EmbeddedMetadata is labels and annotations for an object that something else names.
 type EmbeddedMetadata struct {
+	// Labels are added to those of the object.
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`
+	// Annotations are added to those of the object.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
 }

@@ -111,17 +111,21 @@ type ServiceTemplateSpec struct {
 	// +optional
 	SessionAffinity corev1.ServiceAffinity `json:"sessionAffinity,omitempty"`
 
+	// LoadBalancerSourceRanges are the networks, in CIDR notation, whose clients the load balancer lets in. Default: all.
 	// +kubebuilder:validation:MaxItems=256
 	// +listType=atomic
 	// +optional
 	LoadBalancerSourceRanges []string `json:"loadBalancerSourceRanges,omitempty"`
 
+	// LoadBalancerClass chooses the implementation of a Service of the type LoadBalancer.
 	// +optional
 	LoadBalancerClass *string `json:"loadBalancerClass,omitempty"`
 
+	// ExternalName is the DNS name that a Service of the type ExternalName leads to.
 	// +optional
 	ExternalName string `json:"externalName,omitempty"`
 
+	// HealthCheckNodePort is where a load balancer asks each node, with externalTrafficPolicy Local. Default: any that is free.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	// +optional

@@ -1781,10 +1781,12 @@ spec:
                   annotations:
                     additionalProperties:
                       type: string
+                    description: Annotations are added to those of the object.
                     type: object
                   labels:
                     additionalProperties:
                       type: string
+                    description: Labels are added to those of the object.
                     type: object
                 type: object
               instances:
@@ -1844,10 +1846,14 @@ spec:
                                     annotations:
                                       additionalProperties:
                                         type: string
+                                      description: Annotations are added to those
+                                        of the object.
                                       type: object
                                     labels:
                                       additionalProperties:
                                         type: string
+                                      description: Labels are added to those of the
+                                        object.
                                       type: object
                                   type: object
                                 spec:
@@ -1856,6 +1862,8 @@ spec:
                                     they mean in a Service.
                                   properties:
                                     externalName:
+                                      description: ExternalName is the DNS name that
+                                        a Service of the type ExternalName leads to.
                                       type: string
                                     externalTrafficPolicy:
                                       description: |-
@@ -1867,13 +1875,21 @@ spec:
                                       - Local
                                       type: string
                                     healthCheckNodePort:
+                                      description: 'HealthCheckNodePort is where a
+                                        load balancer asks each node, with externalTrafficPolicy
+                                        Local. Default: any that is free.'
                                       format: int32
                                       maximum: 65535
                                       minimum: 1
                                       type: integer
                                     loadBalancerClass:
+                                      description: LoadBalancerClass chooses the implementation
+                                        of a Service of the type LoadBalancer.
                                       type: string
                                     loadBalancerSourceRanges:
+                                      description: 'LoadBalancerSourceRanges are the
+                                        networks, in CIDR notation, whose clients
+                                        the load balancer lets in. Default: all.'
                                       items:
                                         type: string
                                       maxItems: 256
@@ -1939,10 +1955,13 @@ spec:
                               annotations:
                                 additionalProperties:
                                   type: string
+                                description: Annotations are added to those of the
+                                  object.
                                 type: object
                               labels:
                                 additionalProperties:
                                   type: string
+                                description: Labels are added to those of the object.
                                 type: object
                             type: object
                           spec:
@@ -1950,6 +1969,8 @@ spec:
                               that are the user's. They mean what they mean in a Service.
                             properties:
                               externalName:
+                                description: ExternalName is the DNS name that a Service
+                                  of the type ExternalName leads to.
                                 type: string
                               externalTrafficPolicy:
                                 description: |-
@@ -1961,13 +1982,21 @@ spec:
                                 - Local
                                 type: string
                               healthCheckNodePort:
+                                description: 'HealthCheckNodePort is where a load
+                                  balancer asks each node, with externalTrafficPolicy
+                                  Local. Default: any that is free.'
                                 format: int32
                                 maximum: 65535
                                 minimum: 1
                                 type: integer
                               loadBalancerClass:
+                                description: LoadBalancerClass chooses the implementation
+                                  of a Service of the type LoadBalancer.
                                 type: string
                               loadBalancerSourceRanges:
+                                description: 'LoadBalancerSourceRanges are the networks,
+                                  in CIDR notation, whose clients the load balancer
+                                  lets in. Default: all.'
                                 items:
                                   type: string
                                 maxItems: 256
@@ -2684,10 +2713,12 @@ spec:
                       annotations:
                         additionalProperties:
                           type: string
+                        description: Annotations are added to those of the object.
                         type: object
                       labels:
                         additionalProperties:
                           type: string
+                        description: Labels are added to those of the object.
                         type: object
                     type: object
                 type: object
@@ -3260,6 +3291,8 @@ spec:
                   that the current primary commits.
                 type: string
               currentPrimaryTimestamp:
+                description: CurrentPrimaryTimestamp is when it claimed the role,
+                  by its own machine's date.
                 format: date-time
                 type: string
               divergedInstances:
@@ -3276,15 +3309,17 @@ spec:
                     does not.
                   properties:
                     count:
+                      description: Count is how many they are.
                       format: int64
                       type: integer
                     gtidSet:
-                      description: GTIDSet holds the errant transactions, Count how
-                        many they are.
+                      description: GTIDSet holds the errant transactions.
                       type: string
                     instance:
+                      description: Instance is the one that has diverged.
                       type: string
                     since:
+                      description: Since is when it was marked.
                       format: date-time
                       type: string
                   required:
@@ -3307,18 +3342,19 @@ spec:
                   ended; it is tried again later.
                 properties:
                   attempts:
-                    description: Attempts counts the tries in this generation, EndedAt
-                      is when the last was ended.
+                    description: Attempts counts the tries in this generation.
                     format: int32
                     type: integer
                   endedAt:
+                    description: EndedAt is when the last try was ended.
                     format: date-time
                     type: string
                   instance:
                     description: Instance is where the role was to go, or the primary
-                      if that did not let go of it; Reason is why.
+                      if that did not let go of it.
                     type: string
                   reason:
+                    description: Reason is why it was ended.
                     type: string
                 required:
                 - attempts
@@ -3341,7 +3377,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               flavor:
-                description: Flavor and Image are what the instances run.
+                description: Flavor is the kind of server that the instances run.
                 type: string
               gtidExecutedByInstance:
                 additionalProperties:
@@ -3350,9 +3386,12 @@ spec:
                   of each instance, refreshed now and then.
                 type: object
               gtidExecutedUpdatedAt:
+                description: GTIDExecutedUpdatedAt is when gtidExecutedByInstance
+                  was last refreshed.
                 format: date-time
                 type: string
               image:
+                description: Image is spec.imageName as the operator last read it.
                 type: string
               instanceNames:
                 description: InstanceNames are the instances that exist, by ordinal.
@@ -3362,7 +3401,7 @@ spec:
               instances:
                 default: 0
                 description: |-
-                  Instances is how many instances exist, ReadyInstances how many of them are Ready. The API server fills in a
+                  Instances is how many instances exist. The API server fills in a
                   0 that a writer leaves out: so it is shown, and no writer sends a field that is another's.
                 format: int32
                 type: integer
@@ -3380,6 +3419,7 @@ spec:
                     format: date-time
                     type: string
                   candidates:
+                    description: Candidates are the instances that were considered.
                     items:
                       description: Candidate is one instance in an election.
                       properties:
@@ -3388,6 +3428,7 @@ spec:
                             it was chosen, or another comes first that holds as much.'
                           type: boolean
                         instance:
+                          description: Instance is its name.
                           type: string
                         lag:
                           description: Lag is how far behind the primary it was when
@@ -3414,6 +3455,8 @@ spec:
                       type: object
                     type: array
                   verdict:
+                    description: Verdict is why the winner may have the role and what
+                      may be lost by that, or why nobody won.
                     type: string
                   waitingSince:
                     description: |-
@@ -3423,12 +3466,15 @@ spec:
                     format: date-time
                     type: string
                   winner:
+                    description: Winner is the instance that was chosen; absent when
+                      none was.
                     type: string
                 required:
                 - at
                 - verdict
                 type: object
               lastFailoverGeneration:
+                description: LastFailoverGeneration is the generation that began then.
                 format: int64
                 type: integer
               lastFailoverSettled:
@@ -3438,11 +3484,13 @@ spec:
                 format: date-time
                 type: string
               lastFailoverTarget:
+                description: LastFailoverTarget is the instance that was promoted
+                  then.
                 type: string
               lastFailoverTimestamp:
                 description: |-
-                  LastFailoverTimestamp, LastFailoverTarget and LastFailoverGeneration are of the last automatic promotion that
-                  was completed. They are kept a second time in annotations of the Cluster.
+                  LastFailoverTimestamp is when the last automatic promotion was completed. With its target and generation it is kept
+                  a second time in annotations of the Cluster.
                 format: date-time
                 type: string
               latestGeneratedNode:
@@ -3462,11 +3510,13 @@ spec:
                 type: integer
               phase:
                 description: |-
-                  Phase is the state of the whole in one word, PhaseReason in a sentence. Ready: a writable primary and all instances. Degraded: something is
+                  Phase is the state of the whole in one word. Ready: a writable primary and all instances. Degraded: something is
                   missing. Provisioning: instances are being made. Switchover and FailingOver: the primary is being changed. Blocked: a person must decide,
                   or wait for what the reason names. Hibernated, Deleting.
                 type: string
               phaseReason:
+                description: 'PhaseReason is the state in a sentence: what is missing,
+                  or waited for.'
                 type: string
               primaryFailingSince:
                 description: |-
@@ -3498,6 +3548,8 @@ spec:
                       is free.
                     type: string
                   since:
+                    description: Since is when the holder took it; absent while it
+                      is free.
                     format: date-time
                     type: string
                 type: object
@@ -3525,7 +3577,7 @@ spec:
                       attempt does not count.'
                     type: string
                   cause:
-                    description: Cause is what led to it, Reason is that in a sentence.
+                    description: Cause is what led to it.
                     enum:
                     - bootstrap
                     - asked
@@ -3540,6 +3592,7 @@ spec:
                     - statusLost
                     type: string
                   deadline:
+                    description: Deadline is when it is ended at the latest.
                     format: date-time
                     type: string
                   from:
@@ -3558,10 +3611,10 @@ spec:
                     - failover
                     type: string
                   reason:
+                    description: Reason is the cause in a sentence.
                     type: string
                   startedAt:
-                    description: StartedAt is when it was written, Deadline when it
-                      is ended at the latest.
+                    description: StartedAt is when it was written.
                     format: date-time
                     type: string
                   to:
@@ -3594,13 +3647,14 @@ spec:
                     data is.
                   properties:
                     attempts:
-                      description: Attempts counts the tries, LastError is why the
-                        last one failed.
+                      description: Attempts counts the tries.
                       format: int32
                       type: integer
                     instance:
+                      description: Instance is the one whose data are being made.
                       type: string
                     lastError:
+                      description: LastError is why the last try failed.
                       type: string
                     percent:
                       description: Percent is how much of a clone is copied.
@@ -3620,6 +3674,7 @@ spec:
                 x-kubernetes-list-type: map
               readyInstances:
                 default: 0
+                description: ReadyInstances is how many of the instances are Ready.
                 format: int32
                 type: integer
               reinit:
@@ -3637,8 +3692,10 @@ spec:
                           no other of its name.'
                         properties:
                           name:
+                            description: Name is the claim's.
                             type: string
                           uid:
+                            description: UID tells it from a later claim of that name.
                             type: string
                         required:
                         - name
@@ -3649,6 +3706,7 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     instance:
+                      description: Instance is the one that is made anew.
                       type: string
                     podUID:
                       description: PodUID is of the Pod that goes; empty when there
@@ -3688,6 +3746,8 @@ spec:
                   heartbeat, refreshed now and then; 0 for less than can be measured. Instances of which it is not known are absent.
                 type: object
               replicationLagUpdatedAt:
+                description: ReplicationLagUpdatedAt is when replicationLagByInstance
+                  was last refreshed.
                 format: date-time
                 type: string
               semiSync:
@@ -3774,6 +3834,8 @@ spec:
                   (kubectl patch --subresource=status, or kubectl cnmsql promote). The operator fills the timestamp.
                 type: string
               targetPrimaryTimestamp:
+                description: TargetPrimaryTimestamp is when the operator last began
+                  a change of primary.
                 format: date-time
                 type: string
             type: object
