@@ -2,6 +2,7 @@ package docs
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,11 +32,20 @@ func TestTheDocumentListsTheCausesOfAPromotion(t *testing.T) {
 	}
 }
 
-// A description is "Desc{fqName: "name", …".
-func TestTheDocumentListsTheOperatorsMetrics(t *testing.T) {
+var (
+	// A description is "Desc{fqName: "name", …, variableLabels: {a,b}}".
+	operatorMetric = regexp.MustCompile(`fqName: "(cnmsql_\w+)".*variableLabels: \{(.*?)\}`)
+	metricRow      = regexp.MustCompile("(?m)^\\| `(cnmsql_\\w+)` \\|(.*)$")
+)
+
+func TestTheDocumentListsTheOperatorsMetricsWithTheirLabelsAndNoOthers(t *testing.T) {
 	raw, err := os.ReadFile("primary.md")
 	if err != nil {
 		t.Fatal(err)
+	}
+	rows := map[string]string{}
+	for _, row := range metricRow.FindAllStringSubmatch(string(raw), -1) {
+		rows[row[1]] = row[2]
 	}
 	descriptions := make(chan *prometheus.Desc, 10_000)
 	registry, ok := metrics.Registry.(prometheus.Collector)
@@ -44,19 +54,26 @@ func TestTheDocumentListsTheOperatorsMetrics(t *testing.T) {
 	}
 	registry.Describe(descriptions)
 	close(descriptions)
-	found := 0
+	if len(rows) == 0 {
+		t.Fatal("primary.md lists no metrics")
+	}
 	for d := range descriptions {
-		_, rest, _ := strings.Cut(d.String(), `fqName: "`)
-		name, _, _ := strings.Cut(rest, `"`)
-		if !strings.HasPrefix(name, "cnmsql_") {
+		m := operatorMetric.FindStringSubmatch(d.String())
+		if m == nil {
 			continue
 		}
-		found++
-		if !strings.Contains(string(raw), "| `"+name+"` |") {
-			t.Errorf("primary.md does not list %s", name)
+		row, listed := rows[m[1]]
+		if !listed {
+			t.Errorf("primary.md does not list %s", m[1])
 		}
+		for label := range strings.SplitSeq(m[2], ",") {
+			if label != "namespace" && label != "cluster" && !strings.Contains(row, "`"+label+"`") {
+				t.Errorf("primary.md does not give the label %s of %s", label, m[1])
+			}
+		}
+		delete(rows, m[1])
 	}
-	if found == 0 {
-		t.Error("the operator has no metrics")
+	for name := range rows {
+		t.Errorf("primary.md lists %s, which the operator does not have", name)
 	}
 }
