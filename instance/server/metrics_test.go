@@ -38,7 +38,7 @@ func TestMetricsSayWhatTheReportSays(t *testing.T) {
 		"cnmsql_instance_up 1", "cnmsql_instance_writable 0", `cnmsql_instance_role{role="replica"} 1`, `cnmsql_instance_role{role="primary"} 0`,
 		"cnmsql_instance_generation 4", "cnmsql_instance_lease_held 0", "cnmsql_instance_server_restarts_total 2",
 		"cnmsql_instance_replica_unapplied_transactions 7", "cnmsql_instance_provisioning 0",
-		"cnmsql_instance_config_outdated 1", "go_goroutines", "process_resident_memory_bytes",
+		"cnmsql_instance_config_outdated 1", "cnmsql_instance_self_fenced 0", "go_goroutines", "process_resident_memory_bytes",
 	} {
 		if !strings.Contains(body, "\n"+line) {
 			t.Errorf("no line %q", line)
@@ -49,6 +49,14 @@ func TestMetricsSayWhatTheReportSays(t *testing.T) {
 func TestAnInstanceThatIsBeingMadeSaysSo(t *testing.T) {
 	r := protocol.Report{Server: protocol.Server{State: protocol.ServerProvisioning}, Provision: &protocol.Provision{Step: protocol.StepCloning}}
 	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_provisioning 1\n") || !strings.Contains(body, "\ncnmsql_instance_up 0\n") {
+		t.Error(body)
+	}
+}
+
+func TestAnInstanceThatHasFencedItselfSaysSo(t *testing.T) {
+	r := replica()
+	r.Lease.Fenced = true
+	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_self_fenced 1\n") || !strings.Contains(body, "\ncnmsql_instance_fenced 0\n") {
 		t.Error(body)
 	}
 }

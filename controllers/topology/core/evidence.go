@@ -157,6 +157,9 @@ func saysNo(_ *pass, i *Instance) verdict {
 
 func saysOpening(p *pass, i *Instance) verdict {
 	doing, left := i.Report.Role.Doing, p.patience()
+	if i.Report.Lease.Fenced {
+		doing = joinWhy("it made itself read-only because it could not renew its lease", doing)
+	}
 	if left <= 0 {
 		return verdict{failing, joinWhy(fmt.Sprintf("it has not been writable for %d s", int(p.bound().Seconds())), doing), 0}
 	}

@@ -189,6 +189,19 @@ func TestAnOpeningThatLastsSaysWhy(t *testing.T) {
 	says(t, Decide(w.Snapshot), "c1-2 is about to be writable: taking the lease")
 }
 
+func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
+	const why = "it made itself read-only because it could not renew its lease: taking the primary lease"
+	w := sound()
+	r := w.i(1).Report
+	r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = true, true
+	r.Lease, r.Role.Doing = protocol.Lease{Fenced: true}, "taking the primary lease"
+	since(w, openingQuietly)
+	says(t, Decide(w.Snapshot), "c1-1 is about to be writable: "+why)
+	since(w, api.PrimaryLeaseTTL)
+	w.free().Fresh = true
+	says(t, Decide(w.Snapshot), "it has not been writable for 15 s: "+why)
+}
+
 func TestConnectionLostToAChangingPrimaryIsNoBrokenReplication(t *testing.T) {
 	lost := func(w *world) *world {
 		for _, n := range []int{2, 3} {
