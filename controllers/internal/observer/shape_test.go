@@ -45,3 +45,14 @@ func TestWhatOnlyGrowsWithTimeWakesNobody(t *testing.T) {
 		t.Error("acknowledgements that do not come wake nobody, nor that they come again")
 	}
 }
+
+// The primary's label is given and taken by it.
+func TestAServerThatOpensOrClosesWakesTheOperator(t *testing.T) {
+	server := func(readOnly, superReadOnly bool) shape {
+		return shapeOf(&protocol.Report{MySQL: &protocol.MySQL{ReadOnly: readOnly, SuperReadOnly: superReadOnly}})
+	}
+	open, half, closed := server(false, false), server(true, false), server(true, true)
+	if open == half || half == closed || open == closed {
+		t.Error("a change of read_only or of super_read_only wakes nobody")
+	}
+}

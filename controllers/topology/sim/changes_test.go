@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 // change is a change of primary, from c1-1 to c1-2, with nothing else going wrong.
@@ -37,6 +39,37 @@ func (c change) moments(t *testing.T) []time.Duration {
 		t.Fatalf("%s: it does not come to %q", c.name, c.steps[len(all)])
 	}
 	return all
+}
+
+func TestClientsAreLedToANewPrimaryWithinASecondOfItsOpening(t *testing.T) {
+	for _, c := range changesOfPrimary {
+		moments := c.moments(t)
+		opened, labelled := moments[len(moments)-2], moments[len(moments)-1]
+		if labelled-opened >= time.Second {
+			t.Errorf("%s: opened at %s, and has the label at %s", c.name, opened, labelled)
+		}
+	}
+}
+
+// The moments lie all over the time between two renewals of the lease.
+func TestAnIsolatedPrimaryIsReplacedWithinFiveSecondsMoreThanItsLeaseLasts(t *testing.T) {
+	const limit = api.PrimaryLeaseTTL + 5*time.Second
+	sets := &Sets{}
+	for n := range 11 {
+		cut := time.Duration(n+1) * 500 * time.Millisecond
+		p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Seed: uint64(n), Faults: []Fault{
+			// The second does nothing, and keeps the first from being repaired.
+			{Kind: Isolate, A: 0, At: cut, For: time.Minute}, {Kind: CancelAsked, At: cut + 2*limit},
+		}}
+		replaced := false
+		r := Run(p, sets, func(at time.Duration, who, what string) {
+			replaced = replaced || at <= cut+limit && who != "c1-1" && what == `now has the role label "primary"`
+		})
+		if r.Violation != nil || !replaced {
+			story, _ := Tell(p)
+			t.Fatalf("cut off at %s: replaced in time %v, %v\n%s", cut, replaced, r.Violation, story)
+		}
+	}
 }
 
 // faultsOf is every fault of some kinds, on every instance, or every two, that it can be about.

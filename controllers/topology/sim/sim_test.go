@@ -189,15 +189,29 @@ func TestASingleInstanceResumesWithAndWithoutRenewals(t *testing.T) {
 }
 
 // The lease was not renewed for nearly all of its time when a person asks for a switchover. That is one change of primary, and no more.
+// It is no failover, and loses nothing also where commits wait for nobody and the target is behind.
 func TestASwitchoverWithAnOldLeaseIsOneChange(t *testing.T) {
+	askedAt := func(at time.Duration, more ...Fault) []Fault {
+		return append(more, Fault{Kind: CutAPI, A: 0, At: time.Second, For: at - time.Second}, Fault{Kind: AskSwitchover, A: 1, At: at})
+	}
+	slow := Fault{Kind: SlowReceiver, A: 1, At: time.Second, For: 30 * time.Second}
 	sets := &Sets{}
-	for seed := range uint64(20) {
-		p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Seed: seed, Faults: []Fault{
-			{Kind: CutAPI, A: 0, At: time.Second, For: 14 * time.Second}, {Kind: AskSwitchover, A: 1, At: 15 * time.Second},
-		}}
-		if r := Run(p, sets, nil); r.Violation != nil || r.Promotions != 1 {
-			story, _ := Tell(p)
-			t.Fatalf("%d changes of primary, %v\n%s", r.Promotions, r.Violation, story)
+	for _, p := range []Plan{
+		{Config: Config{Instances: 3, SemiSync: 1}, Faults: askedAt(15 * time.Second)},
+		{Config: Config{Instances: 3, Lossless: true}, Faults: askedAt(15*time.Second, slow)},
+		// The handoff waits for the renewal that is under way, and the target catches up meanwhile. Here that one is about to be given up.
+		{Config: Config{Instances: 3, Lossless: true}, Faults: askedAt(13500*time.Millisecond, slow)},
+	} {
+		for p.Seed = range 20 {
+			switchover, failover := false, false
+			r := Run(p, sets, func(_ time.Duration, _, what string) {
+				switchover = switchover || strings.Contains(what, "transition=switchover")
+				failover = failover || strings.Contains(what, "transition=failover")
+			})
+			if r.Violation != nil || r.Promotions != 1 || !switchover || failover {
+				story, _ := Tell(p)
+				t.Fatalf("%d changes of primary, a switchover %v, a failover %v, %v\n%s", r.Promotions, switchover, failover, r.Violation, story)
+			}
 		}
 	}
 }
