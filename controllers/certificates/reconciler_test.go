@@ -1,6 +1,7 @@
 package certificates
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -127,6 +129,43 @@ func TestCertificatesAreAskedForBeforeInstancesExist(t *testing.T) {
 	if writes := b.Taken(); len(writes) > 0 {
 		t.Errorf("writes in steady state: %v", writes)
 	}
+}
+
+// noting is a client that tells of each read.
+type noting struct {
+	client.Client
+	from client.Reader
+	note func(runtime.Object)
+}
+
+func (n noting) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	n.note(o)
+	return n.from.Get(ctx, key, o, opts...)
+}
+
+func (n noting) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	n.note(list)
+	return n.from.List(ctx, list, opts...)
+}
+
+func TestAtRestCertificatesAreReadFromTheCacheAlone(t *testing.T) {
+	b := newBench(t)
+	b.reconcile(t)
+	b.issue(t)
+	b.reconcile(t)
+	uncached := func(o runtime.Object) {
+		if kind, err := b.GroupVersionKindFor(o); err != nil || kind.Group == cmv1.SchemeGroupVersion.Group {
+			t.Errorf("the API server is asked for a %s (%v)", kind.Kind, err)
+		}
+	}
+	b.r.Live = noting{from: b.Live, note: uncached}
+	b.r.Client = noting{Client: b.Server, from: b.Server, note: func(o runtime.Object) {
+		// The operator's client has no cache for these.
+		if _, ok := o.(runtime.Unstructured); ok {
+			uncached(o)
+		}
+	}}
+	b.reconcile(t)
 }
 
 func TestAddedDNSNameAsksForANewCertificate(t *testing.T) {
