@@ -212,6 +212,29 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 	says(t, Decide(w.Snapshot), "Found 4 prepared transactions")
 }
 
+func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *testing.T) {
+	w := sound()
+	r := w.i(2).Report.MySQL.Replication
+	r.SQLRunning, r.SQLErrno, r.SQLError = false, 1062, "Duplicate entry '3' for key 't.PRIMARY'"
+	i := w.i(3)
+	i.Pod.Ready, i.Report.MySQL = false, nil
+	for n := range 40 {
+		i.Report.Server = protocol.Server{State: protocol.ServerDown, Since: w.Now, Restarts: n + 1, FailedStarts: n + 1, LastExit: "exit status 1"}
+		if n%2 == 1 {
+			i.Report.Server.State = protocol.ServerStarting
+		}
+		d := Decide(w.Snapshot)
+		if d.Recheck < recordEvery {
+			t.Fatalf("pass %d looks again after %s", n, d.Recheck)
+		}
+		w.then(d)
+		w.Now = w.Now.Add(2 * time.Second)
+	}
+	if st := w.Cluster.Status; !slices.Equal(st.ReplicationBrokenInstances, []string{"c1-2"}) || !slices.Equal(st.FailedInstances, []string{"c1-3"}) {
+		t.Errorf("broken %v, failed %v", st.ReplicationBrokenInstances, st.FailedInstances)
+	}
+}
+
 // No replica hears it either, so that only its Pod and its lease speak for it.
 func TestAReadyPrimaryWhoseControlPortRefusesForSecondsKeepsItsRole(t *testing.T) {
 	w := sound().silence(1)

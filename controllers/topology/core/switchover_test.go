@@ -161,6 +161,12 @@ func TestRunningSwitchover(t *testing.T) {
 		{"the target's server dies", func(w *world) { w.crash(2) }, withdrawn, nil},
 		{"the target's server dies after the handoff", func(w *world) { w.stepDown("1:1-100").crash(2) }, withdrawn, nil},
 		{"the target is gone", func(w *world) { w.lose(2) }, withdrawn, nil},
+		{"the target's Pod is being stopped", func(w *world) { w.i(2).Pod.Terminating = true }, withdrawn, nil},
+		{"the target's Pod is being stopped after the handoff", func(w *world) { w.stepDown("1:1-100").i(2).Pod.Terminating = true }, withdrawn, nil},
+		{"the target's Pod is being stopped and it holds the lease", func(w *world) {
+			w.stepDown("1:1-100").Lease = held
+			w.i(2).Pod.Terminating = true
+		}, goesOn, nil},
 		{"the target refuses", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "no", "attempt-1"
 		}, withdrawn, nil},
