@@ -6,6 +6,7 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -28,7 +29,21 @@ func podOfThePrimaryDeletedAtOnceLosesNothing(t *testing.T, e *framework.Environ
 	})
 }
 
+// The new Pods have the volumes of the old. That is looked at before all is well: a primary that stops together with its replicas may
+// hold a write that none of them received, and is then made anew by whileWriting.
 func allPodsDeletedAtOnceComeBackWithEverything(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	claims := func() map[string]types.UID {
+		all := map[string]types.UID{}
+		for _, name := range status(t, e, key).Status.InstanceNames {
+			claim := &corev1.PersistentVolumeClaim{}
+			must(t, e.Client.Get(t.Context(), named(key, name), claim))
+			if claim.DeletionTimestamp == nil {
+				all[name] = claim.UID
+			}
+		}
+		return all
+	}
+	before := claims()
 	whileWriting(t, e, key, func() {
 		old, err := e.Pods(t.Context(), key)
 		must(t, err)
@@ -47,5 +62,6 @@ func allPodsDeletedAtOnceComeBackWithEverything(t *testing.T, e *framework.Envir
 			}
 			return replaced
 		}, "3m", "500ms").Should(Equal(3))
+		NewWithT(t).Expect(claims()).To(Equal(before), "all volume claims are kept")
 	})
 }
