@@ -109,10 +109,16 @@ func (d *demo) firstData(ctx context.Context) error {
 	})
 }
 
+// awaiting waits until all is well with a Cluster again.
+type awaiting func(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error
+
 // disrupt takes the primary away in three ways. The application never stops.
 func (d *demo) disrupt(ctx context.Context) error {
-	for _, way := range []func(ctx context.Context, primary, other string) (what string, do func() error){
-		d.switchOver, d.killServer, d.deletePod,
+	for _, way := range []struct {
+		begin func(ctx context.Context, primary, other string) (what string, do func() error)
+		well  awaiting
+	}{
+		{d.switchOver, d.env.AwaitUnharmed}, {d.killServer, d.env.AwaitHealed}, {d.deletePod, d.env.AwaitHealed},
 	} {
 		c, err := d.env.Cluster(ctx, d.cluster)
 		if err != nil {
@@ -123,7 +129,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 		if len(others) == 0 {
 			return errors.New("there is no other instance than the primary")
 		}
-		what, do := way(ctx, primary, others[0])
+		what, do := way.begin(ctx, primary, others[0])
 		err = d.say.step(what, func() error {
 			givenBack, err := d.env.WatchLease(ctx, c)
 			if err != nil {
@@ -133,7 +139,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 			if err := do(); err != nil {
 				return err
 			}
-			if err := d.after(ctx, what, c, begin); err != nil {
+			if err := d.after(ctx, what, c, begin, way.well); err != nil {
 				return err
 			}
 			if !givenBack() {
@@ -173,7 +179,7 @@ func (d *demo) deletePod(ctx context.Context, primary, _ string) (what string, d
 
 // after waits until there is another primary than before and all is well again, looks whether everybody knows, and records
 // how long writes stood still.
-func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begin time.Time) error {
+func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begin time.Time, well awaiting) error {
 	primary, err := d.env.AwaitPrimary(ctx, d.cluster, before.Status.CurrentPrimary, 2*time.Minute)
 	if err != nil {
 		return err
@@ -181,7 +187,7 @@ func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begi
 	if err := d.writer.AwaitAcknowledged(ctx, time.Now(), time.Minute); err != nil {
 		return err
 	}
-	if err := d.env.AwaitHealed(ctx, d.cluster, 5*time.Minute, d.say.detail); err != nil {
+	if err := well(ctx, d.cluster, 5*time.Minute, d.say.detail); err != nil {
 		return err
 	}
 	if err := d.writer.AwaitAcknowledged(ctx, time.Now().Add(settle), time.Minute); err != nil {

@@ -20,6 +20,34 @@ func (e *Environment) AwaitHealed(ctx context.Context, key client.ObjectKey, lim
 	if progress == nil {
 		progress = func(string) {}
 	}
+	diverged, err := e.awaitJudged(ctx, key, limit)
+	if err != nil {
+		return err
+	}
+	for _, d := range diverged {
+		progress(fmt.Sprintf("%s holds what nobody else has and no client was told of (%s): making it anew", d.Instance, d.GTIDSet))
+		if err := e.makeAnew(ctx, client.ObjectKey{Namespace: key.Namespace, Name: d.Instance}, limit); err != nil {
+			return err
+		}
+	}
+	return e.AwaitReady(ctx, key, limit, progress)
+}
+
+// AwaitUnharmed is AwaitHealed after a planned move of the role. That hands everything over, so that an instance which has diverged
+// is an error, and is left as it is.
+func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
+	diverged, err := e.awaitJudged(ctx, key, limit)
+	if err != nil {
+		return err
+	}
+	if len(diverged) > 0 {
+		return fmt.Errorf("%s has diverged (%s), although no primary was killed or cut off", diverged[0].Instance, diverged[0].GTIDSet)
+	}
+	return e.AwaitReady(ctx, key, limit, progress)
+}
+
+// awaitJudged waits until clients are led to every instance, or some have diverged, and returns those.
+func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, limit time.Duration) ([]api.Divergence, error) {
 	var diverged []api.Divergence
 	err := Await(ctx, "Cluster "+key.String()+" to be Ready", limit, func(ctx context.Context) (bool, string, error) {
 		c, err := e.Cluster(ctx, key)
@@ -38,16 +66,7 @@ func (e *Environment) AwaitHealed(ctx context.Context, key client.ObjectKey, lim
 		}
 		return false, "clients are not led to " + pods[out].Name, nil
 	})
-	if err != nil {
-		return err
-	}
-	for _, d := range diverged {
-		progress(fmt.Sprintf("%s holds what nobody else has and no client was told of (%s): making it anew", d.Instance, d.GTIDSet))
-		if err := e.makeAnew(ctx, client.ObjectKey{Namespace: key.Namespace, Name: d.Instance}, limit); err != nil {
-			return err
-		}
-	}
-	return e.AwaitReady(ctx, key, limit, progress)
+	return diverged, err
 }
 
 // makeAnew deletes an instance's volume with its Pod, and waits until the operator has made another.

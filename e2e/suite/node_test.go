@@ -76,7 +76,7 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 		must(t, err)
 	}
 	defer func() { uncordon(context.WithoutCancel(t.Context())) }()
-	gap := whileWriting(t, e, key, func() {
+	gap := whileWritingInPeace(t, e, key, func() {
 		_, err := e.Kubectl(t.Context(), "drain", drained.Spec.NodeName, "--ignore-daemonsets", "--delete-emptydir-data",
 			"--pod-selector", api.LabelCluster+"="+key.Name, "--timeout", "3m")
 		must(t, err)
@@ -109,7 +109,7 @@ func TestNodesDrainedAtOnceTakeTurns(t *testing.T) {
 	}
 	defer func() { must(t, errors.Join(uncordon(nodes[0]), uncordon(nodes[1]))) }()
 	together := watchEvictions(t, e, key)
-	whileWriting(t, e, key, func() {
+	whileWritingInPeace(t, e, key, func() {
 		drained := make(chan error)
 		for _, node := range nodes {
 			go func() {

@@ -46,7 +46,11 @@ func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, key := shared(t)
-			whileWriting(t, e, key, func() {
+			while := whileWritingInPeace
+			if name == "of a failover" {
+				while = whileWriting
+			}
+			while(t, e, key, func() {
 				over := begin(t, e, key)
 				killOperator(t, e)
 				must(t, e.OperatorReady(t.Context()))

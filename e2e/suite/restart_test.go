@@ -23,7 +23,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 	// It stays: nobody minds, and no Pod is left outdated.
 	set(`{"max_connections":"123"}`)
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "60s", "200ms").ShouldNot(BeEmpty(), "it is said that a restart is needed")
-	whileWriting(t, e, key, func() {
+	whileWritingInPeace(t, e, key, func() {
 		set(`{"no_such_variable":"1"}`)
 		plugin(t, e, key, "restart", key.Name, "--yes")
 		const unknown = "unknown variable 'no_such_variable=1'; correct spec.mysql.parameters"
@@ -59,7 +59,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 // when the replica has the role.
 func aRestartMovesTheRoleBeforeItTakesThePrimarysPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
-	whileWriting(t, e, key, func() {
+	whileWritingInPeace(t, e, key, func() {
 		patch(`{"spec":{"mysql":{"parameters":{"max_connections":"123"}}}}`)(t, e, key)
 		plugin(t, e, key, "restart", key.Name, "--yes", "--wait")
 	})

@@ -28,7 +28,7 @@ func TestSwitchoverToNobodyIsRefused(t *testing.T) {
 func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, ctx := NewWithT(t), t.Context()
 	former := status(t, e, key).Status.CurrentPrimary
-	whileWriting(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
+	whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
 	db, err := e.Database(ctx, key)
 	must(t, err)
 	db.Patience = time.Minute // a slow answer ends no session

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,17 @@ import (
 // all is well again and writes are acknowledged, and then holds every instance to the ledger, and to the side of
 // semi-synchronous replication that belongs to its role. It returns for how long writes stood still.
 func whileWriting(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
+	t.Helper()
+	return writeUntil(t, e, key, e.AwaitHealed, do)
+}
+
+// whileWritingInPeace is whileWriting for what moves the role by a switchover, if at all: nobody may have diverged afterwards.
+func whileWritingInPeace(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
+	t.Helper()
+	return writeUntil(t, e, key, e.AwaitUnharmed, do)
+}
+
+func writeUntil(t *testing.T, e *framework.Environment, key client.ObjectKey, well func(context.Context, client.ObjectKey, time.Duration, func(string)) error, do func()) time.Duration {
 	t.Helper()
 	ctx := t.Context()
 	db, err := e.Database(ctx, key)
@@ -29,7 +41,7 @@ func whileWriting(t *testing.T, e *framework.Environment, key client.ObjectKey, 
 	begin := time.Now()
 	do()
 	must(t, w.AwaitAcknowledged(ctx, time.Now(), 2*time.Minute))
-	must(t, e.AwaitHealed(ctx, key, readyWithin, func(now string) { t.Log(now) }))
+	must(t, well(ctx, key, readyWithin, func(now string) { t.Log(now) }))
 	must(t, w.AwaitAcknowledged(ctx, time.Now(), time.Minute))
 	gap := w.Ledger.Gap(begin, time.Now())
 	w.Stop()
