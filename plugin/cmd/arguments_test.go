@@ -179,7 +179,7 @@ func TestCompletionOffersTheNamesThatAVerbTakes(t *testing.T) {
 		"status": {"c1"}, "certificates": {"c1"}, "debug snapshot": {"c1"}, "explain": {"failover c1"}, "explain failover": {"c1"},
 		"logs": {"c1", all, all}, "restart": {"c1", all, all}, "reinit": {"c1", all, all},
 		"mysql":   {"c1", all, all}, // completion is not told where -- stands
-		"promote": {"c1", all}, "fence on": {"c1", all}, "fence off": {"c1", all}, "destroy": {"c1", "c1-4"},
+		"promote": {"c1", all}, "accept-loss": {"c1", all}, "fence on": {"c1", all}, "fence off": {"c1", all}, "destroy": {"c1", "c1-4"},
 		"cluster": {"create"}, "debug": {"snapshot"}, "fence": {"off on"}, "cluster create": {}, "version": {},
 	}
 	c := cluster("a", "c1")

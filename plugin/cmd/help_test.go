@@ -101,7 +101,11 @@ func demo(t *testing.T, line []string) (string, error) {
 	o := w.options(&out)
 	o.In, o.Terminal, o.Err = strings.NewReader("y\n"), true, io.Discard
 	o.Dial = func() (control.Dialer, error) { return nil, nil }
-	o.Ask = func(context.Context, control.Dialer, pki.Identity, string, *corev1.Pod) (*protocol.Report, error) {
+	o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
+		if line[0] == "accept-loss" && pod.Name == "demo-2" {
+			// It is all that is left.
+			return &protocol.Report{Instance: pod.Name, PodUID: string(pod.UID), Server: protocol.Server{State: protocol.ServerRunning}, MySQL: &protocol.MySQL{ReadOnly: true}}, nil
+		}
 		return nil, io.ErrUnexpectedEOF
 	}
 	ctx, stop := context.WithCancel(t.Context())

@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,11 +13,17 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// reason looks for the event that tells why a switchover was not carried out. Events come a moment after
-// the status, and a user may not be allowed to read them.
+// reason is why a switchover was not carried out.
 func (p *promotion) reason(ctx context.Context, c *api.Cluster) string {
+	return cmp.Or(p.told(ctx, c, api.EventSwitchoverRefused, api.EventSwitchoverAborted),
+		fmt.Sprintf("the operator refused or ended it, or somebody asked for %s instead; kubectl describe mysql %s may tell more", c.Status.TargetPrimary, c.Name))
+}
+
+// told looks for the last of these events since it was asked; empty when there is none. Events come a moment after
+// the status, and a user may not be allowed to read them.
+func (p *promotion) told(ctx context.Context, c *api.Cluster, ends ...string) string {
 	for range 10 {
-		if text := p.event(ctx, c); text != "" {
+		if text := p.event(ctx, c, ends); text != "" {
 			return text
 		}
 		select {
@@ -26,15 +33,14 @@ func (p *promotion) reason(ctx context.Context, c *api.Cluster) string {
 		}
 		break
 	}
-	return fmt.Sprintf("the operator refused or ended it, or somebody asked for %s instead; kubectl describe mysql %s may tell more", c.Status.TargetPrimary, c.Name)
+	return ""
 }
 
-func (p *promotion) event(ctx context.Context, c *api.Cluster) string {
+func (p *promotion) event(ctx context.Context, c *api.Cluster, ends []string) string {
 	list := &corev1.EventList{}
 	if err := p.c.List(ctx, list, client.InNamespace(c.Namespace)); err != nil {
 		return ""
 	}
-	ends := []string{api.EventSwitchoverRefused, api.EventSwitchoverAborted}
 	text, at := "", p.started.Add(-time.Second)
 	for _, e := range list.Items {
 		if when := eventTime(&e); e.InvolvedObject.UID == c.UID && slices.Contains(ends, e.Reason) && when.After(at) {

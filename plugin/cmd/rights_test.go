@@ -191,7 +191,7 @@ func everyVerb(t *testing.T, r rights) {
 	for _, line := range []string{
 		"status", "status -w", "certificates", "explain", "debug snapshot", "logs", "logs -f", "mysql", "destroy 9 --yes", "cluster create shop", "version",
 		"fence on 2 --wait --timeout 1ms", "fence off 2", "restart c1 --yes --wait --timeout 1ms", "reinit 3 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 100ms",
-		"promote 2 --wait --timeout 5s",
+		"accept-loss 2 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 5s",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
 		if slices.Contains([]string{"status -w", "logs -f"}, line) {

@@ -91,7 +91,7 @@ func New(o Options) *cobra.Command {
 	addGroup(root, "To look, which changes nothing:",
 		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), debugCommand(o), clusterCommand(o), versionCommand(o))
 	addGroup(root, "To change something:",
-		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), destroyCommand(o), mysqlCommand(o))
+		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o))
 	return root
 }
 

@@ -108,9 +108,9 @@ func (p *pass) elect() election {
 // wayOn says what lets a failover go on that needs what an instance holds which cannot be promoted.
 func (p *pass) wayOn(c *candidate) string {
 	if p.diverged(c.name) {
-		return fmt.Sprintf("promote it as it is, with the annotation %s: %s=, or accept the loss", api.AnnotationAcceptLoss, c.name)
+		return fmt.Sprintf("promote it as it is (%s), or name another there and accept the loss", p.acceptLoss(c.name))
 	}
-	return "put that right, or accept the loss with the annotation " + api.AnnotationAcceptLoss
+	return "put that right, or accept the loss with " + p.acceptLoss("INSTANCE")
 }
 
 // best is the candidate that comes first; -1 when there is none.
@@ -200,7 +200,7 @@ func (p *pass) sent() gtid.Set {
 // markErrant marks, for this election and for those who take the role by it, what instances hold that the dead primary never
 // had. What is marked already stays so: a person may have given it up.
 func (p *pass) markErrant(known gtid.Set) {
-	p.eachBeyond(known, func(name string, errant gtid.Set) { p.remark(name, errant.Union(p.errant(name))) })
+	p.eachBeyond(known, func(name string, errant gtid.Set) { p.remark(name, p.st.CurrentPrimary, errant.Union(p.errant(name))) })
 	p.keepMarks(p.st.Divergence)
 }
 

@@ -97,7 +97,7 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 				t.Fatalf("marked before %t, %s: transition %+v, %s", marked, durability, d.Status.PrimaryTransition, d.Status.PhaseReason)
 			}
 			says(t, d, "c1-3 holds transactions that c1-2 does not ("+set("1:101-105").String()+") and cannot be promoted")
-			says(t, d, "promote it as it is, with the annotation mysql.cnmsql.co/accept-loss: c1-3=")
+			says(t, d, "promote it as it is (kubectl cnmsql accept-loss c1 c1-3)")
 			// Its own are no reason to wait.
 			if got := d.Status.Divergence; len(got) != 1 || got[0].GTIDSet != set("3:1-2").String() {
 				t.Errorf("divergence %+v", got)

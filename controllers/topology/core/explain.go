@@ -173,12 +173,12 @@ func (i Instance) withoutSource(source string) Instance {
 
 // waysOn are what lets a failover go on that is held back, by the condition's reason.
 var waysOn = map[string]string{
-	api.ReasonNoSafeCandidate:   "let the primary come back, or bring back the instances that are named, and it goes on by itself; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that is what holds it back; or accept a loss with the annotation " + api.AnnotationAcceptLoss,
-	api.ReasonWitnessesMissing:  "let the primary come back, or bring back (or unfence) as many of the named instances as it takes, and it goes on by itself; or set mysql.semiSync.dataDurability to preferred, and lose what only they have; or accept a loss with the annotation " + api.AnnotationAcceptLoss,
+	api.ReasonNoSafeCandidate:   "let the primary come back, or bring back the instances that are named, and it goes on by itself; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that is what holds it back; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesMissing:  "let the primary come back, or bring back (or unfence) as many of the named instances as it takes, and it goes on by itself; or set mysql.semiSync.dataDurability to preferred, and lose what only they have; or accept a loss with kubectl cnmsql accept-loss",
 	api.ReasonWitnessesAwaited:  "it goes on by itself, with the named instances or without them",
 	api.ReasonHistoryUnreadable: "correct or remove one copy of the last failover, as is said",
 	api.ReasonFailoverBraked:    "it goes on by itself at that time; or bring the primary back, ask for a switchover, or lower failoverPolicy.minTimeBetweenFailovers",
-	api.ReasonBootstrapRefused:  "bring back the instances or the volume that are named; an instance that still writes closes by itself within a minute. Only where no volume is left, delete the Cluster and make it again from a backup",
+	api.ReasonBootstrapRefused:  "bring back the instances or the volume that are named; an instance that still writes closes by itself within a minute; where they hold different transactions, choose one with kubectl cnmsql accept-loss. Only where no volume is left, delete the Cluster and make it again from a backup",
 	api.ReasonLeaseHeld:         "it goes on by itself once the lease is given back or was watched for its whole length",
 	api.ReasonVolumeNotWritable: "make room on the named volume, or make it larger; where it is read-only, fails or does not answer, see to its disk",
 	api.ReasonFenced:            "it goes on by itself once the server has stopped; where there is no other instance, end the fence with kubectl cnmsql fence off",

@@ -179,7 +179,7 @@ func (p *pass) compare(i, primary *Instance, mark *api.Divergence) *api.Divergen
 		p.suspects = append(p.suspects, i.Name)
 		return nil
 	}
-	return p.markDiverged(i.Name, errant, mark)
+	return p.markDiverged(i.Name, primary.Name, errant, mark)
 }
 
 // hadBefore tells that an instance had some of this before the primary was last read, so that the primary lacks it indeed: an
@@ -201,11 +201,11 @@ func (p *pass) hadBefore(i, primary *Instance, errant gtid.Set) bool {
 }
 
 // markDiverged makes or renews the mark of an instance.
-func (p *pass) markDiverged(name string, errant gtid.Set, mark *api.Divergence) *api.Divergence {
+func (p *pass) markDiverged(name, primary string, errant gtid.Set, mark *api.Divergence) *api.Divergence {
 	if mark == nil {
 		now := metav1.NewTime(p.s.Now)
 		mark = &api.Divergence{Instance: name, Since: &now}
-		p.warn(api.EventDiverged, "%s holds transactions that the primary %s does not, and is kept out of service with its data: %s", name, p.st.CurrentPrimary, errant)
+		p.warn(api.EventDiverged, "%s holds transactions that the primary %s does not, and is kept out of service with its data: %s", name, primary, errant)
 	}
 	mark.GTIDSet = errant.String()
 	mark.Count = int64(min(errant.Count(), math.MaxInt64)) // #nosec G115 -- bounded
@@ -213,8 +213,8 @@ func (p *pass) markDiverged(name string, errant gtid.Set, mark *api.Divergence) 
 }
 
 // remark marks an instance with this much, whatever it was marked with.
-func (p *pass) remark(name string, errant gtid.Set) {
-	next := p.markDiverged(name, errant, p.mark(name))
+func (p *pass) remark(name, primary string, errant gtid.Set) {
+	next := p.markDiverged(name, primary, errant, p.mark(name))
 	p.st.Divergence = append(slices.DeleteFunc(p.st.Divergence, func(d api.Divergence) bool { return d.Instance == name }), *next)
 }
 

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -107,5 +108,82 @@ func TestALostStatusIsJudgedOnFreshFactsAlone(t *testing.T) {
 	w.Fresh = false
 	if d := Decide(w.Snapshot); !d.Refresh {
 		t.Errorf("decided on old facts: %+v", d.Status.PrimaryTransition)
+	}
+}
+
+// split is a Cluster whose status was lost, and of whose instances two each hold what the other does not.
+func split() *world { return forgotten().held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "") }
+
+func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
+	w := split()
+	says(t, Decide(w.Snapshot), "hold different transactions; kubectl cnmsql accept-loss c1 INSTANCE")
+	l, problem := LossOf(w.Snapshot, "c1-2")
+	if problem != "" || !l.Lost.Equal(set("3:1")) {
+		t.Fatalf("%+v: %s", l, problem)
+	}
+	d := Decide(w.accepting("c1-2", "3:1").Snapshot)
+	says(t, d, "c1-3 holds transactions that the primary c1-2 does not")
+	// Until it has claimed, the mark is what lets c1-2 get past its own comparison.
+	for range 3 {
+		tr, marks := d.Status.PrimaryTransition, d.Status.Divergence
+		if tr == nil || tr.To != "c1-2" || tr.Cause != api.CauseAcceptedLoss || tr.Generation != 1 {
+			t.Fatalf("transition %+v: %s", tr, d.Status.PhaseReason)
+		}
+		if len(marks) != 1 || marks[0].Instance != "c1-3" || marks[0].GTIDSet != set("3:1").String() {
+			t.Fatalf("marks %+v", marks)
+		}
+		d = Decide(w.then(d).Snapshot)
+	}
+	if _, there := w.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
+		t.Error("the annotation stays, and would be followed again")
+	}
+	w.Cluster.Status.PrimaryTransition.Generation = 4 // what claimed makes it
+	if got := Decide(w.claimed().opened().Snapshot).Status.DivergedInstances; len(got) != 1 || got[0] != "c1-3" {
+		t.Errorf("after the promotion: diverged %v", got)
+	}
+}
+
+func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.T) {
+	const waits, followed, refused = "waits", "followed", "refused"
+	for _, tc := range []struct {
+		name       string
+		change     func(*world)
+		ends, says string
+	}{
+		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, "LossAccepted"},
+		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, "more than was accepted would be lost"},
+		{"one is silent", func(w *world) { w.silence(1) }, refused, "c1-1 does not answer, and may be a primary that still writes"},
+		{"one has no Pod", func(w *world) { w.lose(1) }, refused, "c1-1 does not answer, and may be"},
+		{"a server hangs", func(w *world) { w.hang(1) }, refused, "c1-1 does not answer, and may be"},
+		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, "it closes by itself"},
+		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, "is not followed: c1-2 cannot write"},
+		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, "are not this Cluster's own"},
+		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, waits, "waiting until the lease is released"},
+		{"the facts are old", func(w *world) { w.Fresh = false }, waits, ""},
+		{"all vouch for a holder that has no volume any more", func(w *world) {
+			w.Lease.Holder, w.Lease.Unchanged = "c1-4/pod-4", api.PrimaryLeaseTTL
+			for n := range w.Instances {
+				w.Instances[n].Report.Lease.Vouching = true
+			}
+		}, waits, "nobody vouches"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			w := split().accepting("c1-2", "3:1")
+			tc.change(w)
+			d := Decide(w.Snapshot)
+			says(t, d, tc.says)
+			cleared := slices.Contains(actions(d), "clear accept-loss c1")
+			if tr := d.Status.PrimaryTransition; (tr != nil) != (tc.ends == followed) || cleared == (tc.ends == waits) {
+				t.Errorf("transition %+v, actions %q", tr, actions(d))
+			}
+		})
+	}
+}
+
+func TestNobodyStaysMarkedByOneThatCouldNotTakeTheRoleAfterALostStatus(t *testing.T) {
+	w := split().accepting("c1-2", "3:1")
+	w.then(Decide(w.Snapshot)).lose(2)
+	if st := Decide(w.Snapshot).Status; st.PrimaryTransition != nil || len(st.DivergedInstances) > 0 {
+		t.Errorf("transition %+v, diverged %v", st.PrimaryTransition, st.DivergedInstances)
 	}
 }

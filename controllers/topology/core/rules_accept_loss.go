@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // lossAccepted follows a person who named an instance and what may be lost by promoting it. That lifts the bounds
@@ -20,17 +22,12 @@ func (p *pass) lossAccepted() bool {
 	}
 	to, accepted, problem := p.readAcceptance(text)
 	v := p.evidence(p.primary())
+	if problem == "" {
+		problem = p.needless(v)
+	}
 	switch {
 	case problem != "":
-	case p.asleep():
-		problem = "the Cluster is hibernated"
-	case v.state == healthy && p.pending() == nil:
-		problem = "the primary is writable, so that nothing need be lost; write status.targetPrimary for a switchover"
-	case v.state != failing && (v.state != stuck || p.patience() > 0):
-		// It may be alive. It will come back, or be known to have failed.
-		return false
-	case p.pending() != nil && p.s.Lease.HeldBy(p.pending().To):
-		// Whoever takes the role finishes, or is made to give the lease back.
+	case p.unsettled(v) != "":
 		return false
 	case !p.s.Lease.Free():
 		p.failingSinceNow()
@@ -47,6 +44,74 @@ func (p *pass) lossAccepted() bool {
 			return true
 		}
 	}
+	return p.answer(text, to, accepted, problem)
+}
+
+// lossAcceptedWithoutStatus does the same where the status names no primary. Nothing tells who was the primary, or whom it knew, so
+// the word of the others does not show that it has stopped: each instance must say that of itself.
+func (p *pass) lossAcceptedWithoutStatus() bool {
+	text, there := p.c.Annotations[api.AnnotationAcceptLoss]
+	if !there {
+		return false
+	}
+	to, accepted, problem := p.readAcceptance(text)
+	switch {
+	case problem != "":
+	case !p.s.Lease.Free() || p.vouched():
+		p.block(api.ReasonLeaseHeld, "the status names no primary; %s is to be promoted with an accepted loss; waiting until the lease is released, or has expired and nobody vouches for its holder", to)
+		p.recheck(max(p.s.Lease.Remaining(), time.Second))
+		return true
+	case !p.s.Fresh:
+		p.d.Refresh = true
+		return true
+	default:
+		if problem = p.mayWrite(); problem == "" {
+			problem = p.acceptable(to, accepted)
+		}
+	}
+	return p.answer(text, to, accepted, problem)
+}
+
+// needless says why there is no loss to accept, as it stands with the primary; empty when there may be.
+func (p *pass) needless(v verdict) string {
+	switch {
+	case p.asleep():
+		return "the Cluster is hibernated"
+	case v.state == healthy && p.pending() == nil:
+		return fmt.Sprintf("the primary is writable, so that nothing need be lost; kubectl cnmsql promote %s INSTANCE asks for a switchover", p.c.Name)
+	}
+	return ""
+}
+
+// unsettled says what has to end, one way or the other, before an accepted loss is looked at; empty for nothing.
+func (p *pass) unsettled(v verdict) string {
+	switch t := p.pending(); {
+	case v.state != failing && (v.state != stuck || p.patience() > 0):
+		// It may be alive. It will come back, or be known to have failed.
+		return joinWhy("the primary "+p.st.CurrentPrimary+" is not known to have failed", v.why)
+	case t != nil && p.s.Lease.HeldBy(t.To):
+		// Whoever takes the role finishes, or is made to give the lease back.
+		return t.To + " is taking the role"
+	}
+	return ""
+}
+
+// mayWrite names an instance that does not show that its server takes no writes; empty when all do.
+func (p *pass) mayWrite() string {
+	for _, name := range p.st.InstanceNames {
+		switch i := p.s.instance(name); {
+		case i.running() && i.Report.MySQL.Writable():
+			return name + " is still writable; it closes by itself within a minute"
+		case i.running():
+		case i.Report == nil || i.Report.Server.State == protocol.ServerRunning || i.Report.Server.State == protocol.ServerStopping:
+			return name + " does not answer, and may be a primary that still writes: bring it back; or, if its machine is off for good, delete its volume claims and then its Pod"
+		}
+	}
+	return ""
+}
+
+// answer has the annotation removed, and follows it unless there is a problem. It reports whether it was followed.
+func (p *pass) answer(text, to string, accepted gtid.Set, problem string) bool {
 	p.clear = &Action{Kind: ClearAcceptLoss, Instance: p.c.Name, Value: text, Why: "it was answered"}
 	if problem != "" {
 		p.warn(api.EventAcceptLossRefused, "the annotation %s=%s is not followed: %s", api.AnnotationAcceptLoss, text, problem)
@@ -56,6 +121,11 @@ func (p *pass) lossAccepted() bool {
 	return true
 }
 
+// acceptLoss is the command by which a person is shown a loss, and accepts it.
+func (p *pass) acceptLoss(instance string) string {
+	return "kubectl cnmsql accept-loss " + p.c.Name + " " + instance
+}
+
 // readAcceptance reads "<instance>=<GTID set>".
 func (p *pass) readAcceptance(text string) (to string, accepted gtid.Set, problem string) {
 	to, loss, ok := strings.Cut(text, "=")
@@ -63,8 +133,8 @@ func (p *pass) readAcceptance(text string) (to string, accepted gtid.Set, proble
 	if !ok {
 		return to, accepted, "it must be <instance>=<GTID set>; the set is empty if nothing may be lost"
 	}
-	if p.s.instance(to) == nil || !p.isMember(to) {
-		return to, accepted, fmt.Sprintf("there is no instance %q", to)
+	if problem = p.noInstance(to); problem != "" {
+		return to, accepted, problem
 	}
 	accepted, err := gtid.Parse(loss)
 	if err != nil {
@@ -75,46 +145,22 @@ func (p *pass) readAcceptance(text string) (to string, accepted gtid.Set, proble
 
 // acceptable says why an instance cannot be promoted even so.
 func (p *pass) acceptable(to string, accepted gtid.Set) string {
-	i := p.s.instance(to)
-	if why := p.barredAlone(i); why != "" {
-		return to + " " + why
+	l, problem := p.loss(to)
+	if beyond := l.Lost.Minus(accepted); problem == "" && !beyond.IsEmpty() {
+		return fmt.Sprintf("more than was accepted would be lost: %s; all that would be lost is %s", beyond, l.Lost)
 	}
-	held := i.Report.MySQL.Held()
-	lost := gtid.Set{}
-	if known, problem := p.primaryHistory(); problem == "" {
-		lost = known.Minus(held)
-	}
-	for n := range p.s.Instances {
-		o := &p.s.Instances[n]
-		if o.Name == to || !o.running() || !o.joined() {
-			continue
-		}
-		more := o.Report.MySQL.Held().Minus(held)
-		if again := more.BySource(i.Report.MySQL.ServerUUID); !again.IsEmpty() {
-			return fmt.Sprintf("%s holds transactions that the server of %s committed and lost (%s): their numbers would be given out a second time; name %s, or remove its Pod and its volume claim first", o.Name, to, again, o.Name)
-		}
-		lost = lost.Union(more)
-	}
-	if beyond := lost.Minus(accepted); !beyond.IsEmpty() {
-		return fmt.Sprintf("more than was accepted would be lost: %s; all that would be lost is %s", beyond, lost)
-	}
-	return ""
+	return problem
 }
 
 // promoteWithLoss writes the transition. Who holds more is marked as diverged, so that nobody waits for it and its
 // data stay; the one that was chosen is the truth from now on.
 func (p *pass) promoteWithLoss(to string, accepted gtid.Set) {
-	p.failingSinceNow()
-	chosen := p.s.instance(to).Report.MySQL.Held()
+	if p.st.CurrentPrimary != "" {
+		p.failingSinceNow()
+	}
 	p.st.Divergence = slices.DeleteFunc(p.st.Divergence, func(d api.Divergence) bool { return d.Instance == to })
-	for n := range p.s.Instances {
-		o := &p.s.Instances[n]
-		if o.Name == to || !o.running() || !o.joined() {
-			continue
-		}
-		if more := o.Report.MySQL.Held().Minus(chosen); !more.IsEmpty() {
-			p.remark(o.Name, more)
-		}
+	for _, h := range p.holders(to) {
+		p.remark(h.Instance, to, h.More)
 	}
 	p.keepMarks(p.st.Divergence)
 	p.start(api.TransitionFailover, api.CauseAcceptedLoss, to, "a loss was accepted")

@@ -210,6 +210,10 @@ func (p *pass) failoverRunning() bool {
 	if t.From == "" {
 		// There is no history to elect by; the instances are looked at again.
 		p.st.PrimaryTransition, p.st.TargetPrimary = nil, ""
+		if t.Cause == api.CauseAcceptedLoss {
+			// They were measured by one that did not become the primary, and would keep all others from the role.
+			p.keepMarks(nil)
+		}
 		p.outcome(api.PhaseFailingOver, api.ReasonNoPrimary, "%s could not take the role: %s", t.To, why)
 		p.recheck(0)
 		return true

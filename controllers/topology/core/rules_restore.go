@@ -6,19 +6,27 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 )
 
 // restore finds the primary of a Cluster whose status was lost while its volumes are there. Every instance takes part
 // and must answer: who is silent might be the one. False when the volumes are not all this Cluster's own.
 func (p *pass) restore() bool {
-	names, latest := p.inherited()
-	if len(names) == 0 {
+	if !p.inherit() {
+		if text, there := p.c.Annotations[api.AnnotationAcceptLoss]; there {
+			p.answer(text, "", gtid.Set{}, nothingInherited)
+		}
 		return false
 	}
-	p.st.InstanceNames, p.st.LatestGeneratedNode = names, max(p.st.LatestGeneratedNode, latest)
-	to, problem := p.evident(names)
+	if p.lossAcceptedWithoutStatus() {
+		return true
+	}
+	to, problem := p.evident(p.st.InstanceNames)
 	switch {
 	case problem != "":
+		if p.mayWrite() == "" {
+			problem += "; " + p.acceptLoss("INSTANCE") + " shows what would be lost with one of them, and has it promoted"
+		}
 		p.refuseBootstrap("the status names no primary although the Cluster once had one, and the instances do not show which it is: %s", problem)
 	case !p.s.Lease.Free():
 		p.block(api.ReasonLeaseHeld, "the status names no primary; waiting until the lease is released or expired, to make %s the primary", to)
@@ -31,6 +39,18 @@ func (p *pass) restore() bool {
 		p.outcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted, because the status named no primary", to)
 	}
 	return true
+}
+
+// nothingInherited is why no loss is accepted where there is nobody to choose from.
+const nothingInherited = "the status names no primary, and there are no volume claims, or some are being deleted or are not this Cluster's own"
+
+// inherit makes those that have a volume the instances, and reports whether there are any.
+func (p *pass) inherit() bool {
+	names, latest := p.inherited()
+	if len(names) > 0 {
+		p.st.InstanceNames, p.st.LatestGeneratedNode = names, max(p.st.LatestGeneratedNode, latest)
+	}
+	return len(names) > 0
 }
 
 // inherited are the instances that have a volume with data, by ordinal; none unless all volumes are this Cluster's.

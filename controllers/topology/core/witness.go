@@ -122,8 +122,8 @@ func (p *pass) answeredOutside(e *election, c *candidate) *holdback {
 	}
 	old := p.st.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
-		"%s, and %s may lack what it answered last: %s must come back before %s is promoted, or mysql.semiSync.dataDurability be set to preferred, or the loss be accepted with the annotation %s",
-		p.lapse(), c.name, old, c.name, api.AnnotationAcceptLoss)}
+		"%s, and %s may lack what it answered last: %s must come back before %s is promoted, or mysql.semiSync.dataDurability be set to preferred, or the loss be accepted with %s",
+		p.lapse(), c.name, old, c.name, p.acceptLoss(c.name))}
 }
 
 // lapseLost holds back who lacks some of what the primary committed without acknowledgements.
@@ -253,7 +253,7 @@ func (p *pass) primaryHasMore(e *election, c *candidate) *holdback {
 	}
 	switch left := p.waitLeft(h.bound) - (h.bound - witnessBound); {
 	case p.fenced(old):
-		h.verdict += way + ", or accept the loss with the annotation " + api.AnnotationAcceptLoss
+		h.verdict += way + ", or accept the loss with " + p.acceptLoss(c.name)
 	case p.primary().starting() && left > 0:
 		h.reason, h.left = api.ReasonWitnessesAwaited, left
 		h.verdict += fmt.Sprintf("%s is being started, and waited for up to %d s", old, int(witnessBound.Seconds()))

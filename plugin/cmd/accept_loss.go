@@ -1,0 +1,195 @@
+package cmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+func acceptLossCommand(o Options) *cobra.Command {
+	w, yes := waiting{}, false
+	cmd := &cobra.Command{
+		Use:   "accept-loss [CLUSTER] INSTANCE",
+		Short: "Promote an instance although that loses transactions",
+		Long: "Promote an instance although that loses transactions, where the primary has failed or the status was lost, and nobody can be promoted safely. " +
+			"The instances are asked as by explain; it shows what would be lost, who holds that, and what cannot be known, and asks. " +
+			"Instances that hold more are marked as diverged, and keep their data. Once the instance is the primary it cannot be taken back. " +
+			"Without --wait it is only asked for: the operator looks again, refuses if more would be lost than was shown, and then says why in an event. " +
+			namesInstance + " " + namesCluster,
+		Example:           "  kubectl cnmsql accept-loss demo 2 --wait",
+		Args:              arguments(1, 2),
+		ValidArgsFunction: complete(o),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, cluster, instance, err := instanceOf(cmd.Context(), o, args)
+			if err != nil {
+				return err
+			}
+			a := acceptance{promotion: promotion{request: request{o, c, cluster}, asked: instance}}
+			if err := a.ask(cmd.Context(), yes); err != nil || !w.wait {
+				return err
+			}
+			undo := fmt.Sprintf("kubectl annotate mysql %s %s-, unless the operator has followed it already", a.cluster.Name, api.AnnotationAcceptLoss)
+			return w.until(cmd.Context(), o.Out, undo, a.look)
+		},
+	}
+	w.flags(cmd, "it is the primary, and fail if it is refused", 2*time.Minute)
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	return cmd
+}
+
+// acceptance is a request to promote an instance with a loss.
+type acceptance struct {
+	promotion
+	// shown is the Cluster of which the loss was shown, text the annotation that accepts it.
+	shown *api.Cluster
+	text  string
+}
+
+// ask shows the loss, has it confirmed, and writes the annotation.
+func (a *acceptance) ask(ctx context.Context, yes bool) error {
+	l, err := a.show(ctx)
+	if err != nil {
+		return err
+	}
+	if err := confirm(a.o, yes, "Promote "+a.instance+", and lose this?"); err != nil {
+		return err
+	}
+	a.started, a.text = a.o.Now(), a.instance+"="+l.Lost.String()
+	err = a.annotate(ctx, api.AnnotationAcceptLoss, func(c *api.Cluster, before string) (string, error) {
+		// The operator compares the sets again. It cannot know that they were shown of another failure, or what else was asked for since.
+		was, is := &a.shown.Status, &c.Status
+		if c.UID != a.shown.UID || is.CurrentPrimary != was.CurrentPrimary || is.CurrentPrimaryGeneration != was.CurrentPrimaryGeneration {
+			return "", fmt.Errorf("the primary of %s has changed since the loss was shown: nothing was done; kubectl cnmsql status %s says how it is", c.Name, c.Name)
+		}
+		if before != "" && before != a.shown.Annotations[api.AnnotationAcceptLoss] {
+			return "", fmt.Errorf("somebody has accepted a loss meanwhile (%s): nothing was done", before)
+		}
+		return a.text, nil
+	})
+	if err != nil {
+		return err
+	}
+	a.say("asked for %s as the primary of %s, with this loss", a.instance, a.cluster.Name)
+	return nil
+}
+
+// show asks the instances and says what would be lost; what the operator would not follow is an error.
+func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
+	c, err := a.read(ctx)
+	if err != nil {
+		return l, err
+	}
+	if a.instance, err = resolve(c, a.asked); err != nil {
+		return l, err
+	}
+	s, notes, err := snapshot(ctx, a.o, "", c.Name)
+	if err != nil {
+		return l, err
+	}
+	a.shown = s.Cluster
+	if slices.ContainsFunc(s.Instances, func(i core.Instance) bool { return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked }) {
+		return l, fmt.Errorf("what would be lost cannot be told without asking the instances: %s", strings.Join(notes, "; "))
+	}
+	for _, n := range notes {
+		_, _ = fmt.Fprintf(a.o.Err, "note: %s\n", n)
+	}
+	l, problem := core.LossOf(s, a.instance)
+	if problem != "" {
+		return l, fmt.Errorf("no loss is accepted for %s: %s; nothing was done, and kubectl cnmsql status %s says how it is", a.instance, problem, c.Name)
+	}
+	e := unaided(s)
+	// One that is Blocked sees something else than what is seen from here.
+	if winner := e.Decision.Winner; winner != "" && a.shown.Status.Phase != api.PhaseBlocked {
+		return l, fmt.Errorf("no loss need be accepted: the operator promotes %s by itself; nothing was done, and kubectl cnmsql status %s says how far it is", winner, c.Name)
+	}
+	a.tell(l)
+	if last := len(e.Failover) - 1; last >= 0 && e.Failover[last].Outcome.Winner != "" {
+		a.say("Without this, the rules promote %s if %s: kubectl cnmsql explain %s tells more.", e.Failover[last].Outcome.Winner, e.Failover[last].Assuming, c.Name)
+	}
+	return l, nil
+}
+
+// unaided is what the operator does while no loss is accepted.
+func unaided(s core.Snapshot) core.Explanation {
+	s.Cluster = s.Cluster.DeepCopy()
+	delete(s.Cluster.Annotations, api.AnnotationAcceptLoss)
+	return core.Explain(s)
+}
+
+// tell says what is lost, and what may be.
+func (a *acceptance) tell(l core.Loss) {
+	if l.Lost.IsEmpty() {
+		a.say("No transaction is known that %s lacks.", a.instance)
+	} else {
+		a.say("Promoting %s loses %s", a.instance, counted(l.Lost))
+	}
+	rest := l.Lost
+	for _, h := range l.Holders {
+		a.say("  %s is marked as diverged and keeps its data, with %s", h.Instance, counted(h.More))
+		rest = rest.Minus(h.More)
+	}
+	if !rest.IsEmpty() {
+		a.say("  On nobody who answers, and known from what was recorded of the primary, %s", counted(rest))
+	}
+	primary := a.shown.Status.CurrentPrimary
+	for _, name := range l.Unread {
+		if name == primary {
+			a.say("The server of the primary %s does not answer: what it committed since it was last recorded is not known, and is lost too unless %s has it.", name, a.instance)
+		} else {
+			a.say("The server of %s does not answer: it may hold more, and that is lost too.", name)
+		}
+	}
+	if len(l.Unread) > 0 {
+		a.say("Who comes back with more is marked as diverged then, and keeps its data.")
+	}
+	if primary == "" {
+		a.say("The status names no primary: which of these transactions a client was told of is not known.")
+	}
+	if before := a.shown.Annotations[api.AnnotationAcceptLoss]; before != "" {
+		a.say("This replaces a loss that was accepted before and is not answered yet: %s", before)
+	}
+}
+
+// counted is a set with how many it holds, for the end of a sentence.
+func counted(s gtid.Set) string {
+	if s.Count() == 1 {
+		return "1 transaction: " + s.String()
+	}
+	return fmt.Sprintf("%d transactions: %s", s.Count(), s)
+}
+
+// look tells whether the instance is the primary, and how it stands. The operator writes the transition before it removes the
+// annotation: where neither is, it was not followed.
+func (a *acceptance) look(ctx context.Context) (done bool, how string, err error) {
+	c, err := a.read(ctx)
+	if err != nil {
+		return false, "", err
+	}
+	st, t := &c.Status, c.Status.PendingTransition()
+	promoted := st.CurrentPrimaryGeneration > a.shown.Status.CurrentPrimaryGeneration
+	switch {
+	case promoted && st.CurrentPrimary != a.instance:
+		return false, "", fmt.Errorf("%s did not become the primary: %s did", a.instance, st.CurrentPrimary)
+	case promoted && !a.serves(ctx, c):
+		return false, a.instance + " has the role, and is about to accept writes", nil
+	case promoted:
+		return true, fmt.Sprintf("%s is the primary of %s (generation %d)", a.instance, c.Name, st.CurrentPrimaryGeneration), nil
+	case t != nil && t.To == a.instance:
+		return false, a.instance + " is being promoted", nil
+	case c.Annotations[api.AnnotationAcceptLoss] == a.text:
+		return false, "the operator has not answered yet: " + cmp.Or(st.PhaseReason, "it says nothing"), nil
+	}
+	if why := a.told(ctx, c, api.EventAcceptLossRefused); why != "" {
+		return false, "", fmt.Errorf("the operator refused it: %s", why)
+	}
+	return false, "", fmt.Errorf("%s did not become the primary: the operator refused it, somebody took it back, or it could not take the role; kubectl describe mysql %s may tell more", a.instance, c.Name)
+}
