@@ -102,6 +102,7 @@ func onAClusterOfTwo(t *testing.T) {
 		{"a replica with damaged data is named, left alone, and made anew when a person asks for it", aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt},
 		{"a restart moves the role before it takes the primary's Pod", aRestartMovesTheRoleBeforeItTakesThePrimarysPod},
 		{"a primary that is cut off stops before another begins", aPrimaryThatIsCutOffStopsBeforeAnotherBegins},
+		{"a loss that a person accepts is followed", aLossThatAPersonAcceptsIsFollowed},
 	} {
 		if !t.Run(d.name, func(t *testing.T) { d.test(t, e, key) }) {
 			logStatus(t, e, key)

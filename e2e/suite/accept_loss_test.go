@@ -1,0 +1,44 @@
+package suite
+
+import (
+	"testing"
+
+	. "github.com/onsi/gomega"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// It takes over a Cluster of two whose former primary went on while it was cut off: each instance holds what the other does not.
+// Without the primary nobody is promoted, until a person gives up what that has. It is kept there all the same.
+func aLossThatAPersonAcceptsIsFollowed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	g := NewWithT(t)
+	before := status(t, e, key).Status
+	old, chosen := before.CurrentPrimary, replica(t, e, key)
+	run := func(name, statement string) error { return e.SQL(t.Context(), named(key, name), key.Name, statement) }
+	diverged := func() []string { return status(t, e, key).Status.DivergedInstances }
+	g.Eventually(diverged, readyWithin, "200ms").Should(ConsistOf(chosen))
+	must(t, run(old, "CREATE DATABASE given_up"))
+	_, err := e.Plugin(t.Context(), key.Namespace, "accept-loss", key.Name, chosen, "--yes")
+	g.Expect(err).To(MatchError(ContainSubstring("the primary is writable")))
+
+	plugin(t, e, key, "fence", "on", key.Name, old, "--wait")
+	g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseBlocked))
+	out := plugin(t, e, key, "accept-loss", key.Name, chosen, "--yes", "--wait")
+	t.Log(out)
+	g.Expect(out).To(And(
+		ContainSubstring("Promoting "+chosen+" loses "), ContainSubstring(before.CurrentPrimaryServerUUID),
+		ContainSubstring("the primary "+old+" does not answer"), ContainSubstring(chosen+" is the primary")))
+	plugin(t, e, key, "fence", "off", key.Name, old)
+	must(t, run(chosen, "CREATE DATABASE afterwards"))
+
+	g.Eventually(diverged, readyWithin, "200ms").Should(ConsistOf(old))
+	must(t, run(old, "USE given_up"))
+	g.Expect(run(chosen, "USE given_up")).To(MatchError(ContainSubstring("Unknown database")))
+	g.Expect(run(old, "USE afterwards")).To(MatchError(ContainSubstring("Unknown database")))
+	c := status(t, e, key)
+	g.Expect(c.Annotations).NotTo(HaveKey(api.AnnotationAcceptLoss))
+	g.Expect(c.Status.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration + 1))
+	g.Expect(events(t, e, key)).To(ContainSubstring(api.EventLossAccepted + ": " + chosen))
+}
