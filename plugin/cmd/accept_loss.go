@@ -138,7 +138,7 @@ func (a *acceptance) tell(l core.Loss) {
 		rest = rest.Minus(h.More)
 	}
 	if !rest.IsEmpty() {
-		a.say("  On nobody who answers, and known from what was recorded of the primary, %s", counted(rest))
+		a.say("  On nobody who answers, and known from what was recorded in the status, %s", counted(rest))
 	}
 	primary := a.shown.Status.CurrentPrimary
 	for _, name := range l.Unread {

@@ -82,7 +82,7 @@ func TestTheLossThatIsShownIsTheOneThatIsAccepted(t *testing.T) {
 		"another holds more": {func(*live) {}, all, []string{
 			"Promoting c1-2 loses 12 transactions: " + all,
 			"c1-3 is marked as diverged and keeps its data, with 7 transactions: " + sourceA + ":91-95," + sourceC + ":1-2",
-			"recorded of the primary, 5 transactions: " + sourceA + ":96-100",
+			"recorded in the status, 5 transactions: " + sourceA + ":96-100",
 			"the primary c1-1 does not answer: what it committed since it was last recorded is not known",
 		}},
 		"another is silent": {func(l *live) { l.silence("c1-3") }, sourceA + ":91-100", []string{"c1-3 does not answer: it may hold more"}},

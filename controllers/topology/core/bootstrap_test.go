@@ -69,7 +69,7 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 	}
 }
 
-// A namespace is restored, and the Cluster comes before its volume claims.
+// A Cluster is restored without its status and its volumes, or applied again from an export.
 func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 	for name, annotations := range map[string]map[string]string{
 		"a whole record": {api.AnnotationLastFailover: "2020-01-02T03:04:05Z", api.AnnotationLastFailoverTarget: "c1-2", api.AnnotationLastFailoverGeneration: "4"},
@@ -78,6 +78,8 @@ func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := fresh()
 			w.Cluster.Annotations = annotations
+			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1", Former: true}}}}
+			w.then(Decide(w.Snapshot)).Instances = nil
 			d := Decide(w.Snapshot)
 			does(t, d)
 			says(t, d, "BootstrapRefused: the annotations tell of a failover")
@@ -85,7 +87,11 @@ func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 				says(t, d, " "+key+"-")
 			}
 			w.then(d).Cluster.Annotations = nil
-			does(t, Decide(w.Snapshot), "create volumes c1-1")
+			d = Decide(w.Snapshot)
+			does(t, d, "create volumes c1-1")
+			if d.Status.LastFailoverTimestamp != nil {
+				t.Error("the new Cluster remembers a failover of the earlier one")
+			}
 		})
 	}
 }

@@ -36,12 +36,13 @@ func (r *FailoverRecord) Annotations() map[string]*string {
 	return all
 }
 
-// beats tells that a record is of a later failover than another: a later generation, then a later instant.
-func (r *FailoverRecord) beats(other *FailoverRecord) bool {
+// beats tells that a record is of a later failover than another: a later generation, then a later instant. A generation beyond
+// the present one was counted before the status was lost, and says nothing of the order.
+func (r *FailoverRecord) beats(other *FailoverRecord, present int64) bool {
 	switch {
 	case r == nil || other == nil:
 		return r != nil
-	case r.Generation != other.Generation:
+	case r.Generation != other.Generation && max(r.Generation, other.Generation) <= present:
 		return r.Generation > other.Generation
 	}
 	return r.At.After(other.At)
@@ -58,9 +59,9 @@ type memory struct {
 // history reads both copies, each alone, and makes them one. A copy that cannot be read gives way to the other, and
 // that is told; where neither of two can be read, nothing is changed and nothing is known.
 //
-// Without a primary and without instances the annotations are all that is left of a Cluster: they stay as they are, for a person to remove.
+// Without a primary the annotations may be all that is left of a Cluster: they stay as they are, for a person to remove.
 func (p *pass) history() {
-	if p.st.CurrentPrimary == "" && len(p.s.Instances) == 0 {
+	if p.st.CurrentPrimary == "" {
 		return
 	}
 	status, annotations := p.statusMemory(), p.annotationMemory()
@@ -74,7 +75,7 @@ func (p *pass) history() {
 		}
 	}
 	p.last = status.record
-	if annotations.record.beats(status.record) {
+	if annotations.record.beats(status.record, p.st.CurrentPrimaryGeneration) {
 		p.last = annotations.record
 	}
 	p.keepHistory()

@@ -49,7 +49,7 @@ func (p *pass) unrestorable() string {
 	case !p.inherit():
 		return nothingInherited
 	}
-	return p.mayWrite()
+	return p.whoMayWrite()
 }
 
 // noInstance says that a name is none of the Cluster's instances; empty when it is one.
@@ -73,8 +73,19 @@ func (p *pass) loss(to string) (l Loss, problem string) {
 		}
 		l.Lost = l.Lost.Union(h.More)
 	}
-	l.Unread = p.names(func(o *Instance) bool { return p.isMember(o.Name) && (!o.running() || !o.joined()) })
+	l.Unread = p.notRead()
+	if p.st.CurrentPrimary == "" {
+		// Any of them may have been the primary.
+		for _, name := range l.Unread {
+			l.Lost = l.Lost.Union(p.lastRecorded(name).Minus(i.Report.MySQL.Held()))
+		}
+	}
 	return l, ""
+}
+
+// notRead are the instances of whose data nothing was read.
+func (p *pass) notRead() []string {
+	return p.names(func(i *Instance) bool { return p.isMember(i.Name) && (!i.running() || !i.joined()) })
 }
 
 // holders are those who answer and hold what this instance does not.

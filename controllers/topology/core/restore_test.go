@@ -152,6 +152,18 @@ func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.
 	}{
 		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, "LossAccepted"},
 		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, "more than was accepted would be lost"},
+		{"a server that is down was recorded with more", func(w *world) {
+			st := &w.crash(1).Cluster.Status
+			st.InstanceNames, st.GTIDExecutedByInstance = []string{"c1-1", "c1-2", "c1-3"}, map[string]string{"c1-1": set("1:1-101").String()}
+		}, refused, "more than was accepted would be lost"},
+		{"one goes on by the word of the others", func(w *world) {
+			w.Lease.Holder, w.Lease.Unchanged = "c1-1/pod-1", api.PrimaryLeaseTTL
+			w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false
+			for n := range w.Instances {
+				w.Instances[n].Report.Lease.Vouching = true
+			}
+		}, refused, "once it is fenced"},
+		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, "being deleted (c1-1), which go after their Pod"},
 		{"one is silent", func(w *world) { w.silence(1) }, refused, "c1-1 does not answer, and may be a primary that still writes"},
 		{"one has no Pod", func(w *world) { w.lose(1) }, refused, "c1-1 does not answer, and may be"},
 		{"a server hangs", func(w *world) { w.hang(1) }, refused, "c1-1 does not answer, and may be"},

@@ -57,6 +57,9 @@ func (p *pass) lossAcceptedWithoutStatus() bool {
 	to, accepted, problem := p.readAcceptance(text)
 	switch {
 	case problem != "":
+	case p.s.Lease.Free() && p.whoMayWrite() != "" && p.vouched():
+		// It may go on by the word of the others for as long as it is cut off.
+		problem = p.whoMayWrite()
 	case !p.s.Lease.Free() || p.vouched():
 		p.block(api.ReasonLeaseHeld, "the status names no primary; %s is to be promoted with an accepted loss; waiting until the lease is released, or has expired and nobody vouches for its holder", to)
 		p.recheck(max(p.s.Lease.Remaining(), time.Second))
@@ -65,7 +68,7 @@ func (p *pass) lossAcceptedWithoutStatus() bool {
 		p.d.Refresh = true
 		return true
 	default:
-		if problem = p.mayWrite(); problem == "" {
+		if problem = p.whoMayWrite(); problem == "" {
 			problem = p.acceptable(to, accepted)
 		}
 	}
@@ -96,15 +99,15 @@ func (p *pass) unsettled(v verdict) string {
 	return ""
 }
 
-// mayWrite names an instance that does not show that its server takes no writes; empty when all do.
-func (p *pass) mayWrite() string {
+// whoMayWrite names an instance that does not show that its server takes no writes; empty when all do.
+func (p *pass) whoMayWrite() string {
 	for _, name := range p.st.InstanceNames {
 		switch i := p.s.instance(name); {
 		case i.running() && i.Report.MySQL.Writable():
-			return name + " is still writable; it closes by itself within a minute"
+			return name + " is still writable; it closes by itself within a minute, or once it is fenced where it does not reach the API server"
 		case i.running():
 		case i.Report == nil || i.Report.Server.State == protocol.ServerRunning || i.Report.Server.State == protocol.ServerStopping:
-			return name + " does not answer, and may be a primary that still writes: bring it back; or, if its machine is off for good, delete its volume claims and then its Pod"
+			return name + " does not answer, and may be a primary that still writes: bring it back; or, if its machine is off for good, delete its volume claims and then its node"
 		}
 	}
 	return ""
@@ -112,13 +115,22 @@ func (p *pass) mayWrite() string {
 
 // answer has the annotation removed, and follows it unless there is a problem. It reports whether it was followed.
 func (p *pass) answer(text, to string, accepted gtid.Set, problem string) bool {
-	p.clear = &Action{Kind: ClearAcceptLoss, Instance: p.c.Name, Value: text, Why: "it was answered"}
 	if problem != "" {
-		p.warn(api.EventAcceptLossRefused, "the annotation %s=%s is not followed: %s", api.AnnotationAcceptLoss, text, problem)
+		p.refuseLoss(text, problem)
 		return false
 	}
+	p.answered(text)
 	p.promoteWithLoss(to, accepted)
 	return true
+}
+
+func (p *pass) refuseLoss(text, why string) {
+	p.answered(text)
+	p.warn(api.EventAcceptLossRefused, "the annotation %s=%s is not followed: %s", api.AnnotationAcceptLoss, text, why)
+}
+
+func (p *pass) answered(text string) {
+	p.clear = &Action{Kind: ClearAcceptLoss, Instance: p.c.Name, Value: text, Why: "it was answered"}
 }
 
 // acceptLoss is the command by which a person is shown a loss, and accepts it.

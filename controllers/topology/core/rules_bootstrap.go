@@ -41,7 +41,7 @@ func (p *pass) statusLost() bool {
 		return true
 	}
 	if keys := p.historyAnnotations(); len(keys) > 0 {
-		p.refuseBootstrap("the annotations tell of a failover, so that this Cluster once had data, and there is no volume; restore its volume claims, or to begin with an empty server: kubectl annotate mysql %s -n %s %s-", p.c.Name, p.c.Namespace, strings.Join(keys, "- "))
+		p.refuseBootstrap("the annotations tell of a failover, so that this Cluster once had data, and there is no volume; to begin with an empty server, into which a dump can be loaded: kubectl annotate mysql %s -n %s %s-", p.c.Name, p.c.Namespace, strings.Join(keys, "- "))
 		return true
 	}
 	return false

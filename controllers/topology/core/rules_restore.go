@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
 )
 
 // restore finds the primary of a Cluster whose status was lost while its volumes are there. Every instance takes part
@@ -14,9 +13,13 @@ import (
 func (p *pass) restore() bool {
 	if !p.inherit() {
 		if text, there := p.c.Annotations[api.AnnotationAcceptLoss]; there {
-			p.answer(text, "", gtid.Set{}, nothingInherited)
+			p.refuseLoss(text, nothingInherited)
 		}
-		return false
+		going := p.ownClaimsGoing()
+		if len(going) > 0 {
+			p.refuseBootstrap("the status names no primary; waiting for volume claims that are being deleted (%s), which go after their Pod, and that of a machine which is off goes with kubectl delete node; keep the others", strings.Join(going, ", "))
+		}
+		return len(going) > 0
 	}
 	if p.lossAcceptedWithoutStatus() {
 		return true
@@ -24,7 +27,7 @@ func (p *pass) restore() bool {
 	to, problem := p.evident(p.st.InstanceNames)
 	switch {
 	case problem != "":
-		if p.mayWrite() == "" {
+		if p.whoMayWrite() == "" && len(p.notRead()) == 0 {
 			problem += "; " + p.acceptLoss("INSTANCE") + " shows what would be lost with one of them, and has it promoted"
 		}
 		p.refuseBootstrap("the status names no primary although the Cluster once had one, and the instances do not show which it is: %s", problem)
@@ -43,6 +46,28 @@ func (p *pass) restore() bool {
 
 // nothingInherited is why no loss is accepted where there is nobody to choose from.
 const nothingInherited = "the status names no primary, and there are no volume claims, or some are being deleted or are not this Cluster's own"
+
+// ownClaimsGoing are the claims that are being deleted, where others stay and all are this Cluster's own: these have the data.
+func (p *pass) ownClaimsGoing() []string {
+	var going []string
+	stays := false
+	for _, i := range p.s.Instances {
+		for _, v := range i.Volumes {
+			switch {
+			case !v.Ours:
+				return nil
+			case v.Terminating:
+				going = append(going, v.Name)
+			default:
+				stays = true
+			}
+		}
+	}
+	if !stays {
+		return nil
+	}
+	return going
+}
 
 // inherit makes those that have a volume the instances, and reports whether there are any.
 func (p *pass) inherit() bool {
