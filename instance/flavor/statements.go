@@ -134,9 +134,11 @@ func SetGlobal(variable, value string) string {
 	return "SET GLOBAL " + Identifier(variable) + " = " + value
 }
 
+var escapes = strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`, "\n", `\n`, "\r", `\r`, "\x1a", `\Z`)
+
 // Quote returns text as a string literal. It is exact for any text in a session without NO_BACKSLASH_ESCAPES.
 func Quote(text string) string {
-	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`, "\n", `\n`, "\r", `\r`, "\x1a", `\Z`).Replace(text) + "'"
+	return "'" + escapes.Replace(text) + "'"
 }
 
 // Identifier returns name as a quoted identifier.

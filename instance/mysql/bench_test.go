@@ -18,3 +18,13 @@ func BenchmarkHeartbeat(b *testing.B) {
 		must(b, err)
 	}, p.a, p.b)
 }
+
+// BenchmarkRead is what a manager does before each step of a change of primary. It needs a real server.
+func BenchmarkRead(b *testing.B) {
+	p := newPair(b)
+	p.semiSync(b)
+	mysqltest.Measure(b, func() {
+		_, err := p.b.SQL.Read(b.Context())
+		must(b, err)
+	}, p.b)
+}

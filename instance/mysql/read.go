@@ -18,7 +18,7 @@ import (
 // never stands for a time that has not come, in microseconds.
 const never = "4611686018427387903"
 
-// readFacts is one round trip. What was executed is read before what was received: a transaction that is
+// readFacts begins the one round trip. What was executed is read before what was received: a transaction that is
 // applied in between is then in one of them at least.
 const readFacts = `SELECT @@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
  @@global.gtid_executed AS executed, @@global.gtid_purged AS purged;
@@ -29,9 +29,9 @@ SELECT SERVICE_STATE AS state, RECEIVED_TRANSACTION_SET AS received, COUNT_RECEI
   COALESCE(TIMESTAMPDIFF(MICROSECOND, NULLIF(LAST_QUEUED_TRANSACTION_END_QUEUE_TIMESTAMP, 0), NOW(6)), ` + never + `),
   COALESCE(TIMESTAMPDIFF(MICROSECOND, NULLIF(QUEUEING_TRANSACTION_START_QUEUE_TIMESTAMP, 0), NOW(6)), ` + never + `)) AS age
  FROM performance_schema.replication_connection_status WHERE CHANNEL_NAME = '';
-` + flavor.ShowReplicaStatus + `;
-SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl\_semi\_sync\_%' OR Variable_name IN ('` + syncBinlog + `', '` + flushLog + `', '` + syncRelayLog + `');
-SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl\_semi\_sync\_%'`
+` + flavor.ShowReplicaStatus
+
+const readSemiSyncStatus = `SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl\_semi\_sync\_%'`
 
 // Read reads all facts, in one round trip, and in another who acknowledges besides the instances, where commits wait for that. A GTID
 // set that cannot be parsed is an error. The stamps of the heartbeat are in none of the sets.
@@ -45,12 +45,16 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, err := s.reader.QueryContext(ctx, readFacts)
-	if err != nil {
-		return nil, fmt.Errorf("reading the facts: %w", err)
-	}
-	defer rows.Close()
-	m, err := s.readAll(rows, dialect.SemiSync)
+	n := dialect.SemiSync
+	names := []string{n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount, n.SourceTimeout, syncBinlog, flushLog, syncRelayLog}
+	m, err := withVariables(n, names, func(variables string) (*protocol.MySQL, error) {
+		rows, err := s.reader.QueryContext(ctx, readFacts+"; "+variables+"; "+readSemiSyncStatus)
+		if err != nil {
+			return nil, err
+		}
+		defer rows.Close()
+		return s.readAll(rows, n)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("reading the facts: %w", err)
 	}

@@ -23,7 +23,7 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		return err
 	}
 	n := dialect.SemiSync
-	now, err := s.variables(ctx, n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount)
+	now, err := s.variables(ctx, n, n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error)
 	defer rows.Close()
 	status, err := pairs(rows)
 	if err != nil {
-		return a, err
+		return a, fmt.Errorf("reading the acknowledgements: %w", err)
 	}
 	for name, text := range status {
 		count, err := strconv.ParseUint(text, 10, 64)
@@ -135,7 +135,7 @@ func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayL
 		want[syncRelayLog] = "1"
 	}
 	names := slices.Sorted(maps.Keys(want))
-	now, err := s.variables(ctx, names...)
+	now, err := s.variables(ctx, dialect.SemiSync, names...)
 	if err != nil {
 		return err
 	}

@@ -5,18 +5,16 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
 
 	driver "github.com/go-sql-driver/mysql"
-
-	"cnmsql.co/operator/instance/flavor"
 )
 
 // Error numbers of the server that a caller here has to know.
 const (
-	errSyntax        = 1064
-	errUnknownThread = 1094
-	errRestartFailed = 3707 // after CLONE: shut down, to be started by somebody else
+	errSyntax          = 1064
+	errUnknownThread   = 1094
+	errUnknownVariable = 1193
+	errRestartFailed   = 3707 // after CLONE: shut down, to be started by somebody else
 )
 
 // Execute runs one statement. Its text is in no error.
@@ -61,41 +59,16 @@ func number(err error) uint16 {
 	return 0
 }
 
-// variables reads global variables; those that the server does not have are absent.
-func (s *Server) variables(ctx context.Context, names ...string) (map[string]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
-	defer cancel()
-	if err := s.endUnanswered(ctx); err != nil {
-		return nil, err
-	}
-	var list strings.Builder
-	for i, n := range names {
-		if i > 0 {
-			list.WriteString(",")
-		}
-		list.WriteString(flavor.Quote(n))
-	}
-	rows, err := s.db.QueryContext(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ("+list.String()+")")
-	if err != nil {
-		return nil, fmt.Errorf("reading variables: %w", err)
-	}
-	defer rows.Close()
-	return pairs(rows)
-}
-
 func pairs(rows *sql.Rows) (map[string]string, error) {
 	out := map[string]string{}
 	for rows.Next() {
 		var name, value string
 		if err := rows.Scan(&name, &value); err != nil {
-			return nil, fmt.Errorf("reading variables: %w", err)
+			return nil, err
 		}
 		out[name] = value
 	}
-	if err := rows.Err(); err != nil {
-		return nil, fmt.Errorf("reading variables: %w", err)
-	}
-	return out, nil
+	return out, rows.Err()
 }
 
 // row reads the present row by column names; NULL is absent.

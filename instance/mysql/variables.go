@@ -1,0 +1,52 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// variables reads global variables that are numbers, or switch a side of semi-synchronous replication; those that the server does
+// not have are absent.
+func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...string) (map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	if err := s.endUnanswered(ctx); err != nil {
+		return nil, err
+	}
+	values, err := withVariables(n, names, func(statement string) (map[string]string, error) {
+		rows, err := s.db.QueryContext(ctx, statement)
+		if err != nil {
+			return nil, err
+		}
+		defer rows.Close()
+		return pairs(rows)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading variables: %w", err)
+	}
+	return values, nil
+}
+
+// withVariables gives read a statement whose rows are such variables, as SHOW VARIABLES has them. It asks for them by name: to show
+// some, the server first collects all of its many hundreds, which doubles its work for a Read (BenchmarkRead),
+// and clients wait for several of these in a change of primary. A name that the server does not have fails the whole, though:
+// then they are shown after all.
+func withVariables[T any](n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
+	var quoted, rows []string
+	for _, name := range names {
+		value := "CAST(@@global." + name + " AS CHAR)"
+		if name == n.SourceEnabled || name == n.ReplicaEnabled {
+			value = "IF(@@global." + name + ", 'ON', 'OFF')"
+		}
+		quoted = append(quoted, flavor.Quote(name))
+		rows = append(rows, "SELECT "+flavor.Quote(name)+" AS Variable_name, "+value+" AS Value")
+	}
+	result, err := read(strings.Join(rows, " UNION ALL "))
+	if number(err) == errUnknownVariable {
+		return read("SHOW GLOBAL VARIABLES WHERE Variable_name IN (" + strings.Join(quoted, ", ") + ")")
+	}
+	return result, err
+}
