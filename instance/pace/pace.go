@@ -44,8 +44,8 @@ const (
 	RoutesLag = 3 * time.Second
 	// ServeOn is how long a primary whose role is moved goes on for the clients that it has, from when it first sees that.
 	// Meanwhile new ones are led away, and each kube-proxy begins the second in which it changes its node no more. The new
-	// primary should be there when that second is over: this leaves 0.55 s of it for the handover and for the news of it.
-	ServeOn = 450 * time.Millisecond
+	// primary should be there when that second is over: this leaves 0.45 s of it for the handover and for the news of it.
+	ServeOn = 550 * time.Millisecond
 	// ReassertPause is between two openings of a server that somebody else made read-only, where the Cluster names no
 	// minimum time between failovers. ClockError is how far in the future the record of the last may lie and still count.
 	ReassertPause = 5 * time.Minute
