@@ -190,6 +190,19 @@ type ClusterStatus struct {
 	// +optional
 	Certificates *CertificatesStatus `json:"certificates,omitempty"`
 
+	// ContinuousArchiving is the state of the binary log archive.
+	// +optional
+	ContinuousArchiving *ContinuousArchivingStatus `json:"continuousArchiving,omitempty"`
+	// Backup summarizes the backups and the recoverable window.
+	// +optional
+	Backup *ClusterBackupStatus `json:"backup,omitempty"`
+	// LastRetentionRunTime is when the retention policy was last applied to the store.
+	// +optional
+	LastRetentionRunTime *metav1.Time `json:"lastRetentionRunTime,omitempty"`
+	// Recovery records what this Cluster was recovered from.
+	// +optional
+	Recovery *RecoveryStatus `json:"recovery,omitempty"`
+
 	// Phase is the state of the whole in one word. Ready: a writable primary and all instances. Degraded: something is
 	// missing. Provisioning: instances are being made. Switchover and FailingOver: the primary is being changed. Blocked: a person must decide,
 	// or wait for what the reason names. Hibernated, Deleting.

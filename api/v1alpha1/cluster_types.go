@@ -140,6 +140,17 @@ type ClusterSpec struct {
 	// +optional
 	Bootstrap *BootstrapConfiguration `json:"bootstrap,omitempty"`
 
+	// Backup is where and how the Cluster is backed up. Default: no backups.
+	// +optional
+	Backup *BackupConfiguration `json:"backup,omitempty"`
+
+	// ExternalClusters are the stores of other Clusters, for bootstrap.recovery.source.
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	ExternalClusters []ExternalCluster `json:"externalClusters,omitempty"`
+
 	// RootPasswordSecret names an existing Secret whose key "password" is root's password. It is given to the
 	// server when the first instance is initialised; what the Secret says later, or another one named here, changes no
 	// password: ALTER USER does, on the primary. Default: a generated one, <cluster>-root.

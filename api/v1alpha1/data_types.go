@@ -30,6 +30,9 @@ type BootstrapConfiguration struct {
 	// InitDB makes a new, empty server.
 	// +optional
 	InitDB *InitDBConfiguration `json:"initdb,omitempty"`
+	// Recovery restores a backup and replays archived binary logs. It excludes initdb.
+	// +optional
+	Recovery *RecoveryConfiguration `json:"recovery,omitempty"`
 }
 
 // InitDBConfiguration is what a new server contains.

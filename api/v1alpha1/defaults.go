@@ -101,7 +101,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	orDefault(&s.ImagePullPolicy, was.ImagePullPolicy)
 	orDefault(&s.MySQL.BinlogFormat, was.MySQL.BinlogFormat)
 	orDefault(&s.Replication.Mode, was.Replication.Mode)
-	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" {
+	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" && c.Recovery() == nil {
 		c.defaultDatabase(b.InitDB.Database)
 	}
 }

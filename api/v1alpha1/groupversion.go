@@ -11,7 +11,7 @@ var GroupVersion = schema.GroupVersion{Group: "mysql.cnmsql.co", Version: "v1alp
 
 // AddToScheme registers the kinds of this package with a scheme.
 func AddToScheme(s *runtime.Scheme) error {
-	s.AddKnownTypes(GroupVersion, &Cluster{}, &ClusterList{})
+	s.AddKnownTypes(GroupVersion, &Cluster{}, &ClusterList{}, &Backup{}, &BackupList{}, &ScheduledBackup{}, &ScheduledBackupList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
 }

@@ -222,6 +222,9 @@ func (c *Cluster) AppSecretName() string {
 	if b := c.Spec.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Secret != nil && b.InitDB.Secret.Name != "" {
 		return b.InitDB.Secret.Name
 	}
+	if r := c.Recovery(); r != nil && r.Secret != nil && r.Secret.Name != "" {
+		return r.Secret.Name
+	}
 	return c.Name + "-app"
 }
 

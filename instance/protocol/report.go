@@ -82,6 +82,10 @@ type Report struct {
 	Lease     Lease      `json:"lease"`
 	// Certificates are those in use; absent while there are none, and of a manager that does not tell.
 	Certificates *Certificates `json:"certificates,omitempty"`
+	// Archive is present while archiving is enabled, unless the manager is too old to archive.
+	Archive *Archive `json:"archive,omitempty"`
+	// Recovered is present on the instance whose data came from a backup.
+	Recovered *Recovered `json:"recovered,omitempty"`
 }
 
 // Certificates are fingerprints (pki.Fingerprint) of the certificates that a manager and its server use: those that they have
@@ -227,6 +231,12 @@ const (
 	StepCloning = "cloning"
 	// StepRestarting: the server starts on the data that were copied.
 	StepRestarting = "restarting"
+	// StepPlanning: a recovery reads the store's catalog.
+	StepPlanning = "planning"
+	// StepRestoring: a base backup is downloaded.
+	StepRestoring = "restoring"
+	// StepReplaying: archived transactions are applied.
+	StepReplaying = "replaying"
 )
 
 // Provision is the making of the data directory; absent once it is complete.
@@ -240,6 +250,10 @@ type Provision struct {
 	// Attempts counts the tries, LastError is why the last one failed.
 	Attempts  int32  `json:"attempts,omitempty"`
 	LastError string `json:"lastError,omitempty"`
+	// Cause classifies LastError during a recovery.
+	Cause Cause `json:"cause,omitempty"`
+	// Recovery is the progress of StepRestoring and StepReplaying.
+	Recovery *Progress `json:"recovery,omitempty"`
 }
 
 // Unseen reports whether nobody has looked at the data yet: they may be complete.
@@ -251,7 +265,7 @@ func (p *Provision) Busy() bool {
 		return false
 	}
 	switch p.Step {
-	case StepInitialising, StepCloning, StepRestarting, StepFenced:
+	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying:
 		return true
 	}
 	return false

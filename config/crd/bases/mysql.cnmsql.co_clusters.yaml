@@ -1035,6 +1035,1367 @@ spec:
                       kept apart. Default: kubernetes.io/hostname.'
                     type: string
                 type: object
+              backup:
+                description: 'Backup is where and how the Cluster is backed up. Default:
+                  no backups.'
+                properties:
+                  continuousArchiving:
+                    description: ContinuousArchiving copies the binary log to the
+                      store, for point-in-time recovery.
+                    properties:
+                      binlogExpireSeconds:
+                        description: |-
+                          BinlogExpireSeconds is how long an instance keeps binary logs that are archived; 0 keeps them until the volume
+                          is 85% full. Default: 604800, a week.
+                        format: int32
+                        minimum: 0
+                        type: integer
+                      enabled:
+                        description: 'Enabled turns archiving on. Default: false.'
+                        type: boolean
+                      maxBinlogSizeMB:
+                        description: 'MaxBinlogSizeMB is the size at which the server
+                          starts a new binary log file, in MiB. Default: 16.'
+                        format: int32
+                        maximum: 1024
+                        minimum: 1
+                        type: integer
+                      onFullVolume:
+                        description: |-
+                          OnFullVolume decides what happens when the store is down and the volume is 95% full. purge deletes unarchived
+                          binary logs, which leaves a gap in the archive. keep lets the volume fill, which stops writes. Default: purge.
+                        enum:
+                        - purge
+                        - keep
+                        type: string
+                      targetRPOSeconds:
+                        description: 'TargetRPOSeconds is the longest time that a
+                          committed transaction waits before its upload begins. Default:
+                          10.'
+                        format: int32
+                        maximum: 86400
+                        minimum: 1
+                        type: integer
+                    type: object
+                  jobTemplate:
+                    description: JobTemplate configures the Jobs that take, verify
+                      and delete backups.
+                    properties:
+                      affinity:
+                        description: Affinity is passed to the Job's Pod.
+                        properties:
+                          nodeAffinity:
+                            description: Describes node affinity scheduling rules
+                              for the pod.
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  The scheduler will prefer to schedule pods to nodes that satisfy
+                                  the affinity expressions specified by this field, but it may choose
+                                  a node that violates one or more of the expressions. The node that is
+                                  most preferred is the one with the greatest sum of weights, i.e.
+                                  for each node that meets all of the scheduling requirements (resource
+                                  request, requiredDuringScheduling affinity expressions, etc.),
+                                  compute a sum by iterating through the elements of this field and adding
+                                  "weight" to the sum if the node matches the corresponding matchExpressions; the
+                                  node(s) with the highest sum are the most preferred.
+                                items:
+                                  description: |-
+                                    An empty preferred scheduling term matches all objects with implicit weight 0
+                                    (i.e. it's a no-op). A null preferred scheduling term matches no objects (i.e. is also a no-op).
+                                  properties:
+                                    preference:
+                                      description: A node selector term, associated
+                                        with the corresponding weight.
+                                      properties:
+                                        matchExpressions:
+                                          description: A list of node selector requirements
+                                            by node's labels.
+                                          items:
+                                            description: |-
+                                              A node selector requirement is a selector that contains values, a key, and an operator
+                                              that relates the key and values.
+                                            properties:
+                                              key:
+                                                description: The label key that the
+                                                  selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  Represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  An array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. If the operator is Gt or Lt, the values
+                                                  array must have a single element, which will be interpreted as an integer.
+                                                  This array is replaced during a strategic merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchFields:
+                                          description: A list of node selector requirements
+                                            by node's fields.
+                                          items:
+                                            description: |-
+                                              A node selector requirement is a selector that contains values, a key, and an operator
+                                              that relates the key and values.
+                                            properties:
+                                              key:
+                                                description: The label key that the
+                                                  selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  Represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  An array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. If the operator is Gt or Lt, the values
+                                                  array must have a single element, which will be interpreted as an integer.
+                                                  This array is replaced during a strategic merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    weight:
+                                      description: Weight associated with matching
+                                        the corresponding nodeSelectorTerm, in the
+                                        range 1-100.
+                                      format: int32
+                                      type: integer
+                                  required:
+                                  - preference
+                                  - weight
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  If the affinity requirements specified by this field are not met at
+                                  scheduling time, the pod will not be scheduled onto the node.
+                                  If the affinity requirements specified by this field cease to be met
+                                  at some point during pod execution (e.g. due to an update), the system
+                                  may or may not try to eventually evict the pod from its node.
+                                properties:
+                                  nodeSelectorTerms:
+                                    description: Required. A list of node selector
+                                      terms. The terms are ORed.
+                                    items:
+                                      description: |-
+                                        A null or empty node selector term matches no objects. The requirements of
+                                        them are ANDed.
+                                        The TopologySelectorTerm type implements a subset of the NodeSelectorTerm.
+                                      properties:
+                                        matchExpressions:
+                                          description: A list of node selector requirements
+                                            by node's labels.
+                                          items:
+                                            description: |-
+                                              A node selector requirement is a selector that contains values, a key, and an operator
+                                              that relates the key and values.
+                                            properties:
+                                              key:
+                                                description: The label key that the
+                                                  selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  Represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  An array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. If the operator is Gt or Lt, the values
+                                                  array must have a single element, which will be interpreted as an integer.
+                                                  This array is replaced during a strategic merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchFields:
+                                          description: A list of node selector requirements
+                                            by node's fields.
+                                          items:
+                                            description: |-
+                                              A node selector requirement is a selector that contains values, a key, and an operator
+                                              that relates the key and values.
+                                            properties:
+                                              key:
+                                                description: The label key that the
+                                                  selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  Represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  An array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. If the operator is Gt or Lt, the values
+                                                  array must have a single element, which will be interpreted as an integer.
+                                                  This array is replaced during a strategic merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - nodeSelectorTerms
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            type: object
+                          podAffinity:
+                            description: Describes pod affinity scheduling rules (e.g.
+                              co-locate this pod in the same node, zone, etc. as some
+                              other pod(s)).
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  The scheduler will prefer to schedule pods to nodes that satisfy
+                                  the affinity expressions specified by this field, but it may choose
+                                  a node that violates one or more of the expressions. The node that is
+                                  most preferred is the one with the greatest sum of weights, i.e.
+                                  for each node that meets all of the scheduling requirements (resource
+                                  request, requiredDuringScheduling affinity expressions, etc.),
+                                  compute a sum by iterating through the elements of this field and adding
+                                  "weight" to the sum if the node has pods which matches the corresponding podAffinityTerm; the
+                                  node(s) with the highest sum are the most preferred.
+                                items:
+                                  description: The weights of all of the matched WeightedPodAffinityTerm
+                                    fields are added per-node to find the most preferred
+                                    node(s)
+                                  properties:
+                                    podAffinityTerm:
+                                      description: Required. A pod affinity term,
+                                        associated with the corresponding weight.
+                                      properties:
+                                        labelSelector:
+                                          description: |-
+                                            A label query over a set of resources, in this case pods.
+                                            If it's null, this PodAffinityTerm matches with no Pods.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions is a list
+                                                of label selector requirements. The
+                                                requirements are ANDed.
+                                              items:
+                                                description: |-
+                                                  A label selector requirement is a selector that contains values, a key, and an operator that
+                                                  relates the key and values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label
+                                                      key that the selector applies
+                                                      to.
+                                                    type: string
+                                                  operator:
+                                                    description: |-
+                                                      operator represents a key's relationship to a set of values.
+                                                      Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                    type: string
+                                                  values:
+                                                    description: |-
+                                                      values is an array of string values. If the operator is In or NotIn,
+                                                      the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                      the values array must be empty. This array is replaced during a strategic
+                                                      merge patch.
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              description: |-
+                                                matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                                map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                                operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        matchLabelKeys:
+                                          description: |-
+                                            MatchLabelKeys is a set of pod label keys to select which pods will
+                                            be taken into consideration. The keys are used to lookup values from the
+                                            incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
+                                            to select the group of existing pods which pods will be taken into consideration
+                                            for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                            pod labels will be ignored. The default value is empty.
+                                            The same key is forbidden to exist in both matchLabelKeys and labelSelector.
+                                            Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        mismatchLabelKeys:
+                                          description: |-
+                                            MismatchLabelKeys is a set of pod label keys to select which pods will
+                                            be taken into consideration. The keys are used to lookup values from the
+                                            incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
+                                            to select the group of existing pods which pods will be taken into consideration
+                                            for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                            pod labels will be ignored. The default value is empty.
+                                            The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
+                                            Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        namespaceSelector:
+                                          description: |-
+                                            A label query over the set of namespaces that the term applies to.
+                                            The term is applied to the union of the namespaces selected by this field
+                                            and the ones listed in the namespaces field.
+                                            null selector and null or empty namespaces list means "this pod's namespace".
+                                            An empty selector ({}) matches all namespaces.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions is a list
+                                                of label selector requirements. The
+                                                requirements are ANDed.
+                                              items:
+                                                description: |-
+                                                  A label selector requirement is a selector that contains values, a key, and an operator that
+                                                  relates the key and values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label
+                                                      key that the selector applies
+                                                      to.
+                                                    type: string
+                                                  operator:
+                                                    description: |-
+                                                      operator represents a key's relationship to a set of values.
+                                                      Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                    type: string
+                                                  values:
+                                                    description: |-
+                                                      values is an array of string values. If the operator is In or NotIn,
+                                                      the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                      the values array must be empty. This array is replaced during a strategic
+                                                      merge patch.
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              description: |-
+                                                matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                                map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                                operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        namespaces:
+                                          description: |-
+                                            namespaces specifies a static list of namespace names that the term applies to.
+                                            The term is applied to the union of the namespaces listed in this field
+                                            and the ones selected by namespaceSelector.
+                                            null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        topologyKey:
+                                          description: |-
+                                            This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
+                                            the labelSelector in the specified namespaces, where co-located is defined as running on a node
+                                            whose value of the label with key topologyKey matches that of any node on which any of the
+                                            selected pods is running.
+                                            Empty topologyKey is not allowed.
+                                          type: string
+                                      required:
+                                      - topologyKey
+                                      type: object
+                                    weight:
+                                      description: |-
+                                        weight associated with matching the corresponding podAffinityTerm,
+                                        in the range 1-100.
+                                      format: int32
+                                      type: integer
+                                  required:
+                                  - podAffinityTerm
+                                  - weight
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  If the affinity requirements specified by this field are not met at
+                                  scheduling time, the pod will not be scheduled onto the node.
+                                  If the affinity requirements specified by this field cease to be met
+                                  at some point during pod execution (e.g. due to a pod label update), the
+                                  system may or may not try to eventually evict the pod from its node.
+                                  When there are multiple elements, the lists of nodes corresponding to each
+                                  podAffinityTerm are intersected, i.e. all terms must be satisfied.
+                                items:
+                                  description: |-
+                                    Defines a set of pods (namely those matching the labelSelector
+                                    relative to the given namespace(s)) that this pod should be
+                                    co-located (affinity) or not co-located (anti-affinity) with,
+                                    where co-located is defined as running on a node whose value of
+                                    the label with key <topologyKey> matches that of any node on which
+                                    a pod of the set of pods is running
+                                  properties:
+                                    labelSelector:
+                                      description: |-
+                                        A label query over a set of resources, in this case pods.
+                                        If it's null, this PodAffinityTerm matches with no Pods.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions is a list
+                                            of label selector requirements. The requirements
+                                            are ANDed.
+                                          items:
+                                            description: |-
+                                              A label selector requirement is a selector that contains values, a key, and an operator that
+                                              relates the key and values.
+                                            properties:
+                                              key:
+                                                description: key is the label key
+                                                  that the selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  operator represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  values is an array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. This array is replaced during a strategic
+                                                  merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          description: |-
+                                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                            map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                          type: object
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    matchLabelKeys:
+                                      description: |-
+                                        MatchLabelKeys is a set of pod label keys to select which pods will
+                                        be taken into consideration. The keys are used to lookup values from the
+                                        incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
+                                        to select the group of existing pods which pods will be taken into consideration
+                                        for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                        pod labels will be ignored. The default value is empty.
+                                        The same key is forbidden to exist in both matchLabelKeys and labelSelector.
+                                        Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    mismatchLabelKeys:
+                                      description: |-
+                                        MismatchLabelKeys is a set of pod label keys to select which pods will
+                                        be taken into consideration. The keys are used to lookup values from the
+                                        incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
+                                        to select the group of existing pods which pods will be taken into consideration
+                                        for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                        pod labels will be ignored. The default value is empty.
+                                        The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
+                                        Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    namespaceSelector:
+                                      description: |-
+                                        A label query over the set of namespaces that the term applies to.
+                                        The term is applied to the union of the namespaces selected by this field
+                                        and the ones listed in the namespaces field.
+                                        null selector and null or empty namespaces list means "this pod's namespace".
+                                        An empty selector ({}) matches all namespaces.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions is a list
+                                            of label selector requirements. The requirements
+                                            are ANDed.
+                                          items:
+                                            description: |-
+                                              A label selector requirement is a selector that contains values, a key, and an operator that
+                                              relates the key and values.
+                                            properties:
+                                              key:
+                                                description: key is the label key
+                                                  that the selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  operator represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  values is an array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. This array is replaced during a strategic
+                                                  merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          description: |-
+                                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                            map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                          type: object
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    namespaces:
+                                      description: |-
+                                        namespaces specifies a static list of namespace names that the term applies to.
+                                        The term is applied to the union of the namespaces listed in this field
+                                        and the ones selected by namespaceSelector.
+                                        null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    topologyKey:
+                                      description: |-
+                                        This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
+                                        the labelSelector in the specified namespaces, where co-located is defined as running on a node
+                                        whose value of the label with key topologyKey matches that of any node on which any of the
+                                        selected pods is running.
+                                        Empty topologyKey is not allowed.
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            type: object
+                          podAntiAffinity:
+                            description: Describes pod anti-affinity scheduling rules
+                              (e.g. avoid putting this pod in the same node, zone,
+                              etc. as some other pod(s)).
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  The scheduler will prefer to schedule pods to nodes that satisfy
+                                  the anti-affinity expressions specified by this field, but it may choose
+                                  a node that violates one or more of the expressions. The node that is
+                                  most preferred is the one with the greatest sum of weights, i.e.
+                                  for each node that meets all of the scheduling requirements (resource
+                                  request, requiredDuringScheduling anti-affinity expressions, etc.),
+                                  compute a sum by iterating through the elements of this field and subtracting
+                                  "weight" from the sum if the node has pods which matches the corresponding podAffinityTerm; the
+                                  node(s) with the highest sum are the most preferred.
+                                items:
+                                  description: The weights of all of the matched WeightedPodAffinityTerm
+                                    fields are added per-node to find the most preferred
+                                    node(s)
+                                  properties:
+                                    podAffinityTerm:
+                                      description: Required. A pod affinity term,
+                                        associated with the corresponding weight.
+                                      properties:
+                                        labelSelector:
+                                          description: |-
+                                            A label query over a set of resources, in this case pods.
+                                            If it's null, this PodAffinityTerm matches with no Pods.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions is a list
+                                                of label selector requirements. The
+                                                requirements are ANDed.
+                                              items:
+                                                description: |-
+                                                  A label selector requirement is a selector that contains values, a key, and an operator that
+                                                  relates the key and values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label
+                                                      key that the selector applies
+                                                      to.
+                                                    type: string
+                                                  operator:
+                                                    description: |-
+                                                      operator represents a key's relationship to a set of values.
+                                                      Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                    type: string
+                                                  values:
+                                                    description: |-
+                                                      values is an array of string values. If the operator is In or NotIn,
+                                                      the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                      the values array must be empty. This array is replaced during a strategic
+                                                      merge patch.
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              description: |-
+                                                matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                                map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                                operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        matchLabelKeys:
+                                          description: |-
+                                            MatchLabelKeys is a set of pod label keys to select which pods will
+                                            be taken into consideration. The keys are used to lookup values from the
+                                            incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
+                                            to select the group of existing pods which pods will be taken into consideration
+                                            for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                            pod labels will be ignored. The default value is empty.
+                                            The same key is forbidden to exist in both matchLabelKeys and labelSelector.
+                                            Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        mismatchLabelKeys:
+                                          description: |-
+                                            MismatchLabelKeys is a set of pod label keys to select which pods will
+                                            be taken into consideration. The keys are used to lookup values from the
+                                            incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
+                                            to select the group of existing pods which pods will be taken into consideration
+                                            for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                            pod labels will be ignored. The default value is empty.
+                                            The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
+                                            Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        namespaceSelector:
+                                          description: |-
+                                            A label query over the set of namespaces that the term applies to.
+                                            The term is applied to the union of the namespaces selected by this field
+                                            and the ones listed in the namespaces field.
+                                            null selector and null or empty namespaces list means "this pod's namespace".
+                                            An empty selector ({}) matches all namespaces.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions is a list
+                                                of label selector requirements. The
+                                                requirements are ANDed.
+                                              items:
+                                                description: |-
+                                                  A label selector requirement is a selector that contains values, a key, and an operator that
+                                                  relates the key and values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label
+                                                      key that the selector applies
+                                                      to.
+                                                    type: string
+                                                  operator:
+                                                    description: |-
+                                                      operator represents a key's relationship to a set of values.
+                                                      Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                    type: string
+                                                  values:
+                                                    description: |-
+                                                      values is an array of string values. If the operator is In or NotIn,
+                                                      the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                      the values array must be empty. This array is replaced during a strategic
+                                                      merge patch.
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              description: |-
+                                                matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                                map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                                operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        namespaces:
+                                          description: |-
+                                            namespaces specifies a static list of namespace names that the term applies to.
+                                            The term is applied to the union of the namespaces listed in this field
+                                            and the ones selected by namespaceSelector.
+                                            null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                          items:
+                                            type: string
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        topologyKey:
+                                          description: |-
+                                            This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
+                                            the labelSelector in the specified namespaces, where co-located is defined as running on a node
+                                            whose value of the label with key topologyKey matches that of any node on which any of the
+                                            selected pods is running.
+                                            Empty topologyKey is not allowed.
+                                          type: string
+                                      required:
+                                      - topologyKey
+                                      type: object
+                                    weight:
+                                      description: |-
+                                        weight associated with matching the corresponding podAffinityTerm,
+                                        in the range 1-100.
+                                      format: int32
+                                      type: integer
+                                  required:
+                                  - podAffinityTerm
+                                  - weight
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: |-
+                                  If the anti-affinity requirements specified by this field are not met at
+                                  scheduling time, the pod will not be scheduled onto the node.
+                                  If the anti-affinity requirements specified by this field cease to be met
+                                  at some point during pod execution (e.g. due to a pod label update), the
+                                  system may or may not try to eventually evict the pod from its node.
+                                  When there are multiple elements, the lists of nodes corresponding to each
+                                  podAffinityTerm are intersected, i.e. all terms must be satisfied.
+                                items:
+                                  description: |-
+                                    Defines a set of pods (namely those matching the labelSelector
+                                    relative to the given namespace(s)) that this pod should be
+                                    co-located (affinity) or not co-located (anti-affinity) with,
+                                    where co-located is defined as running on a node whose value of
+                                    the label with key <topologyKey> matches that of any node on which
+                                    a pod of the set of pods is running
+                                  properties:
+                                    labelSelector:
+                                      description: |-
+                                        A label query over a set of resources, in this case pods.
+                                        If it's null, this PodAffinityTerm matches with no Pods.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions is a list
+                                            of label selector requirements. The requirements
+                                            are ANDed.
+                                          items:
+                                            description: |-
+                                              A label selector requirement is a selector that contains values, a key, and an operator that
+                                              relates the key and values.
+                                            properties:
+                                              key:
+                                                description: key is the label key
+                                                  that the selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  operator represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  values is an array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. This array is replaced during a strategic
+                                                  merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          description: |-
+                                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                            map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                          type: object
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    matchLabelKeys:
+                                      description: |-
+                                        MatchLabelKeys is a set of pod label keys to select which pods will
+                                        be taken into consideration. The keys are used to lookup values from the
+                                        incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
+                                        to select the group of existing pods which pods will be taken into consideration
+                                        for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                        pod labels will be ignored. The default value is empty.
+                                        The same key is forbidden to exist in both matchLabelKeys and labelSelector.
+                                        Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    mismatchLabelKeys:
+                                      description: |-
+                                        MismatchLabelKeys is a set of pod label keys to select which pods will
+                                        be taken into consideration. The keys are used to lookup values from the
+                                        incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
+                                        to select the group of existing pods which pods will be taken into consideration
+                                        for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
+                                        pod labels will be ignored. The default value is empty.
+                                        The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
+                                        Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    namespaceSelector:
+                                      description: |-
+                                        A label query over the set of namespaces that the term applies to.
+                                        The term is applied to the union of the namespaces selected by this field
+                                        and the ones listed in the namespaces field.
+                                        null selector and null or empty namespaces list means "this pod's namespace".
+                                        An empty selector ({}) matches all namespaces.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions is a list
+                                            of label selector requirements. The requirements
+                                            are ANDed.
+                                          items:
+                                            description: |-
+                                              A label selector requirement is a selector that contains values, a key, and an operator that
+                                              relates the key and values.
+                                            properties:
+                                              key:
+                                                description: key is the label key
+                                                  that the selector applies to.
+                                                type: string
+                                              operator:
+                                                description: |-
+                                                  operator represents a key's relationship to a set of values.
+                                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                                type: string
+                                              values:
+                                                description: |-
+                                                  values is an array of string values. If the operator is In or NotIn,
+                                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                                  the values array must be empty. This array is replaced during a strategic
+                                                  merge patch.
+                                                items:
+                                                  type: string
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          description: |-
+                                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                            map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                          type: object
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                    namespaces:
+                                      description: |-
+                                        namespaces specifies a static list of namespace names that the term applies to.
+                                        The term is applied to the union of the namespaces listed in this field
+                                        and the ones selected by namespaceSelector.
+                                        null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                      items:
+                                        type: string
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    topologyKey:
+                                      description: |-
+                                        This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
+                                        the labelSelector in the specified namespaces, where co-located is defined as running on a node
+                                        whose value of the label with key topologyKey matches that of any node on which any of the
+                                        selected pods is running.
+                                        Empty topologyKey is not allowed.
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            type: object
+                        type: object
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations are added to the Job and its Pod.
+                        type: object
+                      deadline:
+                        description: 'Deadline is how long a Job may run before it
+                          fails. Default: 24h.'
+                        maxLength: 16
+                        pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                        type: string
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels are added to the Job and its Pod.
+                        type: object
+                      nodeSelector:
+                        additionalProperties:
+                          type: string
+                        description: NodeSelector is passed to the Job's Pod.
+                        type: object
+                      priorityClassName:
+                        description: PriorityClassName is passed to the Job's Pod.
+                        type: string
+                      resources:
+                        description: 'Resources of the Job''s container, which runs
+                          a mysqld of its own. Default: a request of 100m CPU.'
+                        properties:
+                          claims:
+                            description: |-
+                              Claims lists the names of resources, defined in spec.resourceClaims,
+                              that are used by this container.
+
+                              This field depends on the
+                              DynamicResourceAllocation feature gate.
+
+                              This field is immutable. It can only be set for containers.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: |-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of
+                                    the Pod where this field is used. It makes that resource available
+                                    inside a container.
+                                  type: string
+                                request:
+                                  description: |-
+                                    Request is the name chosen for a request in the referenced claim.
+                                    If empty, everything from the claim is made available, otherwise
+                                    only the result of this request.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: |-
+                              Limits describes the maximum amount of compute resources allowed.
+                              More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: |-
+                              Requests describes the minimum amount of compute resources required.
+                              If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
+                              otherwise to an implementation-defined value. Requests cannot exceed Limits.
+                              More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                            type: object
+                        type: object
+                      scratch:
+                        description: Scratch is the temporary volume that holds a
+                          copy of the data while a backup is taken or verified.
+                        properties:
+                          size:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: 'Size of the volume. Default: spec.storage.size.'
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          storageClass:
+                            description: 'StorageClass of the volume. Default: that
+                              of spec.storage.'
+                            type: string
+                        type: object
+                      tolerations:
+                        description: Tolerations are passed to the Job's Pod.
+                        items:
+                          description: |-
+                            The pod this Toleration is attached to tolerates any taint that matches
+                            the triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: |-
+                                Effect indicates the taint effect to match. Empty means match all taint effects.
+                                When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
+                              type: string
+                            key:
+                              description: |-
+                                Key is the taint key that the toleration applies to. Empty means match all taint keys.
+                                If the key is empty, operator must be Exists; this combination means to match all values and all keys.
+                              type: string
+                            operator:
+                              description: |-
+                                Operator represents a key's relationship to the value.
+                                Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
+                                Exists is equivalent to wildcard for value, so that a pod can
+                                tolerate all taints of a particular category.
+                                Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
+                              type: string
+                            tolerationSeconds:
+                              description: |-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
+                                it is not set, which means tolerate the taint forever (do not evict). Zero and
+                                negative values will be treated as 0 (evict immediately) by the system.
+                              format: int64
+                              type: integer
+                            value:
+                              description: |-
+                                Value is the taint value the toleration matches to.
+                                If the operator is Exists, the value should be empty, otherwise just a regular string.
+                              type: string
+                          type: object
+                        type: array
+                      ttl:
+                        description: 'TTL is how long a finished Job is kept. Default:
+                          24h.'
+                        maxLength: 16
+                        pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                        type: string
+                    type: object
+                  objectStore:
+                    description: ObjectStore is an S3-compatible bucket. Set this
+                      or volumeStore.
+                    properties:
+                      bucket:
+                        description: Bucket must exist; the operator does not create
+                          it.
+                        maxLength: 63
+                        minLength: 3
+                        type: string
+                      credentials:
+                        description: Credentials are an access key or the Pod's IAM
+                          role.
+                        properties:
+                          accessKeyId:
+                            description: AccessKeyID is the access key's ID.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          inheritFromIAMRole:
+                            description: 'InheritFromIAMRole uses the Pod''s web identity,
+                              container credentials or the node''s instance role.
+                              Default: false.'
+                            type: boolean
+                          secretAccessKey:
+                            description: SecretAccessKey is the access key's secret.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          sessionToken:
+                            description: SessionToken goes with a temporary access
+                              key.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                      encryptionKey:
+                        description: |-
+                          EncryptionKey holds age identities (the output of age-keygen), one per line. The first encrypts and all decrypt.
+                          Backups cannot be restored without it: keep a copy outside Kubernetes. Default: no client-side encryption.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      endpoint:
+                        description: 'Endpoint is the URL of the server, such as https://minio.example.com:9000.
+                          Default: Amazon S3.'
+                        maxLength: 2048
+                        type: string
+                      forcePathStyle:
+                        description: 'ForcePathStyle puts the bucket in the URL''s
+                          path instead of its host name. Default: true.'
+                        type: boolean
+                      path:
+                        description: 'Path is a prefix for all object keys. Default:
+                          none.'
+                        maxLength: 512
+                        type: string
+                      region:
+                        description: 'Region of the bucket. Default: us-east-1.'
+                        maxLength: 64
+                        type: string
+                      serverSideEncryption:
+                        description: 'ServerSideEncryption is AES256, aws:kms or aws:kms:<key
+                          ID>. Default: the bucket''s setting.'
+                        maxLength: 2048
+                        pattern: ^(AES256|aws:kms(:[!-~]+)?)$
+                        type: string
+                      signatureVersion:
+                        description: 'SignatureVersion is s3v4, or s3v2 for old servers.
+                          Default: s3v4.'
+                        enum:
+                        - s3v4
+                        - s3v2
+                        type: string
+                      storageClass:
+                        description: 'StorageClass applies to the data of base backups
+                          only. It must allow immediate reads. Default: the bucket''s.'
+                        maxLength: 64
+                        pattern: ^[A-Za-z0-9_-]+$
+                        type: string
+                      tls:
+                        description: 'TLS is how the server''s certificate is verified.
+                          Default: against the public CAs.'
+                        properties:
+                          caBundleSecret:
+                            description: CABundleSecret holds additional trusted CA
+                              certificates, in PEM.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          insecureSkipVerify:
+                            description: 'InsecureSkipVerify accepts any certificate.
+                              Default: false.'
+                            type: boolean
+                        type: object
+                    required:
+                    - bucket
+                    - credentials
+                    type: object
+                  reclaimPolicy:
+                    description: |-
+                      ReclaimPolicy Delete removes this Cluster's backups and archive from the store when the Cluster is deleted.
+                      Default: Retain.
+                    enum:
+                    - Retain
+                    - Delete
+                    type: string
+                  retentionPolicy:
+                    description: |-
+                      RetentionPolicy is the recovery window, such as 30d, 8w or 6m (a month is 30 days). Older backups and binary logs
+                      are deleted, but never the last usable backup. Default: keep everything.
+                    pattern: ^[1-9][0-9]{0,3}[dwm]$
+                    type: string
+                  target:
+                    description: 'Target is the instance that backups are copied from.
+                      Default: prefer-standby.'
+                    enum:
+                    - primary
+                    - prefer-standby
+                    type: string
+                  verification:
+                    description: Verification restores the backups in a Job and compares
+                      table checksums.
+                    properties:
+                      schedule:
+                        description: 'Schedule is a cron expression in UTC with six
+                          fields, seconds first. Default: verify only on request.'
+                        maxLength: 256
+                        type: string
+                      sql:
+                        description: |-
+                          SQL are queries to run on the recovered data. A query fails the verification if it returns an error, no row, or
+                          a first value that is NULL or 0.
+                        items:
+                          maxLength: 8192
+                          type: string
+                        maxItems: 64
+                        type: array
+                    type: object
+                  volumeStore:
+                    description: VolumeStore is an existing PersistentVolumeClaim.
+                      Set this or objectStore.
+                    properties:
+                      claimName:
+                        description: ClaimName names an existing PersistentVolumeClaim
+                          in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      encryptionKey:
+                        description: |-
+                          EncryptionKey holds age identities (the output of age-keygen), one per line. The first encrypts and all decrypt.
+                          Backups cannot be restored without it: keep a copy outside Kubernetes. Default: no encryption.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      path:
+                        description: 'Path is a directory on the volume. Default:
+                          its root.'
+                        maxLength: 512
+                        type: string
+                    required:
+                    - claimName
+                    type: object
+                  xtrabackupOptions:
+                    description: 'XtrabackupOptions are ignored, with a warning: backups
+                      use the clone plugin.'
+                    items:
+                      type: string
+                    maxItems: 64
+                    type: array
+                type: object
               binlogStorage:
                 description: |-
                   BinlogStorage, when given, is a second volume of each instance, for its binary and relay logs.
@@ -1328,6 +2689,90 @@ spec:
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
+                    type: object
+                  recovery:
+                    description: Recovery restores a backup and replays archived binary
+                      logs. It excludes initdb.
+                    properties:
+                      archiveID:
+                        description: ArchiveID selects one archive if several unrelated
+                          Clusters of the source's name wrote to the store.
+                        maxLength: 128
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                        type: string
+                      backup:
+                        description: Backup names a completed Backup in the same namespace.
+                          Without recoveryTarget, exactly that backup is restored.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      backupID:
+                        description: 'BackupID selects a base backup of the source.
+                          Default: the newest one that reaches the target.'
+                        maxLength: 128
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                        type: string
+                      owner:
+                        description: 'Owner is an application account that gets the
+                          password in secret. Default: the user name in that Secret.'
+                        maxLength: 32
+                        type: string
+                      recoveryTarget:
+                        description: |-
+                          RecoveryTarget is where recovery stops; {} is the latest point. Default: the backup that backup or backupID names,
+                          else the latest point.
+                        properties:
+                          targetBeforeGTID:
+                            description: TargetBeforeGTID stops just before this one
+                              transaction.
+                            maxLength: 128
+                            type: string
+                          targetGTID:
+                            description: TargetGTID stops as soon as all transactions
+                              of this GTID set are applied.
+                            maxLength: 65536
+                            type: string
+                          targetImmediate:
+                            description: TargetImmediate restores the base backup
+                              and replays nothing.
+                            type: boolean
+                          targetTime:
+                            description: |-
+                              TargetTime includes every transaction committed up to and at this time. It is in RFC 3339 with a time zone, such
+                              as 2026-03-01T14:30:00Z or 2026-03-01T15:30:00.25+01:00.
+                            maxLength: 64
+                            type: string
+                        type: object
+                      secret:
+                        description: |-
+                          Secret names a Secret with the owner's "username" and new "password". Default: application accounts keep the
+                          passwords that they have in the backup.
+                        properties:
+                          name:
+                            default: ""
+                            description: |-
+                              Name of the referent.
+                              This field is effectively required, but due to backwards compatibility is
+                              allowed to be empty. Instances of this type with an empty value here are
+                              almost certainly wrong.
+                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            type: string
+                        type: object
+                        x-kubernetes-map-type: atomic
+                      source:
+                        description: Source names an entry of spec.externalClusters.
+                          Recovery then needs only the store.
+                        maxLength: 63
+                        type: string
                     type: object
                 type: object
               certificates:
@@ -1675,6 +3120,222 @@ spec:
                 - message: 'envFrom: each names either a ConfigMap (configMapRef)
                     or a Secret (secretRef)'
                   rule: self.all(e, has(e.configMapRef) != has(e.secretRef))
+              externalClusters:
+                description: ExternalClusters are the stores of other Clusters, for
+                  bootstrap.recovery.source.
+                items:
+                  description: ExternalCluster is another Cluster's store, as a source
+                    for recovery.
+                  properties:
+                    name:
+                      description: Name is the name that the source Cluster had.
+                      maxLength: 63
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    objectStore:
+                      description: ObjectStore is an S3-compatible bucket. Set this
+                        or volumeStore.
+                      properties:
+                        bucket:
+                          description: Bucket must exist; the operator does not create
+                            it.
+                          maxLength: 63
+                          minLength: 3
+                          type: string
+                        credentials:
+                          description: Credentials are an access key or the Pod's
+                            IAM role.
+                          properties:
+                            accessKeyId:
+                              description: AccessKeyID is the access key's ID.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                            inheritFromIAMRole:
+                              description: 'InheritFromIAMRole uses the Pod''s web
+                                identity, container credentials or the node''s instance
+                                role. Default: false.'
+                              type: boolean
+                            secretAccessKey:
+                              description: SecretAccessKey is the access key's secret.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                            sessionToken:
+                              description: SessionToken goes with a temporary access
+                                key.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                          type: object
+                        encryptionKey:
+                          description: |-
+                            EncryptionKey holds age identities (the output of age-keygen), one per line. The first encrypts and all decrypt.
+                            Backups cannot be restored without it: keep a copy outside Kubernetes. Default: no client-side encryption.
+                          properties:
+                            key:
+                              description: Key in the Secret's data.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            name:
+                              description: Name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        endpoint:
+                          description: 'Endpoint is the URL of the server, such as
+                            https://minio.example.com:9000. Default: Amazon S3.'
+                          maxLength: 2048
+                          type: string
+                        forcePathStyle:
+                          description: 'ForcePathStyle puts the bucket in the URL''s
+                            path instead of its host name. Default: true.'
+                          type: boolean
+                        path:
+                          description: 'Path is a prefix for all object keys. Default:
+                            none.'
+                          maxLength: 512
+                          type: string
+                        region:
+                          description: 'Region of the bucket. Default: us-east-1.'
+                          maxLength: 64
+                          type: string
+                        serverSideEncryption:
+                          description: 'ServerSideEncryption is AES256, aws:kms or
+                            aws:kms:<key ID>. Default: the bucket''s setting.'
+                          maxLength: 2048
+                          pattern: ^(AES256|aws:kms(:[!-~]+)?)$
+                          type: string
+                        signatureVersion:
+                          description: 'SignatureVersion is s3v4, or s3v2 for old
+                            servers. Default: s3v4.'
+                          enum:
+                          - s3v4
+                          - s3v2
+                          type: string
+                        storageClass:
+                          description: 'StorageClass applies to the data of base backups
+                            only. It must allow immediate reads. Default: the bucket''s.'
+                          maxLength: 64
+                          pattern: ^[A-Za-z0-9_-]+$
+                          type: string
+                        tls:
+                          description: 'TLS is how the server''s certificate is verified.
+                            Default: against the public CAs.'
+                          properties:
+                            caBundleSecret:
+                              description: CABundleSecret holds additional trusted
+                                CA certificates, in PEM.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                            insecureSkipVerify:
+                              description: 'InsecureSkipVerify accepts any certificate.
+                                Default: false.'
+                              type: boolean
+                          type: object
+                      required:
+                      - bucket
+                      - credentials
+                      type: object
+                    volumeStore:
+                      description: VolumeStore is an existing PersistentVolumeClaim.
+                        Set this or objectStore.
+                      properties:
+                        claimName:
+                          description: ClaimName names an existing PersistentVolumeClaim
+                            in the same namespace.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        encryptionKey:
+                          description: |-
+                            EncryptionKey holds age identities (the output of age-keygen), one per line. The first encrypts and all decrypt.
+                            Backups cannot be restored without it: keep a copy outside Kubernetes. Default: no encryption.
+                          properties:
+                            key:
+                              description: Key in the Secret's data.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            name:
+                              description: Name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        path:
+                          description: 'Path is a directory on the volume. Default:
+                            its root.'
+                          maxLength: 512
+                          type: string
+                      required:
+                      - claimName
+                      type: object
+                  required:
+                  - name
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               failoverDelay:
                 description: |-
                   FailoverDelay is how many seconds a primary must have failed before another instance is promoted.
@@ -3205,6 +4866,94 @@ spec:
           status:
             description: Status is what was last seen and decided.
             properties:
+              backup:
+                description: Backup summarizes the backups and the recoverable window.
+                properties:
+                  archiveID:
+                    description: 'ArchiveID is the directory of this Cluster in the
+                      store: its UID.'
+                    type: string
+                  lastSuccessful:
+                    description: LastSuccessful is when the newest backup completed.
+                    format: date-time
+                    type: string
+                  lastVerified:
+                    description: LastVerified is when a verification last passed.
+                    format: date-time
+                    type: string
+                  recoverable:
+                    description: Recoverable lists the time ranges that targetTime
+                      can name, oldest first.
+                    items:
+                      description: RecoverableWindow is a time range in which every
+                        point can be recovered.
+                      properties:
+                        from:
+                          description: From is the earliest point.
+                          format: date-time
+                          type: string
+                        to:
+                          description: To is the latest point. It is absent while
+                            archiving keeps up with the primary.
+                          format: date-time
+                          type: string
+                      required:
+                      - from
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  verification:
+                    description: Verification is the last verification that was started.
+                    properties:
+                      jobName:
+                        description: JobName is the Job of this run.
+                        type: string
+                      progress:
+                        description: Progress is set while it runs.
+                        properties:
+                          bytes:
+                            description: Bytes is how much of this step is done.
+                            format: int64
+                            type: integer
+                          percent:
+                            description: Percent of this step, 0 to 100.
+                            format: int32
+                            type: integer
+                          secondsLeft:
+                            description: SecondsLeft estimates the rest of this step.
+                            format: int64
+                            type: integer
+                          step:
+                            description: Step is the current step, such as cloning
+                              or uploading.
+                            type: string
+                          totalBytes:
+                            description: TotalBytes is the size of this step, if known.
+                            format: int64
+                            type: integer
+                        required:
+                        - step
+                        type: object
+                      recoverySeconds:
+                        description: RecoverySeconds is how long restore and replay
+                          took.
+                        format: int64
+                        type: integer
+                      request:
+                        description: Request is the last value of the annotation mysql.cnmsql.co/verify-backup
+                          for which a run was started.
+                        type: string
+                      startedAt:
+                        description: StartedAt is when the run started.
+                        format: date-time
+                        type: string
+                      stoppedAt:
+                        description: StoppedAt is when it passed or failed; the condition
+                          BackupVerified has the result.
+                        format: date-time
+                        type: string
+                    type: object
+                type: object
               certificates:
                 description: Certificates is what cert-manager issued for this Cluster,
                   and what the user gives.
@@ -3277,6 +5026,48 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              continuousArchiving:
+                description: ContinuousArchiving is the state of the binary log archive.
+                properties:
+                  disownedGTIDs:
+                    description: |-
+                      DisownedGTIDs are archived transactions that a failover left behind. Recovery skips them, and an instance that
+                      holds one is diverged.
+                    type: string
+                  enabled:
+                    description: Enabled is true while spec.backup.continuousArchiving
+                      is.
+                    type: boolean
+                  lastArchivedBinlog:
+                    description: LastArchivedBinlog is the primary's binary log file
+                      that was last uploaded from.
+                    type: string
+                  lastArchivedGTID:
+                    description: 'LastArchivedGTID is the covered set: the transactions
+                      that are archived or precede the oldest base backup.'
+                    type: string
+                  lastArchivedTime:
+                    description: LastArchivedTime is when transactions were last uploaded.
+                    format: date-time
+                    type: string
+                  lastFailureReason:
+                    description: LastFailureReason is the most recent archiving error.
+                    type: string
+                  lastFailureTime:
+                    description: LastFailureTime is when that error began.
+                    format: date-time
+                    type: string
+                  missingGTIDs:
+                    description: |-
+                      MissingGTIDs are committed transactions that are neither in the archive nor in any reachable instance's binary
+                      log. Recovery cannot cross them without a later base backup.
+                    type: string
+                  pendingFiles:
+                    description: PendingFiles counts the primary's closed binary log
+                      files that hold unarchived transactions.
+                    format: int32
+                    type: integer
+                type: object
               currentPrimary:
                 description: |-
                   CurrentPrimary is the instance that holds the role. The promoted instance writes it, in one update
@@ -3493,6 +5284,11 @@ spec:
                   a second time in annotations of the Cluster.
                 format: date-time
                 type: string
+              lastRetentionRunTime:
+                description: LastRetentionRunTime is when the retention policy was
+                  last applied to the store.
+                format: date-time
+                type: string
               latestGeneratedNode:
                 description: LatestGeneratedNode is the highest ordinal ever given
                   to an instance.
@@ -3677,6 +5473,25 @@ spec:
                 description: ReadyInstances is how many of the instances are Ready.
                 format: int32
                 type: integer
+              recovery:
+                description: Recovery records what this Cluster was recovered from.
+                properties:
+                  archiveID:
+                    description: ArchiveID is the source's archive.
+                    type: string
+                  backupID:
+                    description: BackupID is the base backup that was restored.
+                    type: string
+                  endGTID:
+                    description: EndGTID is exactly the set of transactions that the
+                      recovered data holds.
+                    type: string
+                  endTime:
+                    description: EndTime is the commit time of the last replayed transaction,
+                      or the time of the base backup if none was replayed.
+                    format: date-time
+                    type: string
+                type: object
               reinit:
                 description: |-
                   Reinit are the instances whose data are being discarded, as a person asked by the annotation mysql.cnmsql.co/reinit or

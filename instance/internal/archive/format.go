@@ -1,0 +1,156 @@
+package archive
+
+import (
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// Format is the version of the store's layout and documents. A reader refuses a document of any other version.
+const Format = 1
+
+// Info is archive.json: which Cluster an archive belongs to.
+type Info struct {
+	Format    int    `json:"format"`
+	ID        string `json:"id"`
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	// Parent is the archive that the Cluster was recovered from.
+	Parent string `json:"parent,omitempty"`
+}
+
+// MethodClone is the Method of a data directory copied by the clone plugin.
+const MethodClone = "clone"
+
+// Manifest is base/<ID>/manifest.json. It is written last and makes the backup exist.
+type Manifest struct {
+	Format int    `json:"format"`
+	ID     string `json:"id"`
+	// Name is the Backup object's, Instance the donor.
+	Name     string `json:"name"`
+	Instance string `json:"instance"`
+	Method   string `json:"method"`
+	Server   Server `json:"server"`
+	// GTIDs is exactly what the backup holds, without the heartbeat.
+	GTIDs gtid.Set `json:"gtids"`
+	// ConsistentAt is when the copy ended: no transaction in it was committed later.
+	StartedAt    time.Time `json:"startedAt"`
+	ConsistentAt time.Time `json:"consistentAt"`
+	// DataSize is the size of the restored files, Size that of the stored parts, in bytes.
+	DataSize int64 `json:"dataSize"`
+	Size     int64 `json:"size"`
+	// Parts hold the files: part n is the object base/<ID>/<n>.part, counted from 0.
+	Parts []Part `json:"parts,omitempty"`
+	// Checksums is one more part, numbered after the others, with a checksum per table.
+	Checksums *Part `json:"checksums,omitempty"`
+}
+
+// Server is what a data directory depends on.
+type Server struct {
+	Flavor  string `json:"flavor"`
+	Version string `json:"version"`
+	// Options are those that cannot change after initialization, by name.
+	Options map[string]string `json:"options,omitempty"`
+}
+
+// Part describes a compressed and possibly encrypted object, as stored.
+type Part struct {
+	Size   int64  `json:"size"`
+	SHA256 string `json:"sha256"`
+}
+
+// Writer identifies one archiver run. Writers never share a key. They are ordered by term, then generation.
+type Writer struct {
+	Term       int64 `json:"term"`
+	Generation int64 `json:"generation"`
+}
+
+// Chunk is the header of binlog/<writer>/<n>.chunk. The body is binary log events: whole transactions that follow each
+// other in one source file, with only heartbeat writes left out between them. A transaction that is larger than a
+// chunk is cut at arbitrary bytes into consecutive chunks of its own, and counts with the last of them.
+type Chunk struct {
+	Format int    `json:"format"`
+	Writer Writer `json:"writer"`
+	// Number counts the writer's chunks from 1, without holes.
+	Number int64 `json:"number"`
+	// Before is everything that the source had logged before the first transaction. GTIDs are the transactions that end
+	// in this chunk. Partial is the transaction that continues in the next chunk; GTIDs is then empty.
+	Before  gtid.Set `json:"before"`
+	GTIDs   gtid.Set `json:"gtids"`
+	Partial gtid.Set `json:"partial,omitzero"`
+	// Continued reports that the body begins inside a transaction.
+	Continued bool `json:"continued,omitempty"`
+	// FirstCommit and LastCommit are the earliest and the latest original commit time of its transactions.
+	FirstCommit time.Time `json:"firstCommit"`
+	LastCommit  time.Time `json:"lastCommit"`
+	// Until is a time up to which the history has no transaction besides Before and GTIDs. It may be zero.
+	Until time.Time `json:"until,omitzero"`
+	// Source names the file that the events came from, as <server UUID>/<file name>. Logical clocks restart with each.
+	Source string `json:"source"`
+	// Description is that file's format description event.
+	Description []byte `json:"description"`
+	// DataSize is the size of the events, Body describes them as stored.
+	DataSize int64 `json:"dataSize"`
+	Body     Part  `json:"body"`
+}
+
+// Span summarizes the chunks First to Last of one writer. Each begins where the one before it ends, and the span
+// begins and ends between transactions.
+type Span struct {
+	Writer      Writer    `json:"writer"`
+	First       int64     `json:"first"`
+	Last        int64     `json:"last"`
+	Before      gtid.Set  `json:"before"`
+	GTIDs       gtid.Set  `json:"gtids"`
+	FirstCommit time.Time `json:"firstCommit"`
+	LastCommit  time.Time `json:"lastCommit"`
+	Until       time.Time `json:"until,omitzero"`
+	DataSize    int64     `json:"dataSize"`
+}
+
+// Index is index/<writer>.json. Only the highest writer's counts. It may lag behind that writer's chunks: a reader
+// continues with chunk Next, up to the first absent number.
+type Index struct {
+	Format int    `json:"format"`
+	Writer Writer `json:"writer"`
+	Next   int64  `json:"next"`
+	// Spans are in the order in which they were written, those of earlier writers included.
+	Spans []Span `json:"spans"`
+	// Disowned are stored transactions that the primary has not executed: dead branches.
+	Disowned gtid.Set `json:"disowned,omitzero"`
+	// Missing are transactions that the primary has executed and no instance could supply.
+	Missing gtid.Set `json:"missing,omitzero"`
+	// Until is a time up to which every transaction is in a span, precedes one, is in a base backup or is Missing.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// Expired is expired.json: what retention has given up. Plans and the archiver treat it as gone; it is deleted after a
+// grace period, so that running recoveries can finish.
+type Expired struct {
+	Format int `json:"format"`
+	// GTIDs are the transactions that precede the recovery window and are never archived again.
+	GTIDs gtid.Set `json:"gtids,omitzero"`
+	// Bases and Spans stay listed until they are deleted and, for a span, gone from the index.
+	Bases []ExpiredBase `json:"bases,omitempty"`
+	Spans []ExpiredSpan `json:"spans,omitempty"`
+}
+
+// ExpiredBase is a base backup and when it expired.
+type ExpiredBase struct {
+	ID string    `json:"id"`
+	At time.Time `json:"at"`
+}
+
+// ExpiredSpan is a range of chunks and when it expired.
+type ExpiredSpan struct {
+	Writer Writer    `json:"writer"`
+	First  int64     `json:"first"`
+	Last   int64     `json:"last"`
+	At     time.Time `json:"at"`
+}
+
+// Transaction is what planning needs to know of one archived transaction.
+type Transaction struct {
+	GTID   gtid.Set
+	Commit time.Time
+}

@@ -1,0 +1,72 @@
+package protocol
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Cause classifies why a backup, archiving or a recovery failed. It is the reason of conditions and events.
+type Cause string
+
+// The causes.
+const (
+	CauseStoreMisconfigured  Cause = "StoreMisconfigured"
+	CauseStoreUnreachable    Cause = "StoreUnreachable"
+	CauseStoreUntrusted      Cause = "StoreCertificateUntrusted"
+	CauseStoreAccessDenied   Cause = "StoreAccessDenied"
+	CauseStoreFull           Cause = "StoreFull"
+	CauseBucketNotFound      Cause = "BucketNotFound"
+	CauseObjectMissing       Cause = "ObjectMissing"
+	CauseObjectDamaged       Cause = "ObjectDamaged"
+	CauseObjectExists        Cause = "ObjectExists"
+	CauseWrongEncryptionKey  Cause = "WrongEncryptionKey"
+	CauseUnknownFormat       Cause = "UnknownFormat"
+	CauseBackupNotFound      Cause = "BackupNotFound"
+	CauseAmbiguousArchive    Cause = "AmbiguousArchive"
+	CauseInvalidTarget       Cause = "InvalidRecoveryTarget"
+	CauseTargetBeforeBackup  Cause = "TargetBeforeBackup"
+	CauseTargetBeyondArchive Cause = "TargetBeyondArchive"
+	CauseTargetInGap         Cause = "TargetInGap"
+	CauseTargetDisowned      Cause = "TargetDisowned"
+	CauseIncompatibleServer  Cause = "IncompatibleServer"
+	CauseCloneFailed         Cause = "CloneFailed"
+	CauseReplayFailed        Cause = "ReplayFailed"
+	CauseChecksumMismatch    Cause = "ChecksumMismatch"
+	CauseCheckFailed         Cause = "CheckFailed"
+	CauseBinlogUnreadable    Cause = "BinlogUnreadable"
+	CauseVolumeFull          Cause = "VolumeFull"
+	// CauseOther is every error without a more specific cause.
+	CauseOther Cause = "Failed"
+)
+
+// Failure is an error with its cause. The message states the fact and, where there is one, the remedy.
+type Failure struct {
+	Cause   Cause  `json:"cause"`
+	Message string `json:"message"`
+}
+
+func (f *Failure) Error() string { return f.Message }
+
+// Failf returns a Failure.
+func Failf(cause Cause, format string, args ...any) error {
+	return &Failure{Cause: cause, Message: fmt.Sprintf(format, args...)}
+}
+
+// CauseOf is the cause of the first Failure in err's chain, CauseOther without one, and empty for nil.
+func CauseOf(err error) Cause {
+	if err == nil {
+		return ""
+	}
+	if f, ok := errors.AsType[*Failure](err); ok {
+		return f.Cause
+	}
+	return CauseOther
+}
+
+// FailureOf is err with its whole message, for a report; nil for nil.
+func FailureOf(err error) *Failure {
+	if err == nil {
+		return nil
+	}
+	return &Failure{Cause: CauseOf(err), Message: err.Error()}
+}

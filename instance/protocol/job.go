@@ -1,0 +1,140 @@
+package protocol
+
+import (
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// "instance job" reads a Job from JobFile, serves its Progress as JSON at PathProgress on the probe port, and writes a
+// JobResult to its termination message. It exits with 1 if the result has a Failure.
+const (
+	JobFile      = "/etc/cnmsql/job/job.json"
+	PathProgress = "/progress"
+	// JobScratchDir is the scratch volume of backup and verify Jobs.
+	JobScratchDir = "/var/lib/mysql"
+	// MaxJobResult is the size limit of a termination message, in bytes.
+	MaxJobResult = 4096
+)
+
+// Job is one task on an archive. Exactly one of Backup, Verify, Prune and Delete is set.
+type Job struct {
+	Destination Destination `json:"destination"`
+	Backup      *BackupJob  `json:"backup,omitempty"`
+	Verify      *VerifyJob  `json:"verify,omitempty"`
+	Prune       *PruneJob   `json:"prune,omitempty"`
+	Delete      *DeleteJob  `json:"delete,omitempty"`
+}
+
+// ServerSettings are the Cluster's spec.mysql settings, for the server that a Job runs.
+type ServerSettings struct {
+	Parameters      map[string]string `json:"parameters,omitempty"`
+	AdditionalFiles map[string]string `json:"additionalFiles,omitempty"`
+}
+
+// BackupJob takes a base backup.
+type BackupJob struct {
+	ID     string         `json:"id"`
+	Name   string         `json:"name"`
+	Donor  Donor          `json:"donor"`
+	Server ServerSettings `json:"server"`
+	// Checksums records a checksum of every table, for verification.
+	Checksums bool `json:"checksums,omitempty"`
+}
+
+// Donor is the instance to clone, with the replication account and its TLS material in PEM.
+type Donor struct {
+	Instance    string `json:"instance"`
+	Host        string `json:"host"`
+	Port        uint16 `json:"port"`
+	User        string `json:"user"`
+	Password    string `json:"password"`
+	CA          string `json:"ca"`
+	Certificate string `json:"certificate"`
+	Key         string `json:"key"`
+}
+
+// VerifyJob restores and checks the archive.
+type VerifyJob struct {
+	Server ServerSettings `json:"server"`
+	SQL    []string       `json:"sql,omitempty"`
+}
+
+// PruneJob applies the retention policy and removes orphaned objects.
+type PruneJob struct {
+	// Retention is the recovery window; 0 keeps every backup.
+	Retention time.Duration `json:"retention,omitempty"`
+	// Active are the IDs of unfinished Backups, whose parts are not orphans.
+	Active []string `json:"active,omitempty"`
+}
+
+// DeleteJob deletes one base backup or, without BackupID, the whole archive.
+type DeleteJob struct {
+	BackupID string `json:"backupID,omitempty"`
+	// Live reports that the archive's Cluster still uses this store. Then a base that the recovery window needs is kept.
+	Live      bool          `json:"live,omitempty"`
+	Retention time.Duration `json:"retention,omitempty"`
+}
+
+// JobResult has a Failure, or the field that matches the Job.
+type JobResult struct {
+	Failure *Failure      `json:"failure,omitempty"`
+	Backup  *BackupResult `json:"backup,omitempty"`
+	Verify  *VerifyResult `json:"verify,omitempty"`
+	Prune   *PruneResult  `json:"prune,omitempty"`
+	Delete  *DeleteResult `json:"delete,omitempty"`
+}
+
+// BackupResult describes a stored base backup. GTIDs is left out if it would not fit into MaxJobResult.
+type BackupResult struct {
+	SHA256       string    `json:"sha256"`
+	GTIDs        gtid.Set  `json:"gtids,omitzero"`
+	BeginBinlog  string    `json:"beginBinlog,omitempty"`
+	EndBinlog    string    `json:"endBinlog,omitempty"`
+	ConsistentAt time.Time `json:"consistentAt"`
+	Size         int64     `json:"size"`
+	// Warning names tables that were copied without their rows because they are not InnoDB.
+	Warning string `json:"warning,omitempty"`
+}
+
+// VerifyResult describes a verification that passed.
+type VerifyResult struct {
+	// BackupID is the base that was restored. Tables counts the checksums that were compared.
+	BackupID string `json:"backupID"`
+	Tables   int    `json:"tables"`
+	// RecoveryTime is how long restore and replay took, without the checks.
+	RecoveryTime time.Duration `json:"recoveryTime"`
+}
+
+// PruneResult describes a retention run.
+type PruneResult struct {
+	// KeptFrom is the consistent time of the oldest base that is kept: every older one has expired. Zero without bases.
+	KeptFrom time.Time `json:"keptFrom,omitzero"`
+	Deleted  int       `json:"deleted"`
+	// Warning says what was skipped and why.
+	Warning string `json:"warning,omitempty"`
+}
+
+// DeleteResult describes a deletion.
+type DeleteResult struct {
+	// Kept reports that the base was left to retention because the recovery window needs it.
+	Kept bool `json:"kept,omitempty"`
+}
+
+// Progress is how far one step of a Job or of a recovery is.
+type Progress struct {
+	// Step is StepUploading, StepChecking, or a step of provisioning.
+	Step        string `json:"step"`
+	Bytes       int64  `json:"bytes,omitempty"`
+	TotalBytes  int64  `json:"totalBytes,omitempty"`
+	Percent     int32  `json:"percent,omitempty"`
+	SecondsLeft int64  `json:"secondsLeft,omitempty"`
+	// CommitTime is that of the last replayed transaction.
+	CommitTime time.Time `json:"commitTime,omitzero"`
+}
+
+// The steps that only Jobs have.
+const (
+	StepUploading = "uploading"
+	StepChecking  = "checking"
+)

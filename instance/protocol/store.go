@@ -1,0 +1,116 @@
+package protocol
+
+import (
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// The Secret <cluster>-store is mounted at StoreDir in every instance. Each key is one JSON document, so that a reader
+// never sees half of a rotation.
+const (
+	StoreDir = "/etc/cnmsql/store"
+	// ArchiveFile holds a Destination. It is absent or empty without spec.backup.
+	ArchiveFile = "archive.json"
+	// RecoveryFile holds a Recovery. It is absent or empty unless a recovery is pending.
+	RecoveryFile = "recovery.json"
+)
+
+// Store is how to reach a backup store, with its secrets. Exactly one of S3, Server and Directory is set.
+type Store struct {
+	S3 *S3 `json:"s3,omitempty"`
+	// Server is a volume store, as instances reach it.
+	Server *StoreServer `json:"server,omitempty"`
+	// Directory is where a Job has mounted a volume store.
+	Directory string `json:"directory,omitempty"`
+	// Path is the user's prefix of all keys; it may be empty.
+	Path string `json:"path,omitempty"`
+	// EncryptionKey has age identities, one per line; empty for no encryption.
+	EncryptionKey string `json:"encryptionKey,omitempty"`
+}
+
+// S3 is a bucket. See api.ObjectStore; all defaults are filled in, except that an empty Endpoint is Amazon S3.
+type S3 struct {
+	Endpoint             string `json:"endpoint,omitempty"`
+	Bucket               string `json:"bucket"`
+	Region               string `json:"region"`
+	PathStyle            bool   `json:"pathStyle,omitempty"`
+	SignatureV2          bool   `json:"signatureV2,omitempty"`
+	ServerSideEncryption string `json:"serverSideEncryption,omitempty"`
+	StorageClass         string `json:"storageClass,omitempty"`
+	AccessKeyID          string `json:"accessKeyID,omitempty"`
+	SecretAccessKey      string `json:"secretAccessKey,omitempty"`
+	SessionToken         string `json:"sessionToken,omitempty"`
+	IAMRole              bool   `json:"iamRole,omitempty"`
+	CA                   string `json:"ca,omitempty"`
+	InsecureSkipVerify   bool   `json:"insecureSkipVerify,omitempty"`
+}
+
+// The volume store server, "instance store", serves StoreVolumeDir on StorePort with the ca.crt, tls.crt and tls.key
+// in StoreTLSDir. Jobs mount a volume store at StoreVolumeDir too.
+const (
+	StoreVolumeDir = "/var/lib/cnmsql-store"
+	StoreTLSDir    = "/etc/cnmsql/store-tls"
+	StorePort      = 8444
+)
+
+// StoreServer is the address of a volume store server and the client's identity, in PEM.
+type StoreServer struct {
+	// Address is host:port; the host is in the server's certificate.
+	Address     string `json:"address"`
+	CA          string `json:"ca"`
+	Certificate string `json:"certificate"`
+	Key         string `json:"key"`
+}
+
+// Destination is the archive of one Cluster in a store.
+type Destination struct {
+	Store     Store  `json:"store"`
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	// ArchiveID is the Cluster's UID. Parent is the archive that the Cluster was recovered from, if any.
+	ArchiveID string `json:"archiveID"`
+	Parent    string `json:"parent,omitempty"`
+}
+
+// Recovery is a request to recover data.
+type Recovery struct {
+	Store Store `json:"store"`
+	// Cluster is the source's name. ArchiveID and BackupID narrow the choice; either may be empty.
+	Cluster   string `json:"cluster"`
+	ArchiveID string `json:"archiveID,omitempty"`
+	BackupID  string `json:"backupID,omitempty"`
+	Target    Target `json:"target"`
+	// Generation is the metadata.generation of the Cluster whose spec this request reflects. A manager does not act on
+	// a request that is older than the spec it has seen.
+	Generation int64 `json:"generation,omitempty"`
+}
+
+// TargetKind is a way to say where a recovery stops.
+type TargetKind string
+
+// The kinds of target.
+const (
+	TargetLatest     TargetKind = "latest"
+	TargetImmediate  TargetKind = "immediate"
+	TargetTime       TargetKind = "time"
+	TargetGTID       TargetKind = "gtid"
+	TargetBeforeGTID TargetKind = "beforeGTID"
+)
+
+// Target is where a recovery stops.
+type Target struct {
+	Kind TargetKind `json:"kind"`
+	// Time goes with TargetTime, GTIDs with TargetGTID and TargetBeforeGTID.
+	Time  time.Time `json:"time,omitzero"`
+	GTIDs gtid.Set  `json:"gtids,omitzero"`
+}
+
+// Recovered is the outcome of a recovery.
+type Recovered struct {
+	ArchiveID string   `json:"archiveID"`
+	BackupID  string   `json:"backupID"`
+	End       gtid.Set `json:"end"`
+	// EndTime is the commit time of the last replayed transaction, else the time of the base backup.
+	EndTime time.Time `json:"endTime"`
+}
