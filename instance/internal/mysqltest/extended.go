@@ -1,0 +1,14 @@
+package mysqltest
+
+import (
+	"os"
+	"testing"
+)
+
+// Extended skips a slow test unless CNMSQL_TEST_ALL is 1, as it is in make test-all.
+func Extended(t testing.TB) {
+	t.Helper()
+	if os.Getenv("CNMSQL_TEST_ALL") != "1" {
+		t.Skip("runs in make test-all, or with CNMSQL_TEST_ALL=1")
+	}
+}
