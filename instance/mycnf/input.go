@@ -28,7 +28,8 @@ type Input struct {
 	// TLS may be left out as a whole, for a server that nobody reaches through the network.
 	TLS TLS
 
-	SemiSync SemiSync
+	SemiSync  SemiSync
+	Archiving Archiving
 	// BinlogFormat is ROW, MIXED or STATEMENT; empty means ROW.
 	BinlogFormat string
 	// MemoryLimitBytes is what the server may use in all, 0 when there is no limit.

@@ -1,0 +1,128 @@
+package binlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Magic begins every binary log and relay log file.
+const Magic = "\xfebin"
+
+// Sizes of the common event header and of the optional CRC-32 at the end of an event, in bytes.
+const (
+	HeaderSize   = 19
+	ChecksumSize = 4
+)
+
+// EventType is the type code of an event.
+type EventType byte
+
+// The event types of MySQL 8.0 and later that this project distinguishes.
+const (
+	QueryEvent              EventType = 2
+	StopEvent               EventType = 3
+	RotateEvent             EventType = 4
+	FormatDescriptionEvent  EventType = 15
+	XIDEvent                EventType = 16
+	TableMapEvent           EventType = 19
+	RowsQueryEvent          EventType = 29
+	WriteRowsEvent          EventType = 30
+	UpdateRowsEvent         EventType = 31
+	DeleteRowsEvent         EventType = 32
+	GTIDEvent               EventType = 33
+	AnonymousGTIDEvent      EventType = 34
+	PreviousGTIDsEvent      EventType = 35
+	XAPrepareEvent          EventType = 38
+	PartialUpdateRowsEvent  EventType = 39
+	TransactionPayloadEvent EventType = 40
+	TaggedGTIDEvent         EventType = 42
+)
+
+// ErrTruncated reports input that ends inside an event or a transaction.
+var ErrTruncated error = &protocol.Failure{Cause: protocol.CauseBinlogUnreadable, Message: "the binary log ends inside a transaction"}
+
+// Header is the common header of an event.
+type Header struct {
+	// Timestamp is when the statement began, in Unix seconds.
+	Timestamp uint32
+	Type      EventType
+	ServerID  uint32
+	// Size counts the header, the body and the checksum. End is the offset after the event in its original file.
+	Size, End uint32
+	Flags     uint16
+}
+
+// ParseHeader decodes the first HeaderSize bytes of an event.
+func ParseHeader(event []byte) (Header, error) {
+	if len(event) < HeaderSize {
+		return Header{}, ErrTruncated
+	}
+	le := binary.LittleEndian
+	h := Header{
+		Timestamp: le.Uint32(event), Type: EventType(event[4]), ServerID: le.Uint32(event[5:]),
+		Size: le.Uint32(event[9:]), End: le.Uint32(event[13:]), Flags: le.Uint16(event[flagsOffset:]),
+	}
+	if h.Size < HeaderSize {
+		return Header{}, malformed("an event of type %d has only %d bytes", h.Type, h.Size)
+	}
+	return h, nil
+}
+
+const (
+	flagsOffset = 17
+	// flagInUse is set in the format description event while the server has the file open. Its checksum excludes it.
+	flagInUse = 1
+	// minDescription is the header, the format version, the server version, the creation time, the header length, the
+	// checksum algorithm and the checksum.
+	minDescription = HeaderSize + 2 + 50 + 4 + 1 + 1 + ChecksumSize
+)
+
+// Checksummed reports whether the events under a format description event end in a CRC-32.
+func Checksummed(description []byte) (bool, error) {
+	h, err := ParseHeader(description)
+	if err != nil || h.Type != FormatDescriptionEvent || int64(h.Size) != int64(len(description)) || h.Size < minDescription {
+		return false, malformed("the format description event is missing or incomplete")
+	}
+	if version := binary.LittleEndian.Uint16(description[HeaderSize:]); version != 4 {
+		return false, malformed("the format version is %d, expected 4", version)
+	}
+	switch algorithm := description[len(description)-ChecksumSize-1]; algorithm {
+	case 0:
+		return false, nil
+	case 1:
+		return true, nil
+	default:
+		return false, malformed("checksum algorithm %d is unknown", algorithm)
+	}
+}
+
+// body returns a whole event without its header and checksum, which it verifies.
+func body(event []byte, checksummed bool) ([]byte, error) {
+	if !checksummed {
+		return event[HeaderSize:], nil
+	}
+	end := len(event) - ChecksumSize
+	if end < HeaderSize || crc32.ChecksumIEEE(event[:end]) != binary.LittleEndian.Uint32(event[end:]) {
+		return nil, badChecksum(EventType(event[4]))
+	}
+	return event[HeaderSize:end], nil
+}
+
+func badChecksum(t EventType) error { return malformed("an event of type %d has a wrong checksum", t) }
+
+func malformed(format string, args ...any) error {
+	return protocol.Failf(protocol.CauseBinlogUnreadable, "malformed binary log: %s", fmt.Sprintf(format, args...))
+}
+
+// truncated turns the end of the input into ErrTruncated.
+func truncated(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return ErrTruncated
+	}
+	return err
+}

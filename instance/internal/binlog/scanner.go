@@ -1,0 +1,171 @@
+package binlog
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// bufferSize is the read buffer. It also bounds a GTID event.
+const bufferSize = 64 << 10
+
+// Transaction is what a GTID event states about its transaction.
+type Transaction struct {
+	// GTID holds exactly one transaction.
+	GTID gtid.Set
+	// Commit is original_commit_timestamp.
+	Commit time.Time
+	// Length is the size of all its events, the GTID event included, in bytes.
+	Length int64
+	// LastCommitted and SequenceNumber are the logical clock, which restarts with each file.
+	LastCommitted, SequenceNumber int64
+}
+
+// Scanner reads one transaction after another. After an error it returns the same error for every call.
+type Scanner struct {
+	in          *bufio.Reader
+	checksummed bool
+	// The current transaction is [start, end) of the input, which has been read up to at.
+	start, at, end int64
+	err            error
+}
+
+// NewScanner reads whole transactions, such as concatenated chunk bodies or a file from Preamble.Size on. description
+// is the format description event of the file that they came from.
+func NewScanner(events io.Reader, description []byte) (*Scanner, error) {
+	checksummed, err := Checksummed(description)
+	if err != nil {
+		return nil, err
+	}
+	return &Scanner{in: bufio.NewReaderSize(events, bufferSize), checksummed: checksummed}, nil
+}
+
+// Offset is where the current transaction begins in the input.
+func (s *Scanner) Offset() int64 { return s.start }
+
+// Next skips the rest of the current transaction and decodes the GTID event of the next. It returns io.EOF at a clean
+// end. It passes over the Rotate or Stop event that ends a file.
+func (s *Scanner) Next() (Transaction, error) {
+	if s.err != nil {
+		return Transaction{}, s.err
+	}
+	t, err := s.next()
+	s.err = err
+	return t, err
+}
+
+func (s *Scanner) next() (Transaction, error) {
+	for {
+		if err := s.copy(io.Discard, s.end-s.at, nil); err != nil {
+			return Transaction{}, err
+		}
+		s.start = s.at
+		if _, err := s.in.Peek(1); err != nil {
+			return Transaction{}, err
+		}
+		h, err := s.header()
+		if err != nil {
+			return Transaction{}, err
+		}
+		switch h.Type {
+		case RotateEvent, StopEvent:
+			s.end = s.at + int64(h.Size)
+		case GTIDEvent, TaggedGTIDEvent:
+			return s.begin(h)
+		case AnonymousGTIDEvent:
+			return Transaction{}, malformed("a transaction has no GTID: gtid_mode must stay ON")
+		default:
+			return Transaction{}, malformed("an event of type %d is outside any transaction", h.Type)
+		}
+	}
+}
+
+// begin decodes the GTID event and leaves it in the buffer for WriteTo.
+func (s *Scanner) begin(h Header) (Transaction, error) {
+	if h.Size > bufferSize {
+		return Transaction{}, malformed("a GTID event has %d bytes", h.Size)
+	}
+	event, err := s.in.Peek(int(h.Size))
+	if err != nil {
+		return Transaction{}, truncated(err)
+	}
+	fields, err := body(event, s.checksummed)
+	if err != nil {
+		return Transaction{}, err
+	}
+	t, err := decodeGTID(h, fields)
+	if s.end = s.at + t.Length; s.end < s.at {
+		return Transaction{}, malformed("a transaction has %d bytes", t.Length)
+	}
+	return t, err
+}
+
+// WriteTo copies the events of the current transaction and verifies their checksums. After an error, w may have
+// received a part of them.
+func (s *Scanner) WriteTo(w io.Writer) (int64, error) {
+	from := s.at
+	for s.err == nil && s.at < s.end {
+		s.err = s.copyEvent(w)
+	}
+	return s.at - from, s.err
+}
+
+func (s *Scanner) copyEvent(w io.Writer) error {
+	h, err := s.header()
+	if err != nil {
+		return err
+	}
+	size := int64(h.Size)
+	if size > s.end-s.at || s.at > s.start && (h.Type == GTIDEvent || h.Type == TaggedGTIDEvent) {
+		return malformed("the events of a transaction do not match its transaction_length")
+	}
+	if !s.checksummed {
+		return s.copy(w, size, nil)
+	}
+	var sum uint32
+	if err := s.copy(w, size-ChecksumSize, &sum); err != nil {
+		return err
+	}
+	stored, err := s.in.Peek(ChecksumSize)
+	if err != nil {
+		return truncated(err)
+	}
+	if binary.LittleEndian.Uint32(stored) != sum {
+		return badChecksum(h.Type)
+	}
+	return s.copy(w, ChecksumSize, nil)
+}
+
+func (s *Scanner) header() (Header, error) {
+	b, err := s.in.Peek(HeaderSize)
+	if err != nil {
+		return Header{}, truncated(err)
+	}
+	return ParseHeader(b)
+}
+
+// copy moves n bytes to w and adds them to sum, if there is one.
+func (s *Scanner) copy(w io.Writer, n int64, sum *uint32) error {
+	for n > 0 {
+		b, err := s.in.Peek(int(min(n, int64(max(s.in.Buffered(), 1)))))
+		if err != nil {
+			return truncated(err)
+		}
+		if sum != nil {
+			*sum = crc32.Update(*sum, crc32.IEEETable, b)
+		}
+		_, err = w.Write(b)
+		done, discardErr := s.in.Discard(len(b))
+		if err != nil || discardErr != nil {
+			return errors.Join(err, discardErr)
+		}
+		s.at += int64(done)
+		n -= int64(done)
+	}
+	return nil
+}
