@@ -2,6 +2,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
 - bases/mysql.cnmsql.co_clusters.yaml
+- bases/mysql.cnmsql.co_backups.yaml
+- bases/mysql.cnmsql.co_scheduledbackups.yaml
 labels:
 - pairs:
     app.kubernetes.io/part-of: cnmsql

@@ -16,3 +16,10 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [clusters/status]
   verbs: [get, patch, update]
+# Whoever can create a Backup can copy a Cluster's data to a store of their choice.
+- apiGroups: [mysql.cnmsql.co]
+  resources: [backups, scheduledbackups]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [backups/status, scheduledbackups/status]
+  verbs: [get]

@@ -9,3 +9,6 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [clusters, clusters/scale, clusters/status]
   verbs: [get, list, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [backups, backups/status, scheduledbackups, scheduledbackups/status]
+  verbs: [get, list, watch]

@@ -1,0 +1,1 @@
+../../../crd/bases/mysql.cnmsql.co_scheduledbackups.yaml
