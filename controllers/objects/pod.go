@@ -96,7 +96,7 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		DNSConfig:                     patience(),
 		RestartPolicy:                 corev1.RestartPolicyAlways,
 		TerminationGracePeriodSeconds: new(int64(s.MaxStopDelay)),
-		SecurityContext:               podSecurityContext(c),
+		SecurityContext:               PodSecurityContext(c),
 		ImagePullSecrets:              s.ImagePullSecrets,
 		PriorityClassName:             s.PriorityClassName,
 		SchedulerName:                 s.SchedulerName,
@@ -104,7 +104,7 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		Tolerations:                   s.Affinity.Tolerations,
 		Affinity:                      affinity(c),
 		TopologySpreadConstraints:     s.TopologySpreadConstraints,
-		InitContainers:                []corev1.Container{bootstrapContainer(c, o)},
+		InitContainers:                []corev1.Container{InstallContainer(c, o)},
 		Containers:                    []corev1.Container{serverContainer(c, instance)},
 		Volumes:                       volumes(c, instance),
 	}
@@ -119,16 +119,16 @@ func patience() *corev1.PodDNSConfig {
 	}}
 }
 
-// bootstrapContainer copies the instance manager into the Pod. It has the server's resources, which costs
+// InstallContainer copies the instance manager into the Pod. It has the server's resources, which costs
 // nothing (it ends before the server starts) and keeps the Pod's quality of service.
-func bootstrapContainer(c *api.Cluster, o Options) corev1.Container {
+func InstallContainer(c *api.Cluster, o Options) corev1.Container {
 	return corev1.Container{
 		Name:                     ContainerBootstrap,
 		Image:                    o.OperatorImage,
 		ImagePullPolicy:          corev1.PullIfNotPresent,
 		Command:                  []string{"/instance", "install", PathController + "/instance"},
 		Resources:                resources(c),
-		SecurityContext:          securityContext(c),
+		SecurityContext:          SecurityContext(c),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		VolumeMounts:             []corev1.VolumeMount{{Name: volumeController, MountPath: PathController}},
 	}
@@ -154,7 +154,7 @@ func serverContainer(c *api.Cluster, instance string) corev1.Container {
 		Env:                      env(c, instance),
 		EnvFrom:                  c.Spec.EnvFrom,
 		Resources:                resources(c),
-		SecurityContext:          securityContext(c),
+		SecurityContext:          SecurityContext(c),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		Ports: []corev1.ContainerPort{
 			port("mysql", api.PortMySQL),

@@ -6,7 +6,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func podSecurityContext(c *api.Cluster) *corev1.PodSecurityContext {
+// PodSecurityContext is the security context of every Pod of the Cluster, so that all of them can read the same files.
+func PodSecurityContext(c *api.Cluster) *corev1.PodSecurityContext {
 	if c.Spec.PodSecurityContext != nil {
 		return c.Spec.PodSecurityContext.DeepCopy()
 	}
@@ -20,7 +21,8 @@ func podSecurityContext(c *api.Cluster) *corev1.PodSecurityContext {
 	}
 }
 
-func securityContext(c *api.Cluster) *corev1.SecurityContext {
+// SecurityContext is the security context of every container of the Cluster.
+func SecurityContext(c *api.Cluster) *corev1.SecurityContext {
 	if c.Spec.SecurityContext != nil {
 		return c.Spec.SecurityContext.DeepCopy()
 	}

@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Names of the volumes of a Pod.
@@ -18,6 +19,7 @@ const (
 	volumeReplicationTLS = "replication-tls"
 	volumeTrust          = "trust"
 	volumeCredentials    = "credentials"
+	volumeStore          = "store"
 )
 
 func volumes(c *api.Cluster, instance string) []corev1.Volume {
@@ -32,6 +34,7 @@ func volumes(c *api.Cluster, instance string) []corev1.Volume {
 		certificate(c, volumeReplicationTLS, c.ReplicaTLSSecretName()),
 		trust(c),
 		credentials(c),
+		store(c),
 	)
 }
 
@@ -49,6 +52,7 @@ func mounts(c *api.Cluster) []corev1.VolumeMount {
 		corev1.VolumeMount{Name: volumeReplicationTLS, MountPath: PathReplicationTLS, ReadOnly: true},
 		corev1.VolumeMount{Name: volumeTrust, MountPath: PathTrust, ReadOnly: true},
 		corev1.VolumeMount{Name: volumeCredentials, MountPath: PathCredentials, ReadOnly: true},
+		corev1.VolumeMount{Name: volumeStore, MountPath: protocol.StoreDir, ReadOnly: true},
 	)
 }
 
@@ -75,6 +79,13 @@ func certificate(c *api.Cluster, name, secret string, further ...string) corev1.
 func trust(c *api.Cluster) corev1.Volume {
 	return corev1.Volume{Name: volumeTrust, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
 		SecretName: c.TrustSecretName(), DefaultMode: secretMode(c), Optional: new(true),
+	}}}
+}
+
+// store mounts the settings of the backup stores. Every Pod has it, so that enabling backups needs no restart.
+func store(c *api.Cluster) corev1.Volume {
+	return corev1.Volume{Name: volumeStore, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
+		SecretName: c.StoreSecretName(), DefaultMode: secretMode(c), Optional: new(true),
 	}}}
 }
 

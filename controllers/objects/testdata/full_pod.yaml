@@ -2,7 +2,7 @@
 metadata:
   annotations:
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: 9fd7548f1ea72aff
+    mysql.cnmsql.co/template-hash: 8b3f421dd4d66e86
     owner: payments@example.com
   labels:
     app.kubernetes.io/managed-by: cnmsql
@@ -157,6 +157,9 @@ spec:
     - mountPath: /etc/cnmsql/credentials
       name: credentials
       readOnly: true
+    - mountPath: /etc/cnmsql/store
+      name: store
+      readOnly: true
   dnsConfig:
     options:
     - name: timeout
@@ -298,4 +301,9 @@ spec:
           - key: password
             path: replication/password
           name: c1-replication
+  - name: store
+    secret:
+      defaultMode: 288
+      optional: true
+      secretName: c1-store
 status: {}

@@ -2,7 +2,7 @@
 metadata:
   annotations:
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: c86fbf62f3591b5f
+    mysql.cnmsql.co/template-hash: cec3c945e0d1927e
   labels:
     app.kubernetes.io/managed-by: cnmsql
     mysql.cnmsql.co/cluster: c1
@@ -143,6 +143,9 @@ spec:
     - mountPath: /etc/cnmsql/credentials
       name: credentials
       readOnly: true
+    - mountPath: /etc/cnmsql/store
+      name: store
+      readOnly: true
   dnsConfig:
     options:
     - name: timeout
@@ -265,4 +268,9 @@ spec:
           - key: password
             path: replication/password
           name: c1-replication
+  - name: store
+    secret:
+      defaultMode: 288
+      optional: true
+      secretName: c1-store
 status: {}
