@@ -235,7 +235,7 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 	if err := m.note(Initialising); err != nil {
 		return err
 	}
-	if err := m.p.Layout.wipe(); err != nil {
+	if err := m.p.Layout.wipeData(); err != nil {
 		return err
 	}
 	c, err := m.p.Command(ctx)
