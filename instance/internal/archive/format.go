@@ -122,6 +122,9 @@ type Index struct {
 	Missing gtid.Set `json:"missing,omitzero"`
 	// Until is a time up to which every transaction is in a span, precedes one, is in a base backup or is Missing.
 	Until time.Time `json:"until,omitzero"`
+
+	// partialSize counts the bytes of the unfinished transaction that begins with chunk Next.
+	partialSize int64
 }
 
 // Expired is expired.json: what retention has given up. Plans and the archiver treat it as gone; it is deleted after a

@@ -1,0 +1,109 @@
+package archive
+
+import (
+	"slices"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Catalog is the content of one archive.
+type Catalog struct {
+	Info Info
+	// Bases are the unexpired base backups, oldest first, without their Parts.
+	Bases []Manifest
+	// Index is the highest writer's, with its later chunks and without expired spans; nil if nothing was ever archived.
+	Index   *Index
+	Expired Expired
+	// Unreadable are the manifests that are damaged or of an unknown format. They are reported and never deleted.
+	Unreadable []Unreadable
+}
+
+// Unreadable is a base backup whose manifest cannot be used.
+type Unreadable struct {
+	ID string
+	protocol.Failure
+}
+
+// Has reports whether a base backup has a manifest, readable or not.
+func (c Catalog) Has(id string) bool {
+	return slices.ContainsFunc(c.Bases, func(m Manifest) bool { return m.ID == id }) ||
+		slices.ContainsFunc(c.Unreadable, func(u Unreadable) bool { return u.ID == id })
+}
+
+func (c Catalog) index() Index {
+	if c.Index == nil {
+		return Index{}
+	}
+	return *c.Index
+}
+
+// Usable are the base backups that hold no disowned transaction, oldest first.
+func (c Catalog) Usable() []Manifest {
+	disowned := c.index().Disowned
+	return slices.DeleteFunc(slices.Clone(c.Bases), func(m Manifest) bool { return overlaps(m.GTIDs, disowned) })
+}
+
+// Covered is what the archive needs from no server any more: the stored chunks, what every usable base holds, and what
+// retention has expired.
+func (c Catalog) Covered() gtid.Set {
+	x := c.index()
+	covered := c.Expired.GTIDs.Union(common(c.Usable()))
+	for _, s := range x.Spans {
+		covered = covered.Union(s.GTIDs)
+	}
+	return covered.Minus(x.Disowned)
+}
+
+// common is what all of the bases hold.
+func common(bases []Manifest) gtid.Set {
+	if len(bases) == 0 {
+		return gtid.Set{}
+	}
+	set := bases[0].GTIDs
+	for _, b := range bases[1:] {
+		set = set.Intersect(b.GTIDs)
+	}
+	return set
+}
+
+// stored is every transaction in a chunk or a base backup.
+func (c Catalog) stored() gtid.Set {
+	var set gtid.Set
+	for _, s := range c.index().Spans {
+		set = set.Union(s.GTIDs)
+	}
+	for _, b := range c.Bases {
+		set = set.Union(b.GTIDs)
+	}
+	return set
+}
+
+// Forked reports whether the store still holds a dead branch.
+func (c Catalog) Forked() bool { return overlaps(c.stored(), c.index().Disowned) }
+
+// Disown returns the dead branches as the current primary sees them. executed must have been read after the catalog.
+//
+// The primary's own transactions are never newly disowned: a replica, and so a backup, can hold one that still waits
+// for a semi-sync acknowledgement and is not in the primary's gtid_executed yet.
+func (c Catalog) Disown(executed gtid.Set, serverUUID string) gtid.Set {
+	known := c.stored()
+	for _, s := range c.index().Spans {
+		known = known.Union(s.Before)
+	}
+	return known.WithoutSource(serverUUID).Union(c.index().Disowned).Minus(executed)
+}
+
+// Takeover returns the first index of a new archiver, which adopts exactly the chunks in this catalog.
+func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string) Index {
+	x := c.index()
+	next := Index{
+		Format: Format, Writer: Writer{Term: x.Writer.Term + 1, Generation: generation}, Next: 1,
+		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
+	}
+	// A dead branch that this primary has revived may be archived only in part: Until does not speak for it.
+	if revived := x.Disowned.Minus(next.Disowned); !revived.IsEmpty() {
+		next.Missing = next.Missing.Union(revived.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))
+	}
+	return next
+}

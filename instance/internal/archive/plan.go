@@ -1,0 +1,158 @@
+package archive
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Plan is a recovery: restore Base, then replay End minus Base.GTIDs from Spans, in their order.
+type Plan struct {
+	ArchiveID string
+	Base      Manifest
+	Spans     []Span
+	End       gtid.Set
+	// EndTime is the commit time of the last replayed transaction, else the time of the base.
+	EndTime time.Time
+}
+
+// Reader reads what the index only summarizes. A plan reads few chunks: those around its end.
+type Reader struct {
+	// Headers are those of the span's chunks, in order.
+	Headers func(s Span) ([]Chunk, error)
+	// Transactions are those that end in a chunk, in order.
+	Transactions func(c Chunk) ([]Transaction, error)
+}
+
+// Plan turns a target into one exact set of transactions and the way to it. backupID names the base; without it the
+// newest one that reaches the target is used. A refusal is a protocol.Failure that names what can be recovered.
+func (c Catalog) Plan(r Reader, backupID string, t protocol.Target) (Plan, error) {
+	p := planner{history: c.history(), reader: r}
+	var err error
+	if p.candidates, err = c.candidates(backupID); err != nil {
+		return Plan{}, err
+	}
+	if err := c.checkNewest(backupID, t); err != nil {
+		return Plan{}, err
+	}
+	end, err := p.end(t)
+	if err != nil {
+		return Plan{}, err
+	}
+	plan, err := p.reach(end)
+	plan.ArchiveID = c.Info.ID
+	return plan, err
+}
+
+// candidates are the bases that a plan may use, newest first.
+func (c Catalog) candidates(backupID string) ([]Manifest, error) {
+	named := func(m Manifest) bool { return backupID == "" || m.ID == backupID }
+	bases := slices.DeleteFunc(c.Usable(), func(m Manifest) bool { return !named(m) })
+	slices.Reverse(bases)
+	switch {
+	case len(bases) > 0:
+		return bases, nil
+	case slices.ContainsFunc(c.Bases, named):
+		return nil, c.history().refuse(protocol.CauseTargetDisowned, "the backup holds transactions that a failover disowned (%s)", c.index().Disowned)
+	}
+	for _, u := range c.Unreadable {
+		if backupID == "" || u.ID == backupID {
+			return nil, &u.Failure
+		}
+	}
+	if backupID != "" {
+		return nil, c.history().refuse(protocol.CauseBackupNotFound, "archive %s has no backup %s, or it has expired", c.Info.ID, backupID)
+	}
+	return nil, protocol.Failf(protocol.CauseBackupNotFound, "archive %s has no completed base backup", c.Info.ID)
+}
+
+// checkNewest refuses "the newest backup" if an unreadable one might be it. With archived binary logs the latest point
+// does not depend on which base is used.
+func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
+	newest := t.Kind == protocol.TargetImmediate || t.Kind == protocol.TargetLatest && c.Index == nil
+	if !newest || backupID != "" || len(c.Unreadable) == 0 {
+		return nil
+	}
+	return c.history().refuse(c.Unreadable[0].Cause, "it is not known which backup is the newest: %s", c.Unreadable[0].Message)
+}
+
+type planner struct {
+	history
+	reader     Reader
+	candidates []Manifest
+}
+
+func (p planner) end(t protocol.Target) (gtid.Set, error) {
+	switch t.Kind {
+	case protocol.TargetImmediate:
+		return p.candidates[0].GTIDs, nil
+	case protocol.TargetLatest:
+		return p.latest()
+	case protocol.TargetTime:
+		return p.atTime(t.Time)
+	case protocol.TargetGTID:
+		return p.through(t.GTIDs)
+	case protocol.TargetBeforeGTID:
+		return p.before(t.GTIDs)
+	}
+	return gtid.Set{}, protocol.Failf(protocol.CauseInvalidTarget, "unknown kind of recovery target %q", t.Kind)
+}
+
+// reach picks the newest base from which the chunks lead to end.
+func (p planner) reach(end gtid.Set) (Plan, error) {
+	cause, fact := protocol.CauseTargetBeforeBackup, "the target is before the base backup"
+	for _, base := range p.candidates {
+		if !end.Contains(base.GTIDs) {
+			continue
+		}
+		steps, reached := p.walk(base.GTIDs)
+		if !reached.Contains(end) {
+			cause, fact = protocol.CauseTargetInGap, fmt.Sprintf("the archive has a gap between backup %s and the target", base.ID)
+			continue
+		}
+		plan := Plan{Base: base, End: end, EndTime: base.ConsistentAt}
+		for at := base.GTIDs; !at.Contains(end); steps = steps[1:] {
+			plan.Spans, at = append(plan.Spans, steps[0].Span), steps[0].to
+		}
+		return p.withEndTime(plan)
+	}
+	return Plan{}, p.refuse(cause, "%s", fact)
+}
+
+func (p planner) withEndTime(plan Plan) (Plan, error) {
+	if len(plan.Spans) == 0 {
+		return plan, nil
+	}
+	last := plan.Spans[len(plan.Spans)-1]
+	if plan.End.Contains(last.GTIDs) {
+		plan.EndTime = last.LastCommit
+		return plan, nil
+	}
+	at, err := p.completing(last, plan.End)
+	plan.EndTime = at.Commit
+	return plan, err
+}
+
+// refuse states why a target cannot be recovered, and what can.
+func (h history) refuse(cause protocol.Cause, format string, args ...any) error {
+	const most = 3
+	var hints []string
+	windows, _ := h.windows()
+	for _, w := range windows[max(0, len(windows)-most):] {
+		hints = append(hints, fmt.Sprintf("targetTime from %s to %s", stamp(w.From), stamp(w.To)))
+	}
+	if n := len(h.bases); n > 0 {
+		hints = append(hints, fmt.Sprintf("backupID %s of %s with targetImmediate", h.bases[n-1].ID, stamp(h.bases[n-1].ConsistentAt)))
+	}
+	fact := fmt.Sprintf(format, args...)
+	if len(hints) == 0 {
+		return protocol.Failf(cause, "%s", fact)
+	}
+	return protocol.Failf(cause, "%s; recoverable: %s", fact, strings.Join(hints, ", "))
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

@@ -1,0 +1,119 @@
+package archive
+
+import (
+	"slices"
+	"time"
+)
+
+// Grace is how long expired objects stay, so that a recovery that planned with them can finish.
+const Grace = 24 * time.Hour
+
+// Kept are the usable bases that a recovery window needs: the newest one from before its start, and all later ones.
+// A retention of 0 keeps all.
+func (c Catalog) Kept(retention time.Duration, now time.Time) []Manifest {
+	h := c.history()
+	first := 0
+	for n, base := range h.bases {
+		if retention == 0 || base.ConsistentAt.After(now.Add(-retention)) {
+			break
+		}
+		// Without an index, a dead branch shows only in that the newest base lacks it.
+		if (c.Index != nil || h.bases[len(h.bases)-1].GTIDs.Contains(base.GTIDs)) && !h.overtakes(h.bases[first], base) {
+			first = n
+		}
+	}
+	return h.bases[first:]
+}
+
+// overtakes reports whether an older base leads further than a newer one, which a lagging replica can cause.
+func (h history) overtakes(older, newer Manifest) bool {
+	_, far := h.walk(older.GTIDs)
+	_, near := h.walk(newer.GTIDs)
+	return far.Contains(near) && !near.Contains(far)
+}
+
+// Expire returns the catalog's Expired with everything added that precedes the recovery window.
+func (c Catalog) Expire(retention time.Duration, now time.Time) Expired {
+	e := c.Expired
+	e.Format = Format
+	kept := c.Kept(retention, now)
+	if retention == 0 || len(kept) == 0 {
+		return e
+	}
+	oldest := kept[0].ConsistentAt
+	for _, base := range c.Bases {
+		// Only a base from a dead branch can be older than the oldest kept one and still within the window.
+		if base.ConsistentAt.Before(oldest) && base.ConsistentAt.Before(now.Add(-retention)) {
+			e = e.WithBase(base.ID, now)
+		}
+	}
+	floor := common(kept)
+	e.GTIDs = e.GTIDs.Union(floor)
+	x := c.index()
+	e.Spans = slices.Clone(e.Spans)
+	for n, s := range x.Spans {
+		// The last span may still grow, and the one that ends at the oldest base tells how long that state lasted.
+		if n < len(x.Spans)-1 && floor.Contains(s.GTIDs.Minus(x.Disowned)) && s.LastCommit.Before(oldest) &&
+			s.LastCommit.Before(now.Add(-retention)) && !s.after().Minus(x.Disowned).Equal(floor) {
+			e.Spans = append(e.Spans, ExpiredSpan{Writer: s.Writer, First: s.First, Last: s.Last, At: now})
+		}
+	}
+	return e
+}
+
+// WithBase returns e with one more expired base.
+func (e Expired) WithBase(id string, now time.Time) Expired {
+	e.Bases = append(slices.Clip(e.Bases), ExpiredBase{ID: id, At: now})
+	return e
+}
+
+// Pending returns e without the entries that a prune run has dealt with: those past their grace period, except spans
+// that the stored index still lists. Without an index every span stays.
+func (e Expired) Pending(listed *Index, now time.Time) Expired {
+	e.Bases = slices.DeleteFunc(slices.Clone(e.Bases), func(b ExpiredBase) bool { return now.Sub(b.At) >= Grace })
+	e.Spans = slices.DeleteFunc(slices.Clone(e.Spans), func(gone ExpiredSpan) bool {
+		return listed != nil && now.Sub(gone.At) >= Grace &&
+			!slices.ContainsFunc(listed.Spans, func(s Span) bool { return gone.holds(s.Writer, s.First, s.Last) })
+	})
+	return e
+}
+
+// Needs reports whether deleting a base would cost the archive its last usable backup or a part of its recovery window.
+// Without a retention policy only the last usable base and the only one that reaches the archive's end are needed.
+func (c Catalog) Needs(id string, retention time.Duration, now time.Time) bool {
+	is := func(m Manifest) bool { return m.ID == id }
+	kept := c.Kept(retention, now)
+	if !slices.ContainsFunc(kept, is) {
+		return false
+	}
+	without := c
+	without.Bases = slices.DeleteFunc(slices.Clone(c.Bases), is)
+	windows, recoverable := c.Windows()
+	remaining, stillRecoverable := without.Windows()
+	switch {
+	case len(without.Usable()) == 0, recoverable && !stillRecoverable:
+		return true
+	case retention == 0:
+		return false
+	case kept[0].ID == id:
+		return true
+	}
+	return !slices.Equal(windows, remaining)
+}
+
+// Obsolete reports whether a chunk can be deleted: it expired more than Grace ago, or an earlier writer stored it that
+// long ago and no successor adopted it. Without an index nothing is obsolete.
+func (c Catalog) Obsolete(w Writer, n int64, stored, now time.Time) bool {
+	if c.Index == nil {
+		return false
+	}
+	if slices.ContainsFunc(c.Index.Spans, func(s Span) bool { return s.Writer == w && s.First <= n && n <= s.Last }) {
+		return false
+	}
+	for _, e := range c.Expired.Spans {
+		if e.holds(w, n, n) {
+			return now.Sub(e.At) >= Grace
+		}
+	}
+	return w.Compare(c.Index.Writer) < 0 && now.Sub(stored) >= Grace
+}

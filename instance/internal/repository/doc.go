@@ -1,0 +1,9 @@
+// Package repository reads and writes one archive in a store. Package archive has the formats and makes the decisions.
+//
+// Invariants:
+//
+//   - A manifest is written after its parts and deleted before them. An index lists only chunks that are stored.
+//   - Every byte that is returned was checked against a SHA-256. Damage is an error, never data.
+//   - A read error is never taken for an absent object, and an object of an unknown format is never deleted.
+//   - Resolve and everything that a recovery calls only read.
+package repository

@@ -1,0 +1,179 @@
+package repository
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/store"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Resolve picks the archive that a recovery request means, and plans the recovery. It only reads.
+func Resolve(ctx context.Context, q protocol.Recovery) (*Repository, archive.Plan, error) {
+	s, codec, err := connect(q.Store)
+	if err != nil {
+		return nil, archive.Plan{}, err
+	}
+	return ResolveIn(ctx, s, codec, q)
+}
+
+// ResolveIn is Resolve in a store that is open already.
+func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) (*Repository, archive.Plan, error) {
+	line, err := lineage(ctx, s, codec, q)
+	if err != nil {
+		return nil, archive.Plan{}, err
+	}
+	var first error
+	for _, c := range line {
+		r := New(s, codec, c.Info)
+		plan, err := r.Plan(ctx, c, q.BackupID, q.Target)
+		if err == nil {
+			return r, plan, nil
+		}
+		if first == nil {
+			first = err
+		}
+		if !ancestorMayHave(q.Target, protocol.CauseOf(err)) {
+			break
+		}
+	}
+	if len(line) > 1 && protocol.CauseOf(first) == protocol.CauseBackupNotFound {
+		first = archive.Ambiguous(line, first.Error())
+	}
+	return nil, archive.Plan{}, first
+}
+
+// ancestorMayHave reports whether a target that an archive refused is looked for in the archive it was recovered from.
+// The latest point never is: the ancestor's is older data.
+func ancestorMayHave(t protocol.Target, refusal protocol.Cause) bool {
+	byGTID := t.Kind == protocol.TargetGTID || t.Kind == protocol.TargetBeforeGTID
+	switch refusal {
+	case protocol.CauseTargetBeforeBackup, protocol.CauseBackupNotFound:
+		return byGTID || t.Kind == protocol.TargetTime
+	case protocol.CauseTargetBeyondArchive:
+		return byGTID
+	default:
+		return false
+	}
+}
+
+// lineage reads the archives that a request may mean, last descendant first.
+func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]archive.Catalog, error) {
+	ids, err := archiveIDs(ctx, s, q)
+	if err != nil {
+		return nil, err
+	}
+	var all []archive.Catalog
+	for _, id := range ids {
+		c, err := New(s, codec, archive.Info{ID: id, Cluster: q.Cluster}).Catalog(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("archive %s: %w", id, err)
+		}
+		// The keys say where the archive is, also if it was copied from elsewhere.
+		c.Info.ID, c.Info.Cluster = id, q.Cluster
+		if q.BackupID != "" && c.Has(q.BackupID) {
+			return []archive.Catalog{c}, nil
+		}
+		all = append(all, c)
+	}
+	if q.BackupID != "" && len(all) > 1 {
+		return nil, protocol.Failf(protocol.CauseBackupNotFound, "no archive of Cluster %s has a backup %s: check backupID", q.Cluster, q.BackupID)
+	}
+	line, err := archive.Lineage(all)
+	if err == nil && len(line) == 0 {
+		err = protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", q.Cluster)
+	}
+	return line, err
+}
+
+func archiveIDs(ctx context.Context, s store.Store, q protocol.Recovery) ([]string, error) {
+	if q.ArchiveID != "" {
+		return []string{q.ArchiveID}, checkNames(q.Cluster, q.ArchiveID)
+	}
+	if err := checkNames(q.Cluster); err != nil {
+		return nil, err
+	}
+	var objects []store.Object
+	for o, err := range s.List(ctx, q.Cluster+"/", store.Shallow) {
+		if err != nil {
+			return nil, fmt.Errorf("listing the archives of %s: %w", q.Cluster, err)
+		}
+		objects = append(objects, o)
+	}
+	return directories(objects, q.Cluster+"/"), nil
+}
+
+// Plan plans a recovery from this archive. The plan's base has its Parts.
+func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID string, t protocol.Target) (archive.Plan, error) {
+	if err := r.checkIndexed(ctx, c, t); err != nil {
+		return archive.Plan{}, err
+	}
+	read := map[string][]archive.Chunk{}
+	plan, err := c.Plan(archive.Reader{
+		Headers: func(s archive.Span) (_ []archive.Chunk, err error) {
+			id := archive.ChunkKey(s.Writer, s.First)
+			if read[id] == nil {
+				read[id], err = r.headers(ctx, s)
+			}
+			return read[id], err
+		},
+		Transactions: func(c archive.Chunk) ([]archive.Transaction, error) { return r.transactions(ctx, c) },
+	}, backupID, t)
+	if err != nil {
+		return archive.Plan{}, err
+	}
+	plan.Base, err = r.Manifest(ctx, plan.Base.ID)
+	return plan, err
+}
+
+// checkIndexed refuses to plan with an index that is older than the chunks: the newest one was lost, and the latest
+// point would silently be an earlier one.
+func (r *Repository) checkIndexed(ctx context.Context, c archive.Catalog, t protocol.Target) error {
+	if t.Kind != protocol.TargetLatest {
+		return nil
+	}
+	objects, err := r.list(ctx, archive.BinlogPrefix, store.Shallow)
+	if err != nil {
+		return err
+	}
+	indexes := directories(objects, archive.BinlogPrefix)
+	n := slices.IndexFunc(indexes, func(dir string) bool {
+		w, ok := archive.ParseIndexKey(archive.IndexPrefix + dir + ".json")
+		return ok && (c.Index == nil || w.Compare(c.Index.Writer) > 0)
+	})
+	if n < 0 {
+		return nil
+	}
+	return protocol.Failf(protocol.CauseObjectMissing,
+		"%s%s.json is missing although that writer stored chunks: restore it from a copy of the store, or name an earlier target or a backupID",
+		archive.IndexPrefix, indexes[n])
+}
+
+// transactions lists those that end in a chunk.
+func (r *Repository) transactions(ctx context.Context, c archive.Chunk) ([]archive.Transaction, error) {
+	if c.Continued {
+		return []archive.Transaction{{GTID: c.GTIDs, Commit: c.LastCommit}}, nil
+	}
+	e, err := r.events(ctx, c.Writer, c.Number)
+	if err != nil {
+		return nil, err
+	}
+	var list []archive.Transaction
+	scanner, err := binlog.NewScanner(bytes.NewReader(e.Data), c.Description)
+	for err == nil {
+		var t binlog.Transaction
+		if t, err = scanner.Next(); err == nil {
+			list = append(list, archive.Transaction{GTID: t.GTID, Commit: t.Commit})
+		}
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, damaged(archive.ChunkKey(c.Writer, c.Number), err.Error())
+	}
+	return list, nil
+}

@@ -1,0 +1,126 @@
+package repository
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"regexp"
+
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/store"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Repository is one archive. It is safe for concurrent use.
+type Repository struct {
+	store store.Store
+	codec *store.Codec
+	info  archive.Info
+}
+
+// Open returns the archive of a destination. It makes no request.
+func Open(d protocol.Destination) (*Repository, error) {
+	if err := checkNames(d.Cluster, d.ArchiveID); err != nil {
+		return nil, err
+	}
+	s, codec, err := connect(d.Store)
+	if err != nil {
+		return nil, err
+	}
+	return New(s, codec, archive.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent}), nil
+}
+
+func connect(c protocol.Store) (store.Store, *store.Codec, error) {
+	s, err := store.Open(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	codec, err := store.NewCodec(c.EncryptionKey)
+	return s, codec, err
+}
+
+// New returns the archive that info names in a store.
+func New(s store.Store, codec *store.Codec, info archive.Info) *Repository {
+	info.Format = archive.Format
+	return &Repository{store: s, codec: codec, info: info}
+}
+
+var segment = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
+
+// checkNames keeps each name to one segment of a key.
+func checkNames(names ...string) error {
+	for _, name := range names {
+		if !segment.MatchString(name) {
+			return protocol.Failf(protocol.CauseStoreMisconfigured, "%q cannot name a Cluster, archive or backup: use letters, digits, - and _", name)
+		}
+	}
+	return nil
+}
+
+// key is the full key of an object of this archive.
+func (r *Repository) key(relative string) string {
+	return r.info.Cluster + "/" + r.info.ID + "/" + relative
+}
+
+// Init writes archive.json unless it exists. It fails for an archive of an unknown format.
+func (r *Repository) Init(ctx context.Context) error {
+	_, err := get[archive.Info](ctx, r, archive.InfoKey)
+	if absent(err) {
+		_, err = put(ctx, r, archive.InfoKey, r.info, store.PutOptions{})
+	}
+	return err
+}
+
+func absent(err error) bool { return protocol.CauseOf(err) == protocol.CauseObjectMissing }
+
+// read returns at most limit bytes of an object, from its start.
+func (r *Repository) read(ctx context.Context, key string, part store.Range, limit int64) ([]byte, error) {
+	body, err := r.store.Get(ctx, r.key(key), part)
+	if err != nil {
+		return nil, fmt.Errorf("reading %s: %w", key, err)
+	}
+	defer func() { _ = body.Close() }()
+	var data bytes.Buffer
+	data.Grow(int(part.Length) + bytes.MinRead)
+	if _, err := data.ReadFrom(io.LimitReader(body, limit)); err != nil {
+		return nil, fmt.Errorf("reading %s: %w", key, err)
+	}
+	return data.Bytes(), nil
+}
+
+// list returns the objects under a prefix, with keys relative to the archive.
+func (r *Repository) list(ctx context.Context, prefix string, depth store.Depth) ([]store.Object, error) {
+	var objects []store.Object
+	for o, err := range r.store.List(ctx, r.key(prefix), depth) {
+		if err != nil {
+			return nil, fmt.Errorf("listing %s: %w", r.key(prefix), err)
+		}
+		o.Key = o.Key[len(r.key("")):]
+		objects = append(objects, o)
+	}
+	return objects, nil
+}
+
+func describe(stored []byte) archive.Part {
+	sum := sha256.Sum256(stored)
+	return archive.Part{Size: int64(len(stored)), SHA256: hex.EncodeToString(sum[:])}
+}
+
+// decode checks stored bytes against their description and returns their content.
+func (r *Repository) decode(dst []byte, key string, stored []byte, want archive.Part, limit int) ([]byte, error) {
+	if describe(stored) != want {
+		return nil, damaged(key, "its size or SHA-256 is not the recorded one")
+	}
+	plain, err := r.codec.Decode(dst, stored, limit)
+	if err != nil {
+		return nil, fmt.Errorf("decoding %s: %w", key, err)
+	}
+	return plain, nil
+}
+
+func damaged(key, why string) error {
+	return protocol.Failf(protocol.CauseObjectDamaged, "%s is damaged: %s; restore the object from a copy of the store, or use another backup", key, why)
+}
