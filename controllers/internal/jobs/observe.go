@@ -1,0 +1,191 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// State is what is known of a Job.
+type State struct {
+	Exists  bool
+	Created time.Time
+	// Waiting is why the Job's container is not running yet.
+	Waiting string
+	// Progress is nil if the container does not run or its port is unreachable, as under a NetworkPolicy.
+	Progress *api.JobProgress
+	// Result is nil until the Job has finished. It has a Failure, or the field that matches the task.
+	Result *protocol.JobResult
+}
+
+// Observe reads the Job and its Pod from the API server. Pods are not watched: call it again while there is no result.
+func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, error) {
+	job, err := r.job(ctx, namespace, name)
+	if job == nil {
+		return State{}, err
+	}
+	pods, err := r.pods(ctx, job)
+	if err != nil {
+		return State{}, err
+	}
+	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: resultOf(job, pods)}
+	switch {
+	case state.Result != nil:
+	case len(pods) == 0:
+		state.Waiting = fmt.Sprintf("Job %s has no Pod yet; if this lasts, see its events", name)
+	default:
+		if state.Waiting = waiting(&pods[0]); state.Waiting == "" {
+			state.Progress = r.progress(ctx, pods[0].Status.PodIP)
+		}
+	}
+	return state, nil
+}
+
+// resultOf prefers what the task reported, except that a task stopped by the deadline only knows it was interrupted.
+func resultOf(job *batchv1.Job, pods []corev1.Pod) *protocol.JobResult {
+	kind, end := job.Labels[LabelTask], finished(job)
+	result := parse(kind, job.Annotations[annotationResult])
+	if result != nil {
+		return result
+	}
+	if len(pods) > 0 {
+		result = podResult(kind, &pods[0])
+	}
+	switch {
+	case end == nil, result != nil && result.Failure == nil:
+		return result
+	case end.Reason == batchv1.JobReasonDeadlineExceeded:
+		return failure("Job %s exceeded its deadline; check that its Pod can be scheduled, or raise jobTemplate.deadline", job.Name)
+	case result != nil || len(pods) > 0 && pods[0].Status.Phase == corev1.PodRunning:
+		return result
+	}
+	return failure("the Pod of Job %s was deleted before its result was read, for example by a node drain", job.Name)
+}
+
+// finished is the condition that ends the Job, or nil.
+func finished(job *batchv1.Job) *batchv1.JobCondition {
+	final := []batchv1.JobConditionType{batchv1.JobComplete, batchv1.JobFailed, batchv1.JobFailureTarget}
+	for i, c := range job.Status.Conditions {
+		if c.Status == corev1.ConditionTrue && slices.Contains(final, c.Type) {
+			return &job.Status.Conditions[i]
+		}
+	}
+	return nil
+}
+
+func podResult(kind string, pod *corev1.Pod) *protocol.JobResult {
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		exit := c.State.Terminated
+		if exit == nil || c.Name != Container && (exit.ExitCode == 0 || pod.Status.Phase != corev1.PodFailed) {
+			continue
+		}
+		result := parse(kind, exit.Message)
+		switch {
+		case result != nil && result.Failure == nil:
+			return result
+		case exit.Reason == "OOMKilled":
+			return failure("Pod %s was OOM-killed; raise the memory limit in jobTemplate.resources", pod.Name)
+		case pod.Status.Reason != "": // an eviction explains more than the exit code
+		case result != nil:
+			return result
+		default:
+			return failure("container %s of Pod %s exited with code %d and no result: %s",
+				c.Name, pod.Name, exit.ExitCode, cmp.Or(tail(exit.Message), exit.Reason))
+		}
+	}
+	if pod.Status.Phase == corev1.PodFailed {
+		return failure("Pod %s failed: %s", pod.Name, strings.TrimSpace(pod.Status.Reason+" "+pod.Status.Message))
+	}
+	return nil
+}
+
+// parse is nil unless text is a failure or the result of this kind of task.
+func parse(kind, text string) *protocol.JobResult {
+	r := &protocol.JobResult{}
+	if json.Unmarshal([]byte(text), r) != nil {
+		return nil
+	}
+	if r.Failure != nil {
+		r.Failure.Cause = cmp.Or(r.Failure.Cause, protocol.CauseOther)
+		return r
+	}
+	has := map[string]bool{taskBackup: r.Backup != nil, taskVerify: r.Verify != nil, taskPrune: r.Prune != nil, taskDelete: r.Delete != nil}
+	if !has[kind] {
+		return nil
+	}
+	return r
+}
+
+func failure(format string, args ...any) *protocol.JobResult {
+	return &protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseOther, Message: fmt.Sprintf(format, args...)}}
+}
+
+// tail is the end of a log, short enough for an event.
+func tail(log string) string {
+	const longest = 600
+	log = strings.TrimSpace(log)
+	return strings.ToValidUTF8(log[max(0, len(log)-longest):], "")
+}
+
+// waiting is empty once the task's container runs.
+func waiting(pod *corev1.Pod) string {
+	if slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+		return c.Name == Container && c.State.Running != nil
+	}) {
+		return ""
+	}
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+			return fmt.Sprintf("Pod %s is not scheduled: %s", pod.Name, c.Message)
+		}
+	}
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if w := c.State.Waiting; w != nil && w.Message != "" {
+			return fmt.Sprintf("Pod %s cannot start: %s: %s", pod.Name, w.Reason, w.Message)
+		}
+	}
+	return fmt.Sprintf("Pod %s is starting", pod.Name)
+}
+
+// progressClient uses no proxy, keeps no connection to short-lived Pods and follows no redirect.
+var progressClient = &http.Client{
+	Timeout:       time.Second,
+	Transport:     &http.Transport{DisableKeepAlives: true},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+func (r *Runner) progress(ctx context.Context, podIP string) *api.JobProgress {
+	if podIP == "" {
+		return nil
+	}
+	address := net.JoinHostPort(podIP, strconv.Itoa(cmp.Or(r.ProgressPort, api.PortProbes)))
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+protocol.PathProgress, nil)
+	if err != nil {
+		return nil
+	}
+	response, err := progressClient.Do(request)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = response.Body.Close() }()
+	var p protocol.Progress
+	err = json.NewDecoder(io.LimitReader(response.Body, protocol.MaxJobResult)).Decode(&p)
+	if err != nil || response.StatusCode != http.StatusOK || p.Step == "" {
+		return nil
+	}
+	return &api.JobProgress{Step: p.Step, Bytes: p.Bytes, TotalBytes: p.TotalBytes, Percent: p.Percent, SecondsLeft: p.SecondsLeft}
+}

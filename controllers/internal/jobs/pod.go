@@ -1,0 +1,135 @@
+package jobs
+
+import (
+	"cmp"
+	"path"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/stores"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func (b builder) pod() corev1.PodTemplateSpec {
+	c, t := b.cluster, b.template
+	pod := corev1.PodTemplateSpec{ObjectMeta: b.metadata(), Spec: corev1.PodSpec{
+		RestartPolicy:                corev1.RestartPolicyNever,
+		AutomountServiceAccountToken: new(false),
+		EnableServiceLinks:           new(false),
+		SecurityContext:              objects.PodSecurityContext(c),
+		ImagePullSecrets:             c.Spec.ImagePullSecrets,
+		NodeSelector:                 t.NodeSelector,
+		Tolerations:                  t.Tolerations,
+		Affinity:                     t.Affinity,
+		PriorityClassName:            t.PriorityClassName,
+		Containers:                   []corev1.Container{b.container()},
+	}}
+	if b.Cluster != nil {
+		pod.Spec.ServiceAccountName = c.BackupServiceAccountName()
+	}
+	// Without an fsGroup the Secret's files belong to root, and only the mode for others lets the container read them.
+	mode := int32(0o440)
+	if pod.Spec.SecurityContext.FSGroup == nil {
+		mode = 0o444
+	}
+	mount(&pod.Spec, "job", path.Dir(protocol.JobFile), corev1.VolumeSource{
+		Secret: &corev1.SecretVolumeSource{SecretName: b.Name, DefaultMode: &mode},
+	})
+	mount(&pod.Spec, "run", objects.PathRun, emptyDir())
+	mount(&pod.Spec, "tmp", objects.PathTmp, emptyDir())
+	if needsServer(b.Job) {
+		b.addServer(&pod.Spec)
+	}
+	if v := b.Store.VolumeStore; v != nil {
+		mount(&pod.Spec, "store", protocol.StoreVolumeDir, corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: v.ClaimName},
+		})
+		stores.ShareNode(&pod, v.ClaimName)
+	}
+	return pod
+}
+
+func (b builder) container() corev1.Container {
+	return corev1.Container{
+		Name:            Container,
+		Image:           b.operatorImage,
+		ImagePullPolicy: corev1.PullIfNotPresent,
+		Command:         []string{"/instance", "job"},
+		Env:             b.env(),
+		EnvFrom:         b.cluster.Spec.EnvFrom,
+		Resources:       *b.template.Resources,
+		SecurityContext: objects.SecurityContext(b.cluster),
+		Ports:           []corev1.ContainerPort{{Name: "progress", ContainerPort: api.PortProbes, Protocol: corev1.ProtocolTCP}},
+
+		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
+	}
+}
+
+// env includes the Cluster's variables, so that a proxy or time zone applies to Jobs as it does to instances.
+func (b builder) env() []corev1.EnvVar {
+	vars := []corev1.EnvVar{{Name: "CNMSQL_LOG_LEVEL", Value: string(b.cluster.Spec.LogLevel)}}
+	if _, limited := b.template.Resources.Limits[corev1.ResourceMemory]; limited {
+		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_MEMORY_LIMIT", ValueFrom: &corev1.EnvVarSource{
+			ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.memory"},
+		}})
+	}
+	for i := range b.cluster.Spec.Env {
+		v := b.cluster.Spec.Env[i].DeepCopy()
+		if v.ValueFrom != nil && v.ValueFrom.ResourceFieldRef != nil {
+			v.ValueFrom.ResourceFieldRef.ContainerName = Container
+		}
+		vars = append(vars, *v)
+	}
+	return vars
+}
+
+// addServer switches the Pod to the server's image and gives it a scratch volume.
+func (b builder) addServer(pod *corev1.PodSpec) {
+	install := objects.InstallContainer(b.cluster, objects.Options{OperatorImage: b.operatorImage})
+	install.Resources = *b.template.Resources
+	pod.InitContainers = []corev1.Container{install}
+
+	main := &pod.Containers[0]
+	main.Image, main.ImagePullPolicy = b.cluster.Spec.ImageName, b.cluster.Spec.ImagePullPolicy
+	main.Command = []string{objects.PathController + "/instance", "job"}
+	for _, m := range install.VolumeMounts {
+		mount(pod, m.Name, m.MountPath, emptyDir())
+	}
+	mount(pod, "scratch", protocol.JobScratchDir, corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{
+		VolumeClaimTemplate: b.scratch(),
+	}})
+}
+
+// scratch takes only size and class from spec.storage: a pvcTemplate's volume name, selector or data source is meant
+// for an instance.
+func (b builder) scratch() *corev1.PersistentVolumeClaimTemplate {
+	storage := b.cluster.Spec.Storage
+	wanted := cmp.Or(b.template.Scratch, &api.ScratchVolume{})
+	class := cmp.Or(wanted.StorageClass, storage.StorageClass)
+	if class == nil && storage.PVCTemplate != nil {
+		class = storage.PVCTemplate.StorageClassName
+	}
+	return &corev1.PersistentVolumeClaimTemplate{
+		ObjectMeta: metav1.ObjectMeta{Labels: b.metadata().Labels},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			StorageClassName: class,
+			Resources: corev1.VolumeResourceRequirements{
+				Requests: corev1.ResourceList{corev1.ResourceStorage: *cmp.Or(wanted.Size, &storage.Size)},
+			},
+		},
+	}
+}
+
+func mount(pod *corev1.PodSpec, name, at string, source corev1.VolumeSource) {
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: source})
+	main := &pod.Containers[0]
+	main.VolumeMounts = append(main.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: at, ReadOnly: source.Secret != nil})
+}
+
+func emptyDir() corev1.VolumeSource {
+	return corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
+}
