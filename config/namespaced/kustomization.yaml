@@ -7,7 +7,7 @@
 # - in watched.yaml, a RoleBinding for each of them;
 # - in operator/kustomization.yaml and watched.yaml, the operator's own namespace.
 #
-# The CRD is not part of it, since it is the same for all operators: install config/crd once.
+# The CRDs are not part of it, since they are the same for all operators: install config/crd once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -24,6 +24,10 @@ patches:
     - op: add
       path: /webhooks/0/namespaceSelector
       value: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [shop, till]}]}
+- target: {group: admissionregistration.k8s.io, kind: ValidatingWebhookConfiguration}
+  patch: |-
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/1/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/2/namespaceSelector}
 - target: {group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicyBinding}
   patch: |-
     - op: add

@@ -24,7 +24,7 @@ const (
 	PathValidate = "/validate-mysql-cnmsql-co-v1alpha1-cluster"
 )
 
-// SetupWithManager serves the webhooks of Clusters on the manager's webhook server.
+// SetupWithManager serves the webhooks of Clusters, Backups and ScheduledBackups on the manager's webhook server.
 func SetupWithManager(mgr manager.Manager) {
 	register(mgr.GetWebhookServer(), mgr.GetScheme())
 }
@@ -32,17 +32,19 @@ func SetupWithManager(mgr manager.Manager) {
 func register(server webhook.Server, scheme *runtime.Scheme) {
 	server.Register(PathDefault, oneRequestEach(defaults(scheme)))
 	server.Register(PathValidate, oneRequestEach(validation(scheme)))
+	server.Register(PathValidateBackup, oneRequestEach(backupValidation(scheme)))
+	server.Register(PathValidateScheduledBackup, oneRequestEach(scheduledBackupValidation(scheme)))
 }
 
 func defaults(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithDefaulter[*api.Cluster](scheme, defaulter{})
-	w.Handler = readable{Handler: w.Handler}
+	w.Handler = readable[api.Cluster]{Handler: w.Handler}
 	return w.WithRecoverPanic(true)
 }
 
 func validation(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithValidator[*api.Cluster](scheme, validator{})
-	w.Handler = readable{Handler: w.Handler, afterSchema: true}
+	w.Handler = readable[api.Cluster]{Handler: w.Handler, afterSchema: true}
 	return w.WithRecoverPanic(true)
 }
 
@@ -83,7 +85,7 @@ type validator struct{}
 // ValidateCreate implements admission.Validator.
 func (validator) ValidateCreate(_ context.Context, c *api.Cluster) (admission.Warnings, error) {
 	if errs := validate.Cluster(c); len(errs) > 0 {
-		return nil, invalid(c, errs)
+		return nil, invalid("Cluster", c.Name, errs)
 	}
 	return validate.Advice(c), nil
 }
@@ -99,7 +101,7 @@ func (validator) ValidateUpdate(_ context.Context, before, after *api.Cluster) (
 	for _, e := range known {
 		warnings = append(warnings, "still cannot be carried out: "+e.Error())
 	}
-	return warnings, invalid(after, refused)
+	return warnings, invalid("Cluster", after.Name, refused)
 }
 
 // ValidateDelete implements admission.Validator: deletion is never held up, and never asked about.
@@ -107,9 +109,9 @@ func (validator) ValidateDelete(context.Context, *api.Cluster) (admission.Warnin
 	return nil, nil
 }
 
-func invalid(c *api.Cluster, errs field.ErrorList) error {
+func invalid(kind, name string, errs field.ErrorList) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(schema.GroupKind{Group: api.GroupVersion.Group, Kind: "Cluster"}, c.Name, errs)
+	return apierrors.NewInvalid(schema.GroupKind{Group: api.GroupVersion.Group, Kind: kind}, name, errs)
 }

@@ -6,4 +6,5 @@
 // again.
 //
 // Who is asked, and when, is in config/webhook: for a new Cluster and for one whose specification changes, nothing else.
+// Backups and ScheduledBackups are validated on the same occasions.
 package v1alpha1

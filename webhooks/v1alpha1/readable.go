@@ -11,28 +11,26 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
-
-	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// readable answers for a Cluster that is none: a text where a number belongs, or a number that none of its kind holds. Before
+// readable answers for an object that does not decode as a T: a text where a number belongs, or a number that none of its kind holds. Before
 // the schema is asked it says nothing, since the API server's answer is better; after that it refuses with the field.
-type readable struct {
+type readable[T any] struct {
 	admission.Handler
 	// afterSchema tells that the API server has found nothing wrong.
 	afterSchema bool
 }
 
 // Handle implements admission.Handler.
-func (r readable) Handle(ctx context.Context, request admission.Request) admission.Response {
-	if err := json.Unmarshal(request.Object.Raw, &api.Cluster{}); err != nil && len(request.Object.Raw) > 0 {
+func (r readable[T]) Handle(ctx context.Context, request admission.Request) admission.Response {
+	if err := json.Unmarshal(request.Object.Raw, new(T)); err != nil && len(request.Object.Raw) > 0 {
 		if !r.afterSchema {
 			return admission.Allowed("")
 		}
 		return admission.Denied(unreadable(err).Error())
 	}
 	// What is stored may be none either, if it was stored past everybody: it is to be replaced.
-	if request.Operation == admissionv1.Update && json.Unmarshal(request.OldObject.Raw, &api.Cluster{}) != nil {
+	if request.Operation == admissionv1.Update && json.Unmarshal(request.OldObject.Raw, new(T)) != nil {
 		request.Operation, request.OldObject.Raw = admissionv1.Create, nil
 	}
 	response := r.Handler.Handle(ctx, request)

@@ -27,6 +27,9 @@ var advice = []func(*api.Cluster) string{
 	unknownOptions,
 	openMaintenance,
 	nobodyToRunAs,
+	backupWithoutStore,
+	ignoredXtrabackupOptions,
+	insecureBackupStore,
 }
 
 // Advice returns what a Cluster that can be carried out will surprise its user with. It is said when the Cluster is written, and

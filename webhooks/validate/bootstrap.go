@@ -31,6 +31,9 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 	if c.Established() {
 		return nil
 	}
+	if r := c.Recovery(); r != nil {
+		return recovery(c, r)
+	}
 	path := spec.Child("bootstrap", "initdb")
 	initdb := c.Spec.Bootstrap.InitDB
 	errs := slices.Concat(
@@ -100,6 +103,9 @@ func name(path *field.Path, value string, most int) field.ErrorList {
 
 // bootstrapChange: what was used once is not used again, and a change would look as if it were.
 func bootstrapChange(before, after *api.Cluster) field.ErrorList {
+	if before.Established() && (before.Recovery() != nil || after.Recovery() != nil) {
+		return recoveryChange(before, after)
+	}
 	if before.Established() && !equality.Semantic.DeepEqual(before.Spec.Bootstrap, after.Spec.Bootstrap) {
 		return field.ErrorList{field.Forbidden(spec.Child("bootstrap"), "was used when the Cluster was made and has no effect any more: set it back")}
 	}
@@ -112,7 +118,7 @@ func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
 	}
-	var all []string
+	all := repeatedRecovery(before, after)
 	switch now := after.Spec.EnableSuperuserAccess; {
 	case now == before.Spec.EnableSuperuserAccess:
 	case now:
@@ -153,8 +159,11 @@ func secrets(c *api.Cluster) field.ErrorList {
 	if r := c.Spec.RootPasswordSecret; r != nil {
 		check(spec.Child("rootPasswordSecret", "name"), r.Name, "root")
 	}
-	if s := c.Spec.Bootstrap.InitDB.Secret; s != nil {
-		check(spec.Child("bootstrap", "initdb", "secret", "name"), s.Name, "the application")
+	if i := c.Spec.Bootstrap.InitDB; i != nil && i.Secret != nil {
+		check(spec.Child("bootstrap", "initdb", "secret", "name"), i.Secret.Name, "the application")
+	}
+	if r := c.Recovery(); r != nil && r.Secret != nil {
+		check(recoveryPath.Child("secret", "name"), r.Secret.Name, "the application")
 	}
 	return errs
 }

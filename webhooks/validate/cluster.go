@@ -44,6 +44,9 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	failoverPolicy,
 	maintenance,
 	managedServices,
+	backupConfiguration,
+	archiving,
+	externalClusters,
 }
 
 // Cluster returns what is wrong with a Cluster, by itself; nothing when it can be carried out.

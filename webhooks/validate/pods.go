@@ -164,7 +164,10 @@ func bytes(path *field.Path, q resource.Quantity) field.ErrorList {
 
 // resources: what a container can ask for.
 func resources(c *api.Cluster) field.ErrorList {
-	path, r := spec.Child("resources"), &c.Spec.Resources
+	return requirements(spec.Child("resources"), &c.Spec.Resources)
+}
+
+func requirements(path *field.Path, r *corev1.ResourceRequirements) field.ErrorList {
 	var errs field.ErrorList
 	for _, list := range []struct {
 		name   string

@@ -15,7 +15,7 @@ spec:
     targetPort: webhook
 {{- range .Files.Get "files/webhooks.yaml" | splitList "\n---\n" }}
 {{- $c := fromYaml . }}
-{{- $w := first $c.webhooks }}
+{{- range $w := $c.webhooks }}
 {{- $_ := set $w.clientConfig.service "name" "cnmsql-operator-webhook" }}
 {{- $_ := set $w.clientConfig.service "namespace" $.Release.Namespace }}
 {{- if eq $c.kind "ValidatingWebhookConfiguration" }}
@@ -23,6 +23,7 @@ spec:
 {{- end }}
 {{- if $.Values.watchNamespaces }}
 {{- $_ := set $w "namespaceSelector" (include "cnmsql.namespaces" $ | fromYaml) }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: {{ $c.apiVersion }}
@@ -34,6 +35,6 @@ metadata:
   annotations:
     cert-manager.io/inject-ca-from: {{ $.Release.Namespace }}/cnmsql-operator-webhook
 webhooks:
-{{ toYaml (list $w) }}
+{{ toYaml $c.webhooks }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,27 @@
+# A Cluster with backups and point-in-time recovery in an S3 bucket. See docs/backup.md. It needs:
+#   kubectl create secret generic s3 --from-literal=id=... --from-literal=secret=...
+apiVersion: mysql.cnmsql.co/v1alpha1
+kind: Cluster
+metadata:
+  name: shop
+spec:
+  instances: 3
+  imageName: mysql:9.7
+  minSyncReplicas: 1
+  mysql:
+    semiSync:
+      enabled: true
+  storage:
+    size: 10Gi
+  backup:
+    objectStore:
+      endpoint: https://s3.example.com
+      bucket: backups
+      credentials:
+        accessKeyId: {name: s3, key: id}
+        secretAccessKey: {name: s3, key: secret}
+    retentionPolicy: 30d
+    continuousArchiving:
+      enabled: true
+    verification:
+      schedule: "0 0 5 * * SUN"
