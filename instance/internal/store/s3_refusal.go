@@ -1,0 +1,84 @@
+package store
+
+import (
+	"cmp"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// refusal is an error response of an S3 server.
+type refusal struct {
+	protocol.Failure
+	status int
+	code   string
+}
+
+func (r *refusal) Unwrap() error { return &r.Failure }
+
+// refusalOf is the zero value for any other error.
+func refusalOf(err error) *refusal {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return r
+	}
+	return &refusal{}
+}
+
+// unsupported reports whether the server may have rejected a header or parameter that it does not know.
+func (r *refusal) unsupported() bool {
+	return r.status == http.StatusNotImplemented || r.status == http.StatusBadRequest && r.Cause == protocol.CauseStoreMisconfigured
+}
+
+// refusal uses the error's code and not its text, in which some servers put request IDs and times.
+func (s *s3) refusal(q s3Request, resp *http.Response) *refusal {
+	var body struct{ Code, Region string }
+	_ = xml.NewDecoder(io.LimitReader(resp.Body, 64<<10)).Decode(&body) // a proxy's error page has no code
+	r := &refusal{status: resp.StatusCode, code: body.Code}
+	if r.status == http.StatusNotFound && r.code == "NoSuchKey" && q.key != "" && q.method != http.MethodPut {
+		r.Failure = *protocol.FailureOf(missing(q.key))
+		return r
+	}
+	cause, remedy := r.classify()
+	if region := cmp.Or(body.Region, resp.Header.Get("X-Amz-Bucket-Region")); cause == protocol.CauseStoreMisconfigured &&
+		region != s.config.Region && regionPattern.MatchString(region) {
+		remedy = fmt.Sprintf("set region to %.64s", region)
+	}
+	action := q.method + " " + q.key
+	if q.key == "" {
+		action = "listing /" + q.query.Get("prefix")
+	}
+	r.Failure = protocol.Failure{Cause: cause, Message: fmt.Sprintf("%s: %s returned %d %.64s; %s",
+		action, s.name, r.status, cmp.Or(r.code, http.StatusText(r.status)), remedy)}
+	return r
+}
+
+func (r *refusal) classify() (cause protocol.Cause, remedy string) {
+	const retry = "check the server's health"
+	switch r.code {
+	case "NoSuchBucket":
+		return protocol.CauseBucketNotFound, "create the bucket or correct its name"
+	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired":
+		return protocol.CauseStoreAccessDenied, "check the credentials"
+	case "RequestTimeTooSkewed":
+		return protocol.CauseStoreAccessDenied, "synchronize the clocks of the node and the server"
+	case "InvalidObjectState":
+		return protocol.CauseStoreMisconfigured, "restore the object from its archive tier, and use a storageClass that allows immediate reads"
+	case "QuotaExceeded", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded":
+		return protocol.CauseStoreFull, "add space or shorten retentionPolicy"
+	case "RequestTimeout", "BadDigest", "IncompleteBody", "ConditionalRequestConflict", "OperationAborted":
+		return protocol.CauseStoreUnreachable, retry
+	}
+	switch {
+	case r.status == http.StatusUnauthorized, r.status == http.StatusForbidden:
+		return protocol.CauseStoreAccessDenied, "the credentials need s3:ListBucket and s3:GetObject, and for backups s3:PutObject and s3:DeleteObject"
+	case r.status == http.StatusInsufficientStorage:
+		return protocol.CauseStoreFull, "add space or shorten retentionPolicy"
+	case r.status == http.StatusRequestTimeout, r.status == http.StatusTooManyRequests, r.status >= 500 && r.status != http.StatusNotImplemented:
+		return protocol.CauseStoreUnreachable, retry
+	}
+	return protocol.CauseStoreMisconfigured, "check endpoint, region, forcePathStyle, serverSideEncryption and storageClass"
+}

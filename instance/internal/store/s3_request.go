@@ -1,0 +1,180 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+	"github.com/minio/minio-go/v7/pkg/signer"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+var regionPattern = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+
+func newS3(c protocol.S3) (*s3, error) {
+	c.Region = cmp.Or(c.Region, "us-east-1")
+	if err := checkS3(c); err != nil {
+		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "%v", err)
+	}
+	u, err := endpointOf(c)
+	if err != nil {
+		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "%v", err)
+	}
+	s := &s3{config: c, transport: newTransport(fmt.Sprintf("bucket %s at %s", c.Bucket, u), nil)}
+	s.http.Proxy = http.ProxyFromEnvironment
+	if u.Scheme == "https" {
+		if s.http.TLSClientConfig, err = s3TLS(c); err != nil {
+			return nil, err
+		}
+	}
+	// An IP address has no subdomains, and a wildcard certificate does not cover a bucket name with dots.
+	s.virtualHost = !c.PathStyle && net.ParseIP(u.Hostname()) == nil && (u.Scheme != "https" || !strings.Contains(c.Bucket, "."))
+	if s.virtualHost {
+		s.bucket = u.Scheme + "://" + c.Bucket + "." + u.Host + s3utils.EncodePath(u.Path)
+	} else {
+		s.bucket = u.Scheme + "://" + u.Host + s3utils.EncodePath(u.Path) + "/" + c.Bucket
+	}
+	if c.AccessKeyID != "" {
+		s.credentials = credentials.NewStaticV4(c.AccessKeyID, c.SecretAccessKey, c.SessionToken)
+	} else {
+		s.credentials = roleCredentials(c.Region, "")
+	}
+	return s, nil
+}
+
+func checkS3(c protocol.S3) error {
+	sse := c.ServerSideEncryption
+	switch {
+	case s3utils.CheckValidBucketName(c.Bucket) != nil:
+		return fmt.Errorf("bucket: %q is not a valid bucket name", c.Bucket)
+	case !regionPattern.MatchString(c.Region):
+		return fmt.Errorf("region: %q is not a region name, such as us-east-1", c.Region)
+	case (c.AccessKeyID == "") != (c.SecretAccessKey == ""), c.AccessKeyID == "" && !c.IAMRole:
+		return errors.New("credentials: set accessKeyId and secretAccessKey, or inheritFromIAMRole")
+	case strings.ContainsAny(c.AccessKeyID+c.SecretAccessKey+c.SessionToken, "\r\n"):
+		return errors.New("credentials: a value contains a line break; create the Secret without it")
+	case sse != "" && sse != "AES256" && sse != "aws:kms" && !strings.HasPrefix(sse, "aws:kms:"):
+		return fmt.Errorf("serverSideEncryption: %q is not AES256, aws:kms or aws:kms:<key ID>", sse)
+	}
+	return nil
+}
+
+// endpointOf does not quote a bad endpoint, which may hold a password.
+func endpointOf(c protocol.S3) (*url.URL, error) {
+	text := c.Endpoint
+	switch {
+	case text == "" && strings.HasPrefix(c.Region, "cn-"):
+		text = "https://s3." + c.Region + ".amazonaws.com.cn"
+	case text == "":
+		text = "https://s3." + c.Region + ".amazonaws.com"
+	case !strings.Contains(text, "://"):
+		text = "https://" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return nil, errors.New("endpoint: use an http or https URL without credentials or a query, such as https://minio.example.com:9000")
+	}
+	// Proxies drop a default port from the Host header, which is signed.
+	host := strings.TrimSuffix(u.Host, map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
+	return &url.URL{Scheme: u.Scheme, Host: host, Path: strings.TrimRight(u.Path, "/")}, nil
+}
+
+// roleCredentials come from the Pod's web identity, the container credentials or the node's role. The store's private
+// CA and insecureSkipVerify do not apply to those services. Only tests set endpoint.
+func roleCredentials(region, endpoint string) *credentials.Credentials {
+	config, _ := s3TLS(protocol.S3{}) // only a CA can be invalid
+	t := newTransport("", config).http
+	t.Proxy = func(r *http.Request) (*url.URL, error) {
+		if r.URL.Scheme == "http" { // a link-local metadata service
+			return nil, nil
+		}
+		return http.ProxyFromEnvironment(r)
+	}
+	return credentials.New(&credentials.IAM{Client: &http.Client{Transport: t, Timeout: dialTimeout}, Region: region, Endpoint: endpoint})
+}
+
+// s3Request is a request for an object or, without a key, for the bucket.
+type s3Request struct {
+	method, key string
+	query       url.Values
+	header      http.Header
+	data        []byte
+}
+
+// attempt sends a request once. A response that is not a success becomes a refusal.
+func (s *s3) attempt(ctx context.Context, q s3Request) (*http.Response, error) {
+	req, err := s.sign(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := s.send(req, q.data)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode/100 == 2 {
+		return resp, nil
+	}
+	defer drain(resp)
+	r := s.refusal(q, resp)
+	if r.Cause == protocol.CauseStoreAccessDenied && s.config.AccessKeyID == "" {
+		s.credentials.Expire() // the role's session may have been revoked
+	}
+	return nil, r
+}
+
+func (s *s3) sign(ctx context.Context, q s3Request) (*http.Request, error) {
+	target := s.bucket + "/" + s3utils.EncodePath(q.key)
+	if len(q.query) > 0 {
+		target += "?" + s3utils.QueryEncode(q.query)
+	}
+	req, err := http.NewRequestWithContext(ctx, q.method, target, nil)
+	if err != nil {
+		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "addressing %s: %v", s.name, err)
+	}
+	maps.Copy(req.Header, q.header)
+	req.Header.Set("User-Agent", "cnmsql")
+	key, err := s.credentials.GetWithContext(&credentials.CredContext{Context: ctx})
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err != nil {
+		return nil, roleFailure(err)
+	}
+	if s.config.SignatureV2 {
+		if key.SessionToken != "" {
+			req.Header.Set("X-Amz-Security-Token", key.SessionToken)
+		}
+		return signer.SignV2(*req, key.AccessKeyID, key.SecretAccessKey, s.virtualHost), nil
+	}
+	// With TLS and a signed Content-MD5, a second hash of the payload adds nothing.
+	payload := "UNSIGNED-PAYLOAD"
+	if len(q.data) == 0 || req.URL.Scheme != "https" {
+		sum := sha256.Sum256(q.data)
+		payload = hex.EncodeToString(sum[:])
+	}
+	req.Header.Set("X-Amz-Content-Sha256", payload)
+	return signer.SignV4(*req, key.AccessKeyID, key.SecretAccessKey, key.SessionToken, s.config.Region), nil
+}
+
+func roleFailure(err error) error {
+	cause, problem := protocol.CauseStoreAccessDenied, networkProblem(err)
+	if _, ok := errors.AsType[*url.Error](err); ok {
+		cause = protocol.CauseStoreUnreachable
+	}
+	if sts, ok := errors.AsType[credentials.ErrorResponse](err); ok {
+		problem = "STS returned " + sts.STSError.Code
+	}
+	return protocol.Failf(cause, "inheritFromIAMRole: cannot get credentials: %s; check the role of the Pod's ServiceAccount", problem)
+}
