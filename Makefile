@@ -15,6 +15,12 @@ COMPONENTS ?=
 SEED      ?= 1
 SCHEDULES ?= 1000000
 DURATION  ?= 10m
+# Of make test-all and make e2e: one of FEATURES, or empty for all.
+FEATURE  ?=
+FEATURES := cluster failover maintenance security operator backup
+ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
+$(error FEATURE must be one of: $(FEATURES))
+endif
 # Of make fuzz.
 FUZZTIME  ?= 1m
 CHECKS    ?= 20000
@@ -39,7 +45,7 @@ help: ## Show this list
 
 ##@ See it
 .PHONY: demo demo-down
-demo: build image bin/kubectl ## Everything on a real Kubernetes made here: install, replicate, move and kill the primary
+demo: build image bin/kubectl ## Everything on a real Kubernetes made here: install, replicate, move and kill the primary, recover a dropped table
 	@cd e2e && $(TELL) "compiling the demonstration" go build -o ../bin/demo ./demo
 	@bin/demo -image $(IMG) -archive bin/operator.tar -nodes $(NODES) $(if $(CNMSQL_OWN_LAB),-delete)
 
@@ -74,19 +80,25 @@ lint: drift ## Check formatting, generated files, and the code's rules
 	  go tool -modfile=$(CURDIR)/go.tools.mod golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-lab test-lab-end test-unit sim fuzz test-mysql test-demo e2e chaos bench bench-failover
-test: ## The linters and every layer of tests, with the seconds of each (what .ci/run calls)
-	@BESIDE="test-mysql lint test-unit" .ci/layers test-lab test-lab-end
+.PHONY: test test-all test-lab test-lab-end test-unit test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
+test: ## Lint, unit and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
+	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab test-lab-end
+
+test-all: ## make test with the slow tests and the whole e2e suite (FEATURE=backup: that feature's real-server and e2e tests only)
+	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers test-mysql e2e,$(MAKE) test)
 
 # In its first half the lab is often idle, though one test needs all of it. What needs no lab runs meanwhile.
-test-lab: bin/kubectl ## The layers on the lab, and test-unit beside them; a lab that is up is used, given three nodes, and left; else one is made and ended
-	@.ci/with-lab .ci/layers test-demo e2e -- $${BESIDE:-test-unit}
+test-lab: bin/kubectl bin/envtest/etcd ## The layers on the lab, and test-unit beside them; a lab that is up is used, given three nodes, and left; else one is made and ended
+	@.ci/with-lab .ci/layers test-demo test-e2e -- $${BESIDE:-test-unit}
 
 test-lab-end: ## What a lab leaves on the machine when it is ended, or crashes: nothing (not while one is up)
 	@if $(LAB) status >/dev/null 2>&1; then echo "the lab that is up stays as it is"; else e2e/lab/check.sh leftovers; fi
 
-test-unit: ## Tests that need no set-up (go test ./...)
-	@for m in $(MODULES); do (cd $$m && go test -short -timeout 1h ./...); done
+test-unit: $(if $(KUBEBUILDER_ASSETS),,bin/envtest/etcd) ## go test ./... in every module, with envtest on the lab's API server (or on KUBEBUILDER_ASSETS)
+	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h ./...); done
+
+test-sim: ## A short run of make sim
+	@$(MAKE) sim SCHEDULES=500 DURATION=20s
 
 sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
 	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
@@ -94,23 +106,31 @@ sim: ## Random schedules of faults against the rules, in a modelled world (SEED=
 
 # The packages of instance whose tests start a server, or draw at random, of which make test-unit draws less; the others are in
 # test-unit whole. Those that take longest begin first.
-real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root)\b|CNMSQL_MYSQL_ROOT|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
+real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
+# The packages of FEATURE. Backups have packages of their own; the other features share the rest.
+backups = ./instance/internal/% ./instance/job ./instance/query ./instance/volumestore
+ordered = $(longest) $(filter-out $(longest),$(real))
+chosen  = $(if $(filter backup,$(FEATURE)),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)),$(filter-out $(if $(FEATURE),$(backups)),$(ordered)))
 
-test-mysql: ## Tests against a real mysqld (MYSQL_VERSION=8.4.2 for another than the lab has; that needs micromamba)
-	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)); toolkit=$$($(LAB) percona-toolkit); CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit go test -count=1 -p 2 -parallel 2 -timeout 1h \
-	  $(longest) $(filter-out $(longest),$(real))
+test-mysql: ## Tests against a real mysqld and MinIO (MYSQL_VERSION=8.4.2 for another than the lab has; that and MinIO need micromamba)
+	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)); toolkit=$$($(LAB) percona-toolkit); \
+	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} || echo "the tests against MinIO are skipped"; \
+	CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout 1h $(chosen)
 
 test-demo: bin/kubectl ## The demonstration on the lab, as a test: no acknowledged write may be missing
 	@.ci/with-lab $(MAKE) demo
 
-e2e: build image bin/kubectl ## The end-to-end suite on the lab (E2E="-run TestSwitchover" for some of it)
-	@cd e2e && CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
+e2e: ## The whole end-to-end suite on the lab (FEATURE=backup or E2E="-run TestSwitchover" for some of it)
+	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
+
+test-e2e: build image bin/kubectl ## One end-to-end path through each feature
+	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
 	  ../.ci/with-lab go test -count=1 -timeout 3h -v ./suite $(E2E)
 
-chaos: build image bin/kubectl ## Random faults on the lab while clients write, in rounds; nothing may be lost (SEED= DURATION= CHAOS="-kinds ...")
+chaos: build image bin/kubectl ## Random faults on the lab while clients write, in rounds; nothing may be lost (SEED= DURATION= CHAOS="-kinds ..."; ARCHIVE=1 archives and ends in a recovery)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(CHAOS)
+	@bin/chaos -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
 
 bench-failover: build image bin/kubectl ## How long writes stand still, beside a script's steps and Group Replication (RUNS=10; BENCH="-ways kill,node -sides ours,gr -trace")
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
@@ -165,10 +185,14 @@ deploy: build-installer $(filter bin/kubectl,$(KUBECTL)) ## CRDs and operator wi
 undeploy: $(filter bin/kubectl,$(KUBECTL)) ## Take the operator out again; Clusters go on, without anybody who fails over
 	@$(KUBECTL) delete --ignore-not-found -k config/operator
 
-uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Take the CRDs out again, unless there are Clusters: their data would go with them
+uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Take the CRDs out again, unless there are Clusters or Backups: their data would go with them
 	@$(KUBECTL) get crd clusters.mysql.cnmsql.co >/dev/null
 	@left=$$($(KUBECTL) get mysql -A -o name); \
 	[ -z "$$left" ] || { echo "there are still Clusters, whose data would go with the CRDs: kubectl delete mysql --all -A"; exit 1; }
+	@for kind in scheduledbackups.mysql.cnmsql.co backups.mysql.cnmsql.co; do \
+	  crd=$$($(KUBECTL) get crd $$kind --ignore-not-found -o name); [ -n "$$crd" ] || continue; \
+	  left=$$($(KUBECTL) get $$kind -A -o name); \
+	  [ -z "$$left" ] || { echo "there are still $$kind; reclaimPolicy Delete would delete their data. Set Retain, then: kubectl delete $$kind --all -A"; exit 1; }; done
 	@$(KUBECTL) delete --ignore-not-found -k config/crd
 
 # kubectl as the lab has it, for machines without one.
@@ -176,3 +200,9 @@ bin/kubectl:
 	@mkdir -p bin
 	@$(LAB) build
 	@ln -sf "$$($(LAB) build | sed -n 's/.*programs in //p')/k8s" $@
+
+# What envtest runs: the lab's own etcd and API server, which are one program with kubectl.
+bin/envtest/etcd: | bin/kubectl
+	@mkdir -p $(@D)
+	@ln -sf ../kubectl $(@D)/kube-apiserver
+	@ln -sf ../kubectl $@

@@ -20,14 +20,15 @@ import (
 
 // options are what the flags say.
 type options struct {
-	archive  string
-	nodes    int
-	seed     uint64
-	duration time.Duration
-	kinds    []plan.Kind
-	logs     string
-	dry      int
-	async    bool
+	archive   string
+	nodes     int
+	seed      uint64
+	duration  time.Duration
+	kinds     []plan.Kind
+	logs      string
+	dry       int
+	async     bool
+	archiving bool
 }
 
 func main() {
@@ -40,6 +41,7 @@ func main() {
 	flag.StringVar(&o.logs, "logs", "dist/chaos", "the `folder` for what is recorded")
 	flag.IntVar(&o.dry, "dry-run", 0, "print this many rounds and do nothing")
 	flag.BoolVar(&o.async, "async", false, "commits wait for no replica: what a failover loses is counted, and a primary that is cut off goes on acknowledging until it stops by itself")
+	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
 	flag.Parse()
 	err := o.choose(*kinds)
 	if err == nil {

@@ -42,6 +42,10 @@ type runner struct {
 	history *history
 	clients *clients
 	db      *framework.Database
+
+	// With archiving: where to, and the ID of the backup from before the first fault.
+	bucket      *framework.Bucket
+	firstBackup string
 }
 
 // run makes a Cluster and breaks it in rounds until the time is over or a promise is broken.
@@ -68,6 +72,9 @@ func (r *runner) run(ctx context.Context) (err error) {
 	err = r.rounds(ctx, sum)
 	r.clients.stop()
 	sum.print(r.out, r)
+	if err == nil && r.archiving {
+		err = r.recoverAndCompare(ctx)
+	}
 	copied := r.e.Lab.CopyPodLogs(filepath.Join(r.folder, "pods"))
 	if err != nil {
 		return errors.Join(r.blame(context.WithoutCancel(ctx), err), copied)
@@ -115,11 +122,22 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	r.history.record(recording)
-	if err := r.e.Client.Create(ctx, theCluster(r.key, r.async)); err != nil {
+	c := theCluster(r.key, r.async)
+	if r.archiving {
+		if err := r.enableArchiving(ctx, c); err != nil {
+			return err
+		}
+	}
+	if err := r.e.Client.Create(ctx, c); err != nil {
 		return fmt.Errorf("creating the Cluster: %w", err)
 	}
 	if err := r.e.AwaitReady(ctx, r.key, readyWithin, func(now string) { r.say("  %s", now) }); err != nil {
 		return err
+	}
+	if r.archiving {
+		if r.firstBackup, err = r.awaitFirstBackup(ctx); err != nil {
+			return err
+		}
 	}
 	return r.startClients(ctx)
 }
@@ -185,6 +203,9 @@ func (r *runner) only() string {
 	text := ""
 	if r.async {
 		text = " with -async"
+	}
+	if r.archiving {
+		text += " with -archiving"
 	}
 	if len(r.kinds) == len(plan.All()) {
 		return text

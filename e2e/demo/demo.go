@@ -34,6 +34,7 @@ type demo struct {
 	env    *framework.Environment
 	db     *framework.Database
 	writer *framework.Writer
+	bucket *framework.Bucket
 	gaps   []gap
 }
 
@@ -44,7 +45,9 @@ type gap struct {
 }
 
 func (d *demo) run(ctx context.Context) error {
-	for _, part := range []func(context.Context) error{d.install, d.create, d.firstData, d.disrupt, d.settleAccounts, d.showStatus} {
+	for _, part := range []func(context.Context) error{
+		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.settleAccounts, d.dropAndRecover, d.showStatus,
+	} {
 		if err := part(ctx); err != nil {
 			return err
 		}
@@ -260,17 +263,30 @@ func (d *demo) showStatus(ctx context.Context) error {
 	return nil
 }
 
-// end deletes the Cluster, whose servers would go on taking their part of the machine.
+// end deletes the Clusters, whose servers would go on taking their part of the machine.
 func (d *demo) end(ctx context.Context) error {
-	return d.say.step("end: kubectl delete mysql "+d.cluster.Name, func() error {
-		if _, err := d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "delete", "mysql", d.cluster.Name); err != nil {
+	return d.say.step("end: kubectl delete mysql "+d.cluster.Name+" "+d.recovered().Name, func() error {
+		return d.deleteCluster(ctx, d.cluster, d.recovered())
+	})
+}
+
+// deleteCluster deletes Clusters that exist, and waits until their Pods are gone.
+func (d *demo) deleteCluster(ctx context.Context, keys ...client.ObjectKey) error {
+	for _, key := range keys {
+		if _, err := d.env.Kubectl(ctx, "-n", key.Namespace, "delete", "mysql", key.Name, "--ignore-not-found"); err != nil {
 			return err
 		}
-		return framework.Await(ctx, "its Pods to go", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
-			pods, err := d.env.Pods(ctx, d.cluster)
+	}
+	for _, key := range keys {
+		err := framework.Await(ctx, "the Pods of "+key.Name+" to go", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
+			pods, err := d.env.Pods(ctx, key)
 			return len(pods) == 0, fmt.Sprintf("%d Pods", len(pods)), err
 		})
-	})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sum says what the application noticed.
@@ -288,7 +304,7 @@ func (d *demo) sum() {
 func (d *demo) goOn() {
 	d.say.text(fmt.Sprintf(`Go on with it:
   export KUBECONFIG=%s PATH=%s:$PATH
-  kubectl get mysql,pods,services
+  kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
   kubectl exec -it demo-1 -c mysql -- mysql --socket /run/cnmsql/mysql.sock -u root -p   # password: Secret %s
   %s forward 127.0.0.1:3306 demo-rw.default:3306      # then any MySQL client; account: Secret demo-app

@@ -45,7 +45,11 @@ type Database struct {
 
 // Database reads the application's account and the trusted authorities from the Cluster's Secrets.
 func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*Database, error) {
-	account, err := e.secret(ctx, cluster.Namespace, cluster.Name+"-app")
+	c, err := e.Cluster(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	account, err := e.secret(ctx, cluster.Namespace, c.AppSecretName())
 	if err != nil {
 		return nil, err
 	}

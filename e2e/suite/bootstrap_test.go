@@ -19,6 +19,7 @@ import (
 // once, although the operator is killed while it makes them. The Cluster that some tests use beside the shared one comes at the
 // same time: later there is less room on the machine.
 func TestInstancesComeOneAfterTheOther(t *testing.T) {
+	extended(featureCluster).require(t)
 	e := environment(t)
 	must(t, e.Client.Create(t.Context(), newCluster(first, 3)))
 	grownWhileTheOperatorIsKilled(t, e, newCluster(second, 1))
@@ -92,6 +93,7 @@ func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 
 // Every instance has its own server_id and server_uuid, and none but the primary can be written to.
 func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
+	quick(featureCluster).require(t)
 	e, key := shared(t)
 	db, err := e.Database(t.Context(), key)
 	must(t, err)

@@ -2,6 +2,8 @@
 // cluster: the lab. `make e2e` runs it. Without a lab every test is skipped, so
 // that `go test ./...` needs no set-up.
 //
+// Every test has a tier: a feature, and whether make test runs it. See tiers_test.go.
+//
 // The tests share one Cluster of three where they can, and leave it Ready. Those
 // that disturb nothing but their own Cluster run beside one another, see
 // TestOnClustersOfTheirOwn. What the demonstration shows (a switchover, a killed

@@ -28,6 +28,7 @@ type forgery struct {
 
 // What instances may write, and what they may not, is judged by the API server. No operator runs meanwhile.
 func TestTheAPIServerKeepsInstancesToTheirPart(t *testing.T) {
+	quick(featureSecurity).require(t)
 	e := environment(t)
 	t.Cleanup(func() {
 		if err := e.ScaleOperator(context.Background(), 1); err != nil {

@@ -264,6 +264,7 @@ func contain(words []string) (list []types.GomegaMatcher) {
 // What can be told from a Cluster alone is refused before it is stored: the names of fields are in the answer. The CRD's
 // own rules come first; what they cannot say the operator is asked for. The table is that of the unit tests.
 func TestTheAPIServerRefusesWhatCannotWork(t *testing.T) {
+	quick(featureCluster).require(t)
 	e, key := shared(t)
 	raw, err := os.ReadFile("../../config/testdata/refused.yaml")
 	must(t, err)
@@ -307,6 +308,7 @@ func TestTheAPIServerRefusesWhatCannotWork(t *testing.T) {
 
 // The generation of the primary cannot be set to anything by anybody.
 func TestTheStatusKeepsItsRules(t *testing.T) {
+	quick(featureCluster).require(t)
 	e, key := shared(t)
 	for name, content := range map[string]string{
 		"two generations at once":         `{"status":{"currentPrimaryGeneration":99}}`,

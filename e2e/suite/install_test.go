@@ -40,6 +40,7 @@ var uninstalled time.Time
 // The operator is uninstalled, two come back for some namespaces each, and then one for all again. Meanwhile Clusters of others
 // go on, and lose nothing.
 func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
+	extended(featureOperator).require(t)
 	e, key := shared(t)
 	both := twoLimited(t)
 	t.Cleanup(func() {

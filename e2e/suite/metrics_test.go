@@ -12,6 +12,7 @@ var failedCollector = regexp.MustCompile(`(?m)^mysql_exporter_collector_success\
 
 // Alerts and dashboard rest on these.
 func TestEachInstanceServesItsServersMetricsBesideItsOwn(t *testing.T) {
+	quick(featureCluster).require(t)
 	e, key := shared(t)
 	ready(t, e, key)
 	c := status(t, e, key)

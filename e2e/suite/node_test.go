@@ -67,6 +67,7 @@ func needNodes(t *testing.T, e *framework.Environment, n int) {
 // The node of the primary is emptied for maintenance, as its administrator does it: the role moves in a switchover, then
 // the budget lets the Pod go.
 func TestADrainedNodeLosesNothing(t *testing.T) {
+	quick(featureMaintenance).require(t)
 	e, key := shared(t)
 	needNodes(t, e, 3)
 	before := status(t, e, key).Status
@@ -99,6 +100,7 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 // Two nodes are emptied at once, that of the primary and another: the role moves meanwhile, and each instance is let go only
 // when the one before is back.
 func TestNodesDrainedAtOnceTakeTurns(t *testing.T) {
+	extended(featureMaintenance).require(t)
 	e, key := shared(t)
 	needNodes(t, e, 3)
 	before := status(t, e, key).Status
@@ -215,6 +217,7 @@ func leadFrom(t *testing.T, e *framework.Environment, node string) {
 // itself read-only before another is writable, and follows when the node comes back; readers are not led to the replica for longer than
 // it takes to be known that the node is gone.
 func TestANodeThatIsCutOffLosesNothingAndIsNotReadFrom(t *testing.T) {
+	extended(featureFailover).require(t)
 	e, key := shared(t)
 	_, other := ofThree(t, second)
 	needNodes(t, e, 3)

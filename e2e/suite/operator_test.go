@@ -25,6 +25,7 @@ func killOperator(t *testing.T, e *framework.Environment) {
 // What the operator was doing is carried on by the next one. That takes the lead when the killed one's lease has expired, and
 // until then the status says what was.
 func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
+	extended(featureOperator).require(t)
 	// Each begins something, and returns what shows that it is over, if ready does not.
 	for name, begin := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey) func(Gomega){
 		"of a switchover": func(t *testing.T, e *framework.Environment, key client.ObjectKey) func(Gomega) {
@@ -65,6 +66,7 @@ func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
 // A hibernated Cluster has no Pod, and nobody writes to it, whichever operator looks. It wakes with the primary that it had, which
 // is not its first instance, in the same generation, and with everything that was acknowledged.
 func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T) {
+	quick(featureMaintenance).require(t)
 	e, key := shared(t)
 	g := NewWithT(t)
 	if c := status(t, e, key); c.Status.CurrentPrimary == c.Status.InstanceNames[0] {
@@ -117,6 +119,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 
 // An operator that does not run keeps nobody from anything but a change of a specification.
 func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
+	quick(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {
 		if err := e.ScaleOperator(context.Background(), 1); err != nil {
@@ -143,6 +146,7 @@ func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
 
 // One that ends in order is asked until another answers; with two, one always does.
 func TestSpecificationsCanBeChangedWhileAnOperatorGivesWayToTheNext(t *testing.T) {
+	extended(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {
 		if err := e.ScaleOperator(context.Background(), 1); err != nil {

@@ -92,6 +92,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 // Replicas that acknowledge are lost one after the other: their servers are killed, which their managers tell at once, and then
 // hang, which nobody tells; and the way to one is cut, while the operator reaches both ends. Commits do not wait for any.
 func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
+	extended(featureFailover).require(t)
 	e, key := shared(t)
 	c := status(t, e, key)
 	replicas := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == c.Status.CurrentPrimary })

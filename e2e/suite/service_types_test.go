@@ -122,6 +122,7 @@ func reconciles(t *testing.T, e *framework.Environment) func() (float64, error) 
 // back; what others wrote into it stays; and no write of theirs is answered. That is counted for all Clusters together, so no other
 // test may run beside this one.
 func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
+	extended(featureCluster).require(t)
 	e, key := shared(t)
 	s := edge{NewWithT(t), t, e, key}
 	defer patch(`{"spec":{"managed":null}}`)(t, e, key)

@@ -20,6 +20,7 @@ func endpoints(t *testing.T, e *framework.Environment, service client.ObjectKey)
 }
 
 func TestServicesLeadToTheirRoles(t *testing.T) {
+	quick(featureCluster).require(t)
 	e, key := shared(t)
 	c := status(t, e, key)
 	replicas := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(n string) bool { return n == c.Status.CurrentPrimary })

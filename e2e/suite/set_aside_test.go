@@ -3,6 +3,7 @@ package suite
 import (
 	"flag"
 	"os"
+	"slices"
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -43,67 +44,78 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 		})
 	}
 	// The longest first, so that none is left alone at the end.
+	aside("a deleted namespace is recovered from the bucket", quick(featureBackup).of(aDeletedNamespaceIsRecoveredFromTheBucket))
 	aside("one after the other on the second Cluster", onTheSecondCluster)
 	aside("one after the other on the shared Cluster", onTheSharedCluster)
 	aside("one after the other on a Cluster of two", onAClusterOfTwo)
-	aside("what is wrong is named and corrected", correctedStepByStep)
-	aside("the quick start runs as it stands", quickStartRunsAsItStands)
-	aside("certificates change under writes", certificatesChangeUnderWrites)
-	aside("a storage class that nobody serves is named", storageClassThatNobodyServesIsNamed)
-	aside("the webhooks' certificate is renewed unnoticed", theWebhooksCertificateIsRenewedUnnoticed)
-	aside("a Cluster that is deleted and made again at once is a new one", aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne)
+	aside("a dead branch is neither recovered nor elected", extended(featureBackup).of(aDeadBranchIsNeitherRecoveredNorElected))
+	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))
+	aside("what is wrong is named and corrected", extended(featureCluster).of(correctedStepByStep))
+	aside("the quick start runs as it stands", extended(featureOperator).of(quickStartRunsAsItStands))
+	aside("certificates change under writes", extended(featureSecurity).of(certificatesChangeUnderWrites))
+	aside("a storage class that nobody serves is named", extended(featureCluster).of(storageClassThatNobodyServesIsNamed))
+	aside("the webhooks' certificate is renewed unnoticed", quick(featureSecurity).of(theWebhooksCertificateIsRenewedUnnoticed))
+	aside("a Cluster that is deleted and made again at once is a new one", extended(featureCluster).of(aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne))
 }
 
 // disturbance is a test on a Cluster of three that is Ready before and after.
 type disturbance struct {
 	name string
 	test func(*testing.T, *framework.Environment, client.ObjectKey)
+	tier tier
 }
 
 func onTheSharedCluster(t *testing.T) {
 	inTurn(t, first, []disturbance{
-		{"a write through rw is read through ro", aWriteThroughRWIsReadThroughRO},
-		{"Services are added, disabled and taken back", servicesAreAddedDisabledAndTakenBack},
-		{"the Role of the manual is enough for the plugin", theRoleOfTheManualIsEnoughForThePlugin},
-		{"a client that writes to the former primary is sent away", aClientThatWritesToTheFormerPrimaryIsSentAway},
-		{"a fenced primary fails over and keeps its Pod", aFencedPrimaryFailsOverAndKeepsItsPod},
-		{"fences of all instances lose nothing", fencesOfAllInstancesLoseNothing},
-		{"a replica that the primary's binary logs no longer reach is named and made anew", aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew},
-		{"a killed manager of the primary loses nothing", killedManagerOfThePrimaryLosesNothing},
-		{"a killed server of a replica disturbs nobody", killedServerOfAReplicaDisturbsNobody},
-		{"all Pods deleted at once come back with everything", allPodsDeletedAtOnceComeBackWithEverything},
+		{"a write through rw is read through ro", aWriteThroughRWIsReadThroughRO, quick(featureCluster)},
+		{"Services are added, disabled and taken back", servicesAreAddedDisabledAndTakenBack, quick(featureCluster)},
+		{"the Role of the manual is enough for the plugin", theRoleOfTheManualIsEnoughForThePlugin, quick(featureSecurity)},
+		{"a client that writes to the former primary is sent away", aClientThatWritesToTheFormerPrimaryIsSentAway, extended(featureFailover)},
+		{"a fenced primary fails over and keeps its Pod", aFencedPrimaryFailsOverAndKeepsItsPod, extended(featureMaintenance)},
+		{"fences of all instances lose nothing", fencesOfAllInstancesLoseNothing, extended(featureMaintenance)},
+		{"a replica that the primary's binary logs no longer reach is named and made anew", aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew, extended(featureMaintenance)},
+		{"a killed manager of the primary loses nothing", killedManagerOfThePrimaryLosesNothing, extended(featureFailover)},
+		{"a killed server of a replica disturbs nobody", killedServerOfAReplicaDisturbsNobody, extended(featureFailover)},
+		{"all Pods deleted at once come back with everything", allPodsDeletedAtOnceComeBackWithEverything, extended(featureFailover)},
 		// Last, when others have become quiet: it is held to a time.
-		{"a hung server of the primary is replaced and loses nothing", hungServerOfThePrimaryIsReplacedAndLosesNothing},
+		{"a hung server of the primary is replaced and loses nothing", hungServerOfThePrimaryIsReplacedAndLosesNothing, quick(featureFailover)},
 	})
 }
 
 func onTheSecondCluster(t *testing.T) {
 	inTurn(t, second, []disturbance{
-		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites},
-		{"a restart waits for a specification that servers start with", aRestartWaitsForASpecificationThatServersStartWith},
-		{"a fenced replica is out of service until the fence ends", aFencedReplicaIsOutOfServiceUntilTheFenceEnds},
-		{"a replica behind the bound is not read from until it has caught up", aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp},
-		{"commits wait for as many replicas as there are", commitsWaitForAsManyReplicasAsThereAre},
-		{"with required durability commits wait for all", withRequiredDurabilityCommitsWaitForAll},
-		{"a diverged replica is made anew when a person asks for it", aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt},
-		{"a Pod of the primary that is deleted at once loses nothing", podOfThePrimaryDeletedAtOnceLosesNothing},
-		{"a primary that loses its volume is replaced and comes back as a replica", primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica},
+		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites, quick(featureCluster)},
+		{"a restart waits for a specification that servers start with", aRestartWaitsForASpecificationThatServersStartWith, extended(featureMaintenance)},
+		{"a fenced replica is out of service until the fence ends", aFencedReplicaIsOutOfServiceUntilTheFenceEnds, extended(featureMaintenance)},
+		{"a replica behind the bound is not read from until it has caught up", aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp, extended(featureCluster)},
+		{"commits wait for as many replicas as there are", commitsWaitForAsManyReplicasAsThereAre, extended(featureFailover)},
+		{"with required durability commits wait for all", withRequiredDurabilityCommitsWaitForAll, extended(featureFailover)},
+		{"a diverged replica is made anew when a person asks for it", aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt, quick(featureMaintenance)},
+		{"a Pod of the primary that is deleted at once loses nothing", podOfThePrimaryDeletedAtOnceLosesNothing, extended(featureFailover)},
+		{"a primary that loses its volume is replaced and comes back as a replica", primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica, extended(featureFailover)},
 	})
 }
 
 // onAClusterOfTwo is where every commit waits for the only replica. Each test needs what the one before leaves.
 func onAClusterOfTwo(t *testing.T) {
+	all := slices.DeleteFunc([]disturbance{
+		{"an application that writes from the first moment on holds nothing up", earlyApplicationHoldsNothingUp, quick(featureCluster)},
+		{"commits that wait keep the only replica from nothing when it is made anew", theOnlyReplicaIsMadeAnewUnderWrites, extended(featureMaintenance)},
+		{"a primary that is started again in place has its replica back at once", aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce, extended(featureFailover)},
+		{"a replica with damaged data is named, left alone, and made anew when a person asks for it", aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt, extended(featureMaintenance)},
+		{"a restart moves the role before it takes the primary's Pod", aRestartMovesTheRoleBeforeItTakesThePrimarysPod, quick(featureMaintenance)},
+		{"a primary that is cut off stops before another begins", aPrimaryThatIsCutOffStopsBeforeAnotherBegins, extended(featureFailover)},
+		{"a loss that a person accepts is followed", aLossThatAPersonAcceptsIsFollowed, extended(featureFailover)},
+	}, func(d disturbance) bool { return !d.tier.selected() })
+	if len(all) == 0 {
+		t.Skip("no test on this Cluster is selected")
+	}
 	e := environment(t)
 	key := create(t, e, newCluster("two", 2))
-	for _, d := range []disturbance{
-		{"an application that writes from the first moment on holds nothing up", earlyApplicationHoldsNothingUp},
-		{"commits that wait keep the only replica from nothing when it is made anew", theOnlyReplicaIsMadeAnewUnderWrites},
-		{"a primary that is started again in place has its replica back at once", aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce},
-		{"a replica with damaged data is named, left alone, and made anew when a person asks for it", aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt},
-		{"a restart moves the role before it takes the primary's Pod", aRestartMovesTheRoleBeforeItTakesThePrimarysPod},
-		{"a primary that is cut off stops before another begins", aPrimaryThatIsCutOffStopsBeforeAnotherBegins},
-		{"a loss that a person accepts is followed", aLossThatAPersonAcceptsIsFollowed},
-	} {
+	if all[0].tier.feature != featureCluster { // only the first of the list starts before the Cluster is Ready
+		ready(t, e, key)
+	}
+	for _, d := range all {
 		if !t.Run(d.name, func(t *testing.T) { d.test(t, e, key) }) {
 			logStatus(t, e, key)
 			return
@@ -115,6 +127,7 @@ func onAClusterOfTwo(t *testing.T) {
 func inTurn(t *testing.T, cluster string, all []disturbance) {
 	for _, d := range all {
 		t.Run(d.name, func(t *testing.T) {
+			d.tier.require(t)
 			e, key := ofThree(t, cluster)
 			d.test(t, e, key)
 		})

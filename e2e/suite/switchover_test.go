@@ -13,6 +13,7 @@ import (
 
 // Nobody can ask for a target that does not exist: the API server refuses it, and the plugin does not even ask.
 func TestSwitchoverToNobodyIsRefused(t *testing.T) {
+	quick(featureFailover).require(t)
 	e, key := shared(t)
 	before := status(t, e, key)
 	_, err := e.Plugin(t.Context(), key.Namespace, "promote", key.Name, "9")

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// backUp gives the Cluster a bucket, takes a backup while the application writes, and turns archiving on.
+func (d *demo) backUp(ctx context.Context) error {
+	err := d.say.step("store: an S3 server in the lab, with TLS, and a bucket in spec.backup", func() error {
+		s3, err := d.env.S3(ctx)
+		if err != nil {
+			return err
+		}
+		if d.bucket, err = s3.NewBucket(ctx, "demo"); err != nil {
+			return err
+		}
+		if err := d.bucket.Grant(ctx, d.cluster.Namespace); err != nil {
+			return err
+		}
+		return d.setBackup(ctx, &api.BackupConfiguration{Store: d.bucket.Store()})
+	})
+	if err != nil {
+		return err
+	}
+	return d.say.step("backup: kubectl cnmsql backup demo --wait, then continuous archiving", func() error {
+		out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", d.cluster.Name, "--wait", "--timeout", "10m")
+		for line := range strings.Lines(out) {
+			d.say.detail(strings.TrimSpace(line))
+		}
+		if err != nil {
+			return err
+		}
+		if err := d.setBackup(ctx, framework.Archiving(d.bucket.Store())); err != nil {
+			return err
+		}
+		return d.env.AwaitCondition(ctx, d.cluster, api.ConditionContinuousArchiving, "True", 5*time.Minute)
+	})
+}
+
+func (d *demo) setBackup(ctx context.Context, backup *api.BackupConfiguration) error {
+	patch, err := json.Marshal([]map[string]any{{"op": "add", "path": "/spec/backup", "value": backup}})
+	if err != nil {
+		return err
+	}
+	_, err = d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "patch", "mysql", d.cluster.Name, "--type=json", "-p", string(patch))
+	return err
+}
+
+// recovered is the Cluster that the demo recovers.
+func (d *demo) recovered() client.ObjectKey {
+	return client.ObjectKey{Namespace: d.cluster.Namespace, Name: d.cluster.Name + "-recovered"}
+}
+
+// dropAndRecover drops the application's table, and recovers a new Cluster to the moment before.
+func (d *demo) dropAndRecover(ctx context.Context) error {
+	var drop gtid.Set
+	err := d.say.step("accident: DROP TABLE ledger", func() (err error) {
+		drop, err = d.dropTable(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	key := d.recovered()
+	return d.say.step(fmt.Sprintf("recovery: a new Cluster %s from the bucket, with targetBeforeGTID %s", key.Name, drop), func() error {
+		if err := d.deleteCluster(ctx, key); err != nil { // of an earlier run
+			return err
+		}
+		c := framework.RecoveredCluster(key, d.cluster.Name, d.bucket.Store(), api.RecoveryTarget{TargetBeforeGTID: drop.String()})
+		c.Spec.Bootstrap.Recovery.Secret = &corev1.LocalObjectReference{Name: d.cluster.Name + "-app"}
+		if err := d.env.Client.Create(ctx, c); err != nil {
+			return err
+		}
+		if err := d.env.AwaitReady(ctx, key, 10*time.Minute, d.say.detail); err != nil {
+			return err
+		}
+		db, err := d.env.Database(ctx, key)
+		if err != nil {
+			return err
+		}
+		missing, invented, err := d.writer.Verdict(ctx, db, c.ServiceName("rw"), 30*time.Second)
+		if err != nil {
+			return err
+		}
+		d.say.detail(fmt.Sprintf("the table is back: %d acknowledged, %d missing, %d never written", d.writer.Ledger.Count(), len(missing), len(invented)))
+		if len(missing)+len(invented) > 0 {
+			return errors.New("the recovered table does not match the ledger")
+		}
+		return nil
+	})
+}
+
+// dropTable returns the GTID of the statement. The application has stopped, so it is the only new one.
+func (d *demo) dropTable(ctx context.Context) (gtid.Set, error) {
+	host := d.cluster.Name + "-rw"
+	before, err := d.db.Executed(ctx, host)
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	rw, err := d.db.Open(host)
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	defer rw.Close()
+	if _, err := rw.ExecContext(ctx, "DROP TABLE ledger"); err != nil {
+		return gtid.Set{}, err
+	}
+	after, err := d.db.Executed(ctx, host)
+	return after.Minus(before), err
+}
