@@ -15,6 +15,8 @@ type Catalog struct {
 	// Index is the highest writer's, with its later chunks and without expired spans; nil if nothing was ever archived.
 	Index   *Index
 	Expired Expired
+	// LastWriter is the highest one that has stored a chunk. If it is above the index's, its index was lost.
+	LastWriter Writer
 	// Unreadable are the manifests that are damaged or of an unknown format. They are reported and never deleted.
 	Unreadable []Unreadable
 }
@@ -98,7 +100,7 @@ func (c Catalog) Disown(executed gtid.Set, serverUUID string) gtid.Set {
 func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string) Index {
 	x := c.index()
 	next := Index{
-		Format: Format, Writer: Writer{Term: x.Writer.Term + 1, Generation: generation}, Next: 1,
+		Format: Format, Writer: Writer{Term: max(x.Writer.Term, c.LastWriter.Term) + 1, Generation: generation}, Next: 1,
 		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
 	}
 	// A dead branch that this primary has revived may be archived only in part: Until does not speak for it.

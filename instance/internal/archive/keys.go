@@ -43,6 +43,12 @@ func ParseIndexKey(key string) (Writer, bool) {
 	return w, IndexKey(w) == key
 }
 
+// ParseChunkDir reads the writer from the directory of its chunks.
+func ParseChunkDir(key string) (Writer, bool) {
+	w := parseWriter(strings.TrimSuffix(strings.TrimPrefix(key, BinlogPrefix), "/"))
+	return w, BinlogPrefix+w.String()+"/" == key
+}
+
 // ParseChunkKey is the inverse of ChunkKey.
 func ParseChunkKey(key string) (Writer, int64, bool) {
 	dir, name, _ := strings.Cut(strings.TrimPrefix(key, BinlogPrefix), "/")

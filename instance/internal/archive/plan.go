@@ -70,9 +70,12 @@ func (c Catalog) candidates(backupID string) ([]Manifest, error) {
 	return nil, protocol.Failf(protocol.CauseBackupNotFound, "archive %s has no completed base backup", c.Info.ID)
 }
 
-// checkNewest refuses "the newest backup" if an unreadable one might be it. With archived binary logs the latest point
-// does not depend on which base is used.
+// checkNewest refuses the latest point or the newest backup if a lost index or an unreadable manifest would silently
+// make it an earlier one. With archived binary logs the latest point does not depend on which base is used.
 func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
+	if t.Kind == protocol.TargetLatest && c.LastWriter.Compare(c.index().Writer) > 0 {
+		return c.history().refuse(protocol.CauseObjectMissing, "%s is missing, so the latest point is not known", IndexKey(c.LastWriter))
+	}
 	newest := t.Kind == protocol.TargetImmediate || t.Kind == protocol.TargetLatest && c.Index == nil
 	if !newest || backupID != "" || len(c.Unreadable) == 0 {
 		return nil

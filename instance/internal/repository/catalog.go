@@ -19,6 +19,10 @@ func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
 	if err != nil {
 		return c, err
 	}
+	// Before the indexes are listed: a writer stores its index before its first chunk.
+	if c.LastWriter, err = r.highest(ctx, archive.BinlogPrefix, archive.ParseChunkDir); err != nil {
+		return c, err
+	}
 	if c.Index, err = r.index(ctx); c.Index != nil {
 		c.Index.Drop(c.Expired)
 	}
@@ -39,11 +43,11 @@ func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) 
 
 // index reads the highest writer's index and the chunks that it does not list yet; nil if there is none.
 func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
-	writers, err := r.writers(ctx)
-	if err != nil || len(writers) == 0 {
+	w, err := r.highest(ctx, archive.IndexPrefix, archive.ParseIndexKey)
+	if err != nil || w == (archive.Writer{}) {
 		return nil, err
 	}
-	key := archive.IndexKey(writers[len(writers)-1])
+	key := archive.IndexKey(w)
 	x, err := get[archive.Index](ctx, r, key)
 	if err != nil {
 		return nil, err
@@ -76,17 +80,16 @@ func (r *Repository) checkEnd(ctx context.Context, w archive.Writer, n int64) er
 	return err
 }
 
-// writers are those with an index, lowest first.
-func (r *Repository) writers(ctx context.Context) ([]archive.Writer, error) {
-	objects, err := r.list(ctx, archive.IndexPrefix, store.Recursive)
-	var writers []archive.Writer
+// highest is the highest writer that a key under the prefix names; zero if there is none.
+func (r *Repository) highest(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (archive.Writer, error) {
+	objects, err := r.list(ctx, prefix, store.Shallow)
+	var top archive.Writer
 	for _, o := range objects {
-		if w, ok := archive.ParseIndexKey(o.Key); ok {
-			writers = append(writers, w)
+		if w, ok := parse(o.Key); ok && w.Compare(top) > 0 {
+			top = w
 		}
 	}
-	slices.SortFunc(writers, archive.Writer.Compare)
-	return writers, err
+	return top, err
 }
 
 // Refresh rereads which base backups exist and what has expired. It reads only manifests that c does not have, and

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
@@ -111,9 +110,6 @@ func archiveIDs(ctx context.Context, s store.Store, q protocol.Recovery) ([]stri
 
 // Plan plans a recovery from this archive. The plan's base has its Parts.
 func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID string, t protocol.Target) (archive.Plan, error) {
-	if err := r.checkIndexed(ctx, c, t); err != nil {
-		return archive.Plan{}, err
-	}
 	read := map[string][]archive.Chunk{}
 	plan, err := c.Plan(archive.Reader{
 		Headers: func(s archive.Span) (_ []archive.Chunk, err error) {
@@ -130,29 +126,6 @@ func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID strin
 	}
 	plan.Base, err = r.Manifest(ctx, plan.Base.ID)
 	return plan, err
-}
-
-// checkIndexed refuses to plan with an index that is older than the chunks: the newest one was lost, and the latest
-// point would silently be an earlier one.
-func (r *Repository) checkIndexed(ctx context.Context, c archive.Catalog, t protocol.Target) error {
-	if t.Kind != protocol.TargetLatest {
-		return nil
-	}
-	objects, err := r.list(ctx, archive.BinlogPrefix, store.Shallow)
-	if err != nil {
-		return err
-	}
-	indexes := directories(objects, archive.BinlogPrefix)
-	n := slices.IndexFunc(indexes, func(dir string) bool {
-		w, ok := archive.ParseIndexKey(archive.IndexPrefix + dir + ".json")
-		return ok && (c.Index == nil || w.Compare(c.Index.Writer) > 0)
-	})
-	if n < 0 {
-		return nil
-	}
-	return protocol.Failf(protocol.CauseObjectMissing,
-		"%s%s.json is missing although that writer stored chunks: restore it from a copy of the store, or name an earlier target or a backupID",
-		archive.IndexPrefix, indexes[n])
 }
 
 // transactions lists those that end in a chunk.
