@@ -141,6 +141,7 @@ var Preferences = []Preference{
 		return falseFirst(a.late, b.late)
 	}},
 	{"it is preferred", func(a, b *candidate) int { return a.preference - b.preference }},
+	{"the binary logs that it has purged are archived", func(a, b *candidate) int { return falseFirst(a.unarchived, b.unarchived) }},
 	{"it has less to apply", func(a, b *candidate) int { return cmp.Compare(a.backlog, b.backlog) }},
 	{"it has the lower number", func(a, b *candidate) int { return cmp.Compare(a.ordinal, b.ordinal) }},
 }

@@ -85,6 +85,7 @@ func TestEachFieldOfTheSpecificationIsWrittenDownOrLeftOutOnPurpose(t *testing.T
 		"Description", "InheritedMetadata", "ImagePullPolicy", "ImagePullSecrets", "Storage", "BinlogStorage", "Bootstrap", "RootPasswordSecret",
 		"EnableSuperuserAccess", "Certificates", "Resources", "Affinity", "TopologySpreadConstraints", "PriorityClassName", "SchedulerName", "Env",
 		"EnvFrom", "PodSecurityContext", "SecurityContext", "ServiceAccountTemplate", "MaxStartDelay", "MaxStopDelay", "LogLevel", "Managed",
+		"Backup", "ExternalClusters",
 	}
 	full := &api.Cluster{}
 	fill(reflect.ValueOf(&full.Spec).Elem(), 6)

@@ -31,6 +31,8 @@ type candidate struct {
 	lag *time.Duration
 	// late reports whether it has so much to apply that it could open only long after all others.
 	late bool
+	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
+	unarchived bool
 	// unfit is why it cannot be promoted; empty when it can.
 	unfit string
 	// passed is why another is promoted that is as fit.
@@ -228,7 +230,7 @@ func (p *pass) consider(i *Instance, known gtid.Set) candidate {
 	}
 	m := i.Report.MySQL
 	c.held, c.backlog = m.Held().Minus(p.errant(i.Name)), m.Unapplied().Count()
-	c.missing = known.Minus(c.held).Count()
+	c.missing, c.unarchived = known.Minus(c.held).Count(), p.purgedUnarchived(i)
 	if lag, known := p.lagAtFailure(i); known {
 		c.lag, c.late = new(p.measured(lag)), lag > witnessBound && applies(m.Replication, witnessBound)
 	}

@@ -146,6 +146,7 @@ func (p *pass) judgeDivergence() {
 		}
 	}
 	p.keepMarks(kept)
+	p.markDisowned()
 	if live {
 		return
 	}
@@ -250,7 +251,7 @@ func (p *pass) recordProvisioning() {
 		}
 		pr := i.Report.Provision
 		p.st.Provisioning = append(p.st.Provisioning, api.InstanceProvisioning{
-			Instance: i.Name, Step: pr.Step, Percent: pr.Percent / 10 * 10, Attempts: pr.Attempts, LastError: pr.LastError,
+			Instance: i.Name, Step: pr.Step, Percent: provisioned(pr), Attempts: pr.Attempts, LastError: pr.LastError,
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -85,6 +86,9 @@ func (p *pass) bootstrapRunning() bool {
 		return false
 	}
 	i := p.s.instance(t.To)
+	if p.recoveryBlocked(i) {
+		return true
+	}
 	if i == nil || i.Pod == nil {
 		switch {
 		case p.s.SpecProblem != "":
@@ -115,7 +119,7 @@ func progress(name string, i *Instance) string {
 		if pr.Step == "cloning" && pr.Percent > 0 {
 			return fmt.Sprintf("%s is being cloned (%d %%)", name, pr.Percent/10*10)
 		}
-		return name + " is " + pr.Step
+		return cmp.Or(recoveryProgress(name, pr), name+" is "+pr.Step)
 	case i.Report.MySQL == nil:
 		return name + " is starting its server"
 	}

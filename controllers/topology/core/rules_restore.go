@@ -109,6 +109,8 @@ func (p *pass) evident(names []string) (to, problem string) {
 			return "", name + " does not answer"
 		case i.Report.MySQL.Writable():
 			return "", name + " is still writable"
+		case !i.Report.MySQL.Held().Intersect(p.disowned()).IsEmpty():
+			return "", name + " holds transactions that the archive has disowned"
 		case i.Report.MySQL.Replication != nil && i.Report.MySQL.Replication.SQLErrno != 0:
 			return "", fmt.Sprintf("%s has an applier that stopped with error %d", name, i.Report.MySQL.Replication.SQLErrno)
 		}

@@ -32,6 +32,9 @@ func trouble(i *Instance) (message, reason string) {
 	if i.Report == nil {
 		return "", ""
 	}
+	if pr := i.Report.Provision; pr != nil && pr.Cause != "" {
+		return fmt.Sprintf("%s: recovery failed (%s): %s", i.Name, pr.Cause, pr.LastError), string(pr.Cause)
+	}
 	if pr := i.Report.Provision; pr != nil && pr.LastError != "" {
 		return fmt.Sprintf("%s: %s failed: %s", i.Name, pr.Step, withRemedy(pr.LastError, i.Name)), api.ReasonServerDoesNotStart
 	}
