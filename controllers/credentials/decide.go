@@ -40,7 +40,27 @@ func accounts(c *api.Cluster) []account {
 	if c.Spec.RootPasswordSecret != nil && c.Spec.RootPasswordSecret.Name != "" {
 		root.field = "spec.rootPasswordSecret"
 	}
+	list := []account{root}
+	if app, ok := application(c); ok {
+		list = append(list, app)
+	}
+	return append(list,
+		account{name: "replication", secret: c.ReplicationSecretName(), username: api.AccountReplication, kept: true, maxPassword: flavor.MaxReplicationPassword},
+		account{name: "control", secret: c.ControlSecretName(), username: api.AccountControl, kept: true, fixed: true},
+	)
+}
+
+// application is the application's account. A recovered Cluster has one only if recovery.secret names it: its accounts
+// keep the passwords in the backup, so a generated one would be wrong.
+func application(c *api.Cluster) (account, bool) {
 	app := account{name: "app", secret: c.AppSecretName()}
+	if r := c.Recovery(); r != nil {
+		app.username, app.fixed, app.field = r.Owner, r.Owner != "", "spec.bootstrap.recovery.secret"
+		return app, r.Secret != nil && r.Secret.Name != ""
+	}
+	if c.Spec.Bootstrap == nil || c.Spec.Bootstrap.InitDB == nil {
+		return app, false
+	}
 	initdb := c.Spec.Bootstrap.InitDB
 	app.username, app.fixed = initdb.Owner, initdb.Owner != ""
 	if initdb.Secret != nil && initdb.Secret.Name != "" {
@@ -48,11 +68,8 @@ func accounts(c *api.Cluster) []account {
 	} else if app.username == "" {
 		app.username = initdb.Database
 	}
-	return []account{
-		root, app,
-		{name: "replication", secret: c.ReplicationSecretName(), username: api.AccountReplication, kept: true, maxPassword: flavor.MaxReplicationPassword},
-		{name: "control", secret: c.ControlSecretName(), username: api.AccountControl, kept: true, fixed: true},
-	}
+	// Defaulting adds initdb once bootstrap.recovery is removed.
+	return app, app.field != "" || c.Status.Recovery == nil
 }
 
 // step is what is to be done to one Secret: make it, or give it the keys that it lacks.

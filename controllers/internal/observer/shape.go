@@ -20,8 +20,12 @@ func shapeOf(r *protocol.Report) shape {
 	if s.Provision != nil {
 		p := *s.Provision
 		p.Percent = p.Percent / 10 * 10
+		if q := p.Recovery; q != nil {
+			p.Recovery = &protocol.Progress{Step: q.Step, Percent: q.Percent / 10 * 10}
+		}
 		s.Provision = &p
 	}
+	s.Archive = s.Archive.Coarse()
 	s.MySQL = s.MySQL.Coarse()
 	s.Volumes = protocol.CoarseVolumes(s.Volumes)
 	s.Heartbeat = s.Heartbeat.Coarse()

@@ -2,6 +2,7 @@ package observer
 
 import (
 	"testing"
+	"time"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
@@ -54,5 +55,26 @@ func TestAServerThatOpensOrClosesWakesTheOperator(t *testing.T) {
 	open, half, closed := server(false, false), server(true, false), server(true, true)
 	if open == half || half == closed || open == closed {
 		t.Error("a change of read_only or of super_read_only wakes nobody")
+	}
+}
+
+func TestUploadsAndRecoveryProgressCauseFewReconciles(t *testing.T) {
+	archive := func(second int64, failure *protocol.Failure) shape {
+		at := time.Unix(second, 0)
+		state := &protocol.ArchiveState{LastUpload: at, PendingSince: at, Windows: []protocol.Window{{To: at}}}
+		return shapeOf(&protocol.Report{Archive: &protocol.Archive{State: state, Failure: failure}})
+	}
+	if archive(1, nil) != archive(2, nil) {
+		t.Error("every upload causes a reconcile")
+	}
+	if archive(1, nil) == archive(1, &protocol.Failure{Cause: protocol.CauseStoreFull}) {
+		t.Error("an archiving failure causes no reconcile")
+	}
+	recovery := func(percent int32) shape {
+		p := &protocol.Progress{Percent: percent, Bytes: int64(percent), SecondsLeft: int64(100 - percent), CommitTime: time.Unix(int64(percent), 0)}
+		return shapeOf(&protocol.Report{Provision: &protocol.Provision{Step: protocol.StepReplaying, Recovery: p}})
+	}
+	if recovery(11) != recovery(19) || recovery(19) == recovery(20) {
+		t.Error("a recovery should cause one reconcile per 10%")
 	}
 }
