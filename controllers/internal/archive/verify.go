@@ -1,0 +1,124 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"cnmsql.co/operator/api/schedule"
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// verification is the last run; empty before the first.
+func verification(s *api.ClusterStatus) api.VerificationStatus {
+	if s.Backup == nil || s.Backup.Verification == nil {
+		return api.VerificationStatus{}
+	}
+	return *s.Backup.Verification
+}
+
+// verify records a run in the status in one pass and starts its Job in a later one, so that no Job is ever lost track of.
+func (p *pass) verify(ctx context.Context) error {
+	last := verification(p.next)
+	if last.JobName != "" && last.StoppedAt == nil {
+		return p.followVerification(ctx, p.next.Backup.Verification)
+	}
+	due, wait, invalid := verificationDue(p.facts, p.next)
+	p.requeue(wait)
+	before := meta.FindStatusCondition(p.next.Conditions, api.ConditionBackupVerified)
+	switch {
+	case due:
+		request := p.cluster.Annotations[api.AnnotationVerifyBackup]
+		name := jobs.Name(p.cluster.Name, "verify-"+digest(p.cluster.UID, last.JobName, p.now.Unix()))
+		p.next.Backup.Verification = &api.VerificationStatus{Request: request, JobName: name, StartedAt: seconds(p.now)}
+		if before == nil {
+			p.set(p.next, api.ConditionBackupVerified, condition(metav1.ConditionUnknown, api.ReasonVerifying, "the first verification is running"))
+		}
+	case invalid != nil && (before == nil || before.Status == metav1.ConditionTrue || before.Reason == api.ReasonInvalid):
+		p.set(p.next, api.ConditionBackupVerified, condition(metav1.ConditionFalse, api.ReasonInvalid, invalid.Error()))
+	case invalid == nil && before != nil && before.Reason == api.ReasonInvalid:
+		p.set(p.next, api.ConditionBackupVerified, nil)
+	}
+	return nil
+}
+
+// verificationDue reports whether a run is to start now, else the time until the next scheduled one. Missed slots give one run.
+func verificationDue(f *facts, s *api.ClusterStatus) (bool, time.Duration, error) {
+	c, last := f.cluster, verification(s)
+	if request := c.Annotations[api.AnnotationVerifyBackup]; request != "" && request != last.Request {
+		return true, 0, nil
+	}
+	v := c.Spec.Backup.Verification
+	if v == nil || v.Schedule == "" {
+		return false, 0, nil
+	}
+	slots, err := schedule.Parse(v.Schedule, "")
+	if err != nil {
+		return false, 0, fmt.Errorf("%s.verification.schedule: %w", fieldBackup, err)
+	}
+	// Slots that pass during a run are skipped.
+	since := c.CreationTimestamp.Time
+	if last.StoppedAt != nil {
+		since = last.StoppedAt.Time
+	}
+	next := slots.Next(since)
+	if next.IsZero() || s.Backup.LastSuccessful == nil || c.Hibernated() {
+		return false, 0, nil
+	}
+	return !next.After(f.now), max(0, next.Sub(f.now)), nil
+}
+
+func (p *pass) followVerification(ctx context.Context, run *api.VerificationStatus) error {
+	p.requeue(pollBusy)
+	state, err := p.Jobs.Observe(ctx, p.cluster.Namespace, run.JobName)
+	if err != nil {
+		return err
+	}
+	if needsStart(state) {
+		err := p.start(ctx, run.JobName, protocol.Job{Verify: verifyJob(p.cluster)})
+		if _, misconfigured := errors.AsType[*protocol.Failure](err); misconfigured && !state.Exists {
+			state.Result = &protocol.JobResult{Failure: protocol.FailureOf(err)}
+		} else if err != nil {
+			p.warn("verify", api.EventApplyFailed, "cannot start the verification Job %s: %s", run.JobName, err)
+			return err
+		}
+	}
+	switch {
+	case state.Result != nil:
+		recordVerification(p.facts, p.next, state.Result)
+	case state.Waiting != "":
+		run.Progress = &api.JobProgress{Step: truncate(protocol.StepWaiting + ": " + state.Waiting)}
+	case state.Progress != nil:
+		run.Progress = state.Progress
+	}
+	return nil
+}
+
+func verifyJob(c *api.Cluster) *protocol.VerifyJob {
+	job := &protocol.VerifyJob{Server: jobs.ServerSettings(c)}
+	if v := c.Spec.Backup.Verification; v != nil {
+		job.SQL = v.SQL
+	}
+	return job
+}
+
+func recordVerification(f *facts, s *api.ClusterStatus, result *protocol.JobResult) {
+	run := s.Backup.Verification
+	run.StoppedAt, run.Progress = seconds(f.now), nil
+	if failure := result.Failure; failure != nil {
+		f.set(s, api.ConditionBackupVerified, condition(metav1.ConditionFalse, string(failure.Cause), "the verification failed: "+failure.Message))
+		return
+	}
+	passed := result.Verify
+	run.RecoverySeconds = int64(math.Ceil(passed.RecoveryTime.Seconds()))
+	s.Backup.LastVerified = seconds(f.now)
+	f.set(s, api.ConditionBackupVerified, condition(metav1.ConditionTrue, api.ReasonVerified,
+		fmt.Sprintf("recovered from backup %s in %d s; %d table checksums match", passed.BackupID, run.RecoverySeconds, passed.Tables)))
+}
