@@ -1,0 +1,271 @@
+package search
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// maxStatement is how much of a statement is searched.
+	maxStatement = 1 << 20
+	// maxTables is how many tables a match lists, maxMapped how many a statement may use.
+	maxTables = 16
+	maxMapped = 1 << 16
+	// tableIDSize is the table ID that begins table map and row events. Two bytes of flags follow it.
+	tableIDSize = 6
+	// maxPayloadWindow is what the highest binlog_transaction_compression_level_zstd needs.
+	maxPayloadWindow = 128 << 20
+)
+
+var rowOperations = map[binlog.EventType]string{
+	binlog.WriteRowsEvent: "INSERT INTO", binlog.UpdateRowsEvent: "UPDATE", binlog.PartialUpdateRowsEvent: "UPDATE",
+	binlog.DeleteRowsEvent: "DELETE FROM",
+}
+
+// eventReader applies a filter to one transaction at a time.
+type eventReader struct {
+	filter  filter
+	scratch []byte
+	zstd    *zstd.Decoder
+
+	mapped  map[string]table
+	tables  []string
+	found   string
+	matched bool
+	// rowsQuery is the statement of the following row events, if the server logs it.
+	rowsQuery        string
+	rowsQueryMatches bool
+}
+
+func (r *eventReader) close() {
+	if r.zstd != nil {
+		r.zstd.Close()
+	}
+}
+
+func (r *eventReader) transaction(events io.Reader, checksummed bool) error {
+	if r.mapped == nil {
+		r.mapped = map[string]table{}
+	}
+	clear(r.mapped)
+	r.tables, r.found, r.matched, r.rowsQuery, r.rowsQueryMatches = r.tables[:0], "", false, "", false
+	return r.events(events, checksummed, true)
+}
+
+// match is the result for the last transaction. Without a filter even an empty transaction matches.
+func (r *eventReader) match() (protocol.Match, bool) {
+	if !r.matched && r.filter != (filter{}) {
+		return protocol.Match{}, false
+	}
+	m := protocol.Match{Statement: printable(r.found)}
+	for _, name := range r.tables {
+		m.Tables = append(m.Tables, printable(name))
+	}
+	return m, true
+}
+
+// events reads to the end of in. Only outer events can be compressed payloads.
+func (r *eventReader) events(in io.Reader, checksummed, outer bool) error {
+	var raw [binlog.HeaderSize]byte
+	for {
+		if _, err := io.ReadFull(in, raw[:]); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return unreadable(err)
+		}
+		h, err := binlog.ParseHeader(raw[:])
+		if err != nil {
+			return err
+		}
+		var trailer int64
+		if checksummed {
+			trailer = binlog.ChecksumSize
+		}
+		body := &io.LimitedReader{R: in, N: int64(h.Size) - binlog.HeaderSize - trailer}
+		if body.N < 0 {
+			return unreadable(errShort)
+		}
+		if h.Type == binlog.TransactionPayloadEvent && outer {
+			err = r.payload(body)
+		} else {
+			err = r.event(h.Type, body)
+		}
+		if err == nil {
+			_, err = io.CopyN(io.Discard, in, body.N+trailer)
+		}
+		if err != nil {
+			return unreadable(err)
+		}
+	}
+}
+
+var errShort = errors.New("an event is shorter than its fields")
+
+func unreadable(err error) error {
+	if protocol.CauseOf(err) != protocol.CauseOther {
+		return err
+	}
+	return protocol.Failf(protocol.CauseBinlogUnreadable, "the binary log is malformed: %v", err)
+}
+
+func (r *eventReader) event(kind binlog.EventType, body *io.LimitedReader) error {
+	size, decode := int64(maxStatement), r.query
+	switch operation, rows := rowOperations[kind]; {
+	case rows:
+		size, decode = tableIDSize, func(id []byte) error { return r.rows(operation, id) }
+	case kind == binlog.RowsQueryEvent:
+		decode = r.rowsQueryEvent
+	case kind == binlog.TableMapEvent:
+		size, decode = 1024, r.tableMap
+	case kind != binlog.QueryEvent:
+		return nil
+	}
+	n := int(min(size, body.N))
+	r.scratch = slices.Grow(r.scratch[:0], n)[:n]
+	if _, err := io.ReadFull(body, r.scratch); err != nil {
+		return err
+	}
+	return decode(r.scratch)
+}
+
+// query decodes: thread (4), seconds (4), length of the database (1), error (2), length of the status (2), status,
+// database, NUL, statement.
+func (r *eventReader) query(b []byte) error {
+	const fixed = 13
+	if len(b) < fixed {
+		return errShort
+	}
+	start := fixed + int(binary.LittleEndian.Uint16(b[11:]))
+	end := start + int(b[8])
+	if len(b) <= end {
+		return errShort
+	}
+	text := string(b[end+1:])
+	r.rowsQuery, r.rowsQueryMatches = "", false
+	if text == "BEGIN" || text == "COMMIT" || strings.HasPrefix(text, "XA START ") || strings.HasPrefix(text, "XA END ") {
+		return nil
+	}
+	tables := tablesOf(text, string(b[start:end]))
+	for _, t := range tables {
+		r.note(t)
+	}
+	if !r.matched && r.filter.hasTable(tables...) && r.filter.hasText(text) {
+		r.found, r.matched = text, true
+	}
+	return nil
+}
+
+// rowsQueryEvent decodes a length byte, which is too short to be of use, and the statement.
+func (r *eventReader) rowsQueryEvent(b []byte) error {
+	if len(b) == 0 {
+		return errShort
+	}
+	if !r.matched {
+		r.rowsQuery = string(b[1:])
+		r.rowsQueryMatches = r.filter.hasText(r.rowsQuery)
+	}
+	return nil
+}
+
+// tableMap decodes the ID, the flags, then database and table, each with a length byte and a NUL.
+func (r *eventReader) tableMap(b []byte) error {
+	var names [2]string
+	rest := b[min(len(b), tableIDSize+2):]
+	for i := range names {
+		if len(rest) == 0 || len(rest) < int(rest[0])+2 {
+			return errShort
+		}
+		n := int(rest[0])
+		names[i], rest = string(rest[1:1+n]), rest[n+2:]
+	}
+	if len(r.mapped) >= maxMapped {
+		clear(r.mapped) // each statement maps its tables again
+	}
+	r.mapped[string(b[:tableIDSize])] = table{names[0], names[1]}
+	return nil
+}
+
+func (r *eventReader) rows(operation string, id []byte) error {
+	t, ok := r.mapped[string(id)]
+	if !ok { // the server ends some statements with an empty event for no table
+		return nil
+	}
+	r.note(t)
+	if r.matched || !r.filter.hasTable(t) {
+		return nil
+	}
+	if summary := operation + " " + t.String(); r.rowsQueryMatches || r.filter.hasText(summary) {
+		if r.found, r.matched = r.rowsQuery, true; r.found == "" {
+			r.found = summary + " /* row events */"
+		}
+	}
+	return nil
+}
+
+func (r *eventReader) note(t table) {
+	if name := t.String(); len(r.tables) < maxTables && !slices.Contains(r.tables, name) {
+		r.tables = append(r.tables, name)
+	}
+}
+
+// payload decodes a compressed transaction: fields of type, length and value up to type 0, then events without checksums.
+func (r *eventReader) payload(body io.Reader) error {
+	const compressionField, compressionZstd, compressionNone = 2, 0, 255
+	compression := uint64(compressionNone)
+	for {
+		field, err := packed(body)
+		if err != nil {
+			return err
+		}
+		if field == 0 {
+			break
+		}
+		length, err := packed(body)
+		if err == nil && field == compressionField {
+			compression, err = packed(body)
+		} else if err == nil {
+			_, err = io.CopyN(io.Discard, body, int64(length))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	switch compression {
+	case compressionNone:
+		return r.events(body, false, false)
+	case compressionZstd:
+		return r.decompress(body)
+	}
+	return errors.New("a transaction uses an unknown compression")
+}
+
+func (r *eventReader) decompress(body io.Reader) (err error) {
+	if r.zstd == nil {
+		if r.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxPayloadWindow)); err != nil {
+			return err
+		}
+	}
+	if err := r.zstd.Reset(body); err != nil {
+		return err
+	}
+	return r.events(r.zstd, false, false)
+}
+
+// packed reads a length-encoded integer.
+func packed(in io.Reader) (uint64, error) {
+	var b [8]byte
+	if _, err := io.ReadFull(in, b[:1]); err != nil || b[0] < 252 {
+		return uint64(b[0]), err
+	}
+	size := [...]int{2, 3, 8, 8}[b[0]-252]
+	_, err := io.ReadFull(in, b[:size])
+	return binary.LittleEndian.Uint64(b[:]), err
+}

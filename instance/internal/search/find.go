@@ -1,0 +1,172 @@
+package search
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// buffered is the size up to which a transaction is copied. A larger one is streamed, which costs a goroutine.
+const buffered = 1 << 20
+
+// Find returns the newest transactions that match. It reads spans from the newest back, and stops once no older one can
+// change the answer.
+func Find(ctx context.Context, r *repository.Repository, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+	if q.Limit < 1 || q.Limit > protocol.MaxFindLimit {
+		return nil, fmt.Errorf("limit: %d is not between 1 and %d", q.Limit, protocol.MaxFindLimit)
+	}
+	c, err := r.Catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.Index == nil {
+		return nil, protocol.Failf(protocol.CauseObjectMissing, "no binary log has been archived; set spec.backup.continuousArchiving.enabled")
+	}
+	f := &finder{query: q, reader: eventReader{filter: newFilter(q)}}
+	defer f.reader.close()
+	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: c.Index.Missing}
+	spans := slices.Clone(c.Index.Spans)
+	slices.SortStableFunc(spans, func(a, b archive.Span) int { return b.LastCommit.Compare(a.LastCommit) })
+	skip := c.Index.Disowned
+	for _, s := range spans {
+		if f.answer.More && s.LastCommit.Before(f.answer.Matches[0].Commit) {
+			break
+		}
+		if !f.overlaps(s.FirstCommit, s.LastCommit) {
+			continue
+		}
+		want := s.GTIDs.Minus(skip)
+		if err := f.span(r.Chunks(ctx, []archive.Span{s}, want), want); err != nil {
+			return nil, err
+		}
+		skip = skip.Union(s.GTIDs)
+		f.trim()
+	}
+	return &f.answer, nil
+}
+
+type finder struct {
+	query  protocol.FindQuery
+	reader eventReader
+	buffer bytes.Buffer
+	answer protocol.FindAnswer
+}
+
+func (f *finder) overlaps(first, last time.Time) bool {
+	return !last.Before(f.query.Since) && (f.query.Until.IsZero() || !first.After(f.query.Until))
+}
+
+// trim keeps the newest matches.
+func (f *finder) trim() {
+	slices.SortStableFunc(f.answer.Matches, func(a, b protocol.Match) int { return a.Commit.Compare(b.Commit) })
+	if extra := len(f.answer.Matches) - f.query.Limit; extra > 0 {
+		f.answer.Matches, f.answer.More = slices.Delete(f.answer.Matches, 0, extra), true
+	}
+}
+
+func (f *finder) span(chunks iter.Seq2[repository.Events, error], want gtid.Set) error {
+	next, stop := iter.Pull2(chunks)
+	defer stop()
+	for {
+		first, err, ok := next()
+		if !ok || err != nil {
+			return err
+		}
+		chunk := first.Chunk
+		if err := f.scan(&chunkReader{current: first, next: next}, chunk.Description, want); err != nil {
+			return fmt.Errorf("searching %s: %w", archive.ChunkKey(chunk.Writer, chunk.Number), err)
+		}
+	}
+}
+
+func (f *finder) scan(events io.Reader, description []byte, want gtid.Set) error {
+	checksummed, err := binlog.Checksummed(description)
+	if err != nil {
+		return err
+	}
+	scanner, err := binlog.NewScanner(events, description)
+	if err != nil {
+		return err
+	}
+	for {
+		t, err := scanner.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if !want.Contains(t.GTID) || !f.overlaps(t.Commit, t.Commit) {
+			continue
+		}
+		if err := f.inspect(scanner, t, checksummed); err != nil {
+			return fmt.Errorf("transaction %s: %w", t.GTID, err)
+		}
+		if m, ok := f.reader.match(); ok {
+			m.GTID, m.Commit = t.GTID, t.Commit.UTC()
+			if f.answer.Matches = append(f.answer.Matches, m); len(f.answer.Matches) >= 2*f.query.Limit {
+				f.trim()
+			}
+		}
+	}
+}
+
+func (f *finder) inspect(scanner *binlog.Scanner, t binlog.Transaction, checksummed bool) error {
+	if t.Length <= buffered {
+		f.buffer.Reset()
+		if _, err := scanner.WriteTo(&f.buffer); err != nil {
+			return err
+		}
+		return f.reader.transaction(&f.buffer, checksummed)
+	}
+	r, w := io.Pipe()
+	done := make(chan error, 1)
+	go func() {
+		err := f.reader.transaction(r, checksummed)
+		r.CloseWithError(err)
+		done <- err
+	}()
+	_, err := scanner.WriteTo(w)
+	w.CloseWithError(err)
+	if readErr := <-done; err == nil {
+		return readErr
+	}
+	return err
+}
+
+// chunkReader reads one chunk and, if its transaction continues, the following ones.
+type chunkReader struct {
+	current repository.Events
+	next    func() (repository.Events, error, bool)
+}
+
+func (c *chunkReader) Read(p []byte) (int, error) {
+	for len(c.current.Data) == 0 {
+		if c.current.Chunk.Partial.IsEmpty() {
+			return 0, io.EOF
+		}
+		c.current.Data = nil
+		following, err, ok := c.next()
+		if err != nil {
+			return 0, err
+		}
+		if !ok {
+			return 0, io.EOF
+		}
+		c.current = following
+	}
+	n := copy(p, c.current.Data)
+	c.current.Data = c.current.Data[n:]
+	return n, nil
+}

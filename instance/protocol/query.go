@@ -1,0 +1,105 @@
+package protocol
+
+import (
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// Query is what "instance query" reads from its standard input: a read-only question about the Cluster's backup store.
+// Exactly one field is set.
+type Query struct {
+	Catalog *CatalogQuery `json:"catalog,omitempty"`
+	Plan    *PlanQuery    `json:"plan,omitempty"`
+	Find    *FindQuery    `json:"find,omitempty"`
+}
+
+// CatalogQuery lists the base backups in the store.
+type CatalogQuery struct{}
+
+// PlanQuery plans a recovery. An empty ArchiveID is this Cluster's archive.
+type PlanQuery struct {
+	ArchiveID string `json:"archiveID,omitempty"`
+	BackupID  string `json:"backupID,omitempty"`
+	Target    Target `json:"target"`
+}
+
+// MaxFindLimit is the highest FindQuery.Limit.
+const MaxFindLimit = 1000
+
+// FindQuery searches the archived transactions. Table and Match must hold for the same statement.
+type FindQuery struct {
+	// Since and Until bound the commit time, inclusively. Zero is no bound.
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+	// Table is "table", "database.table" or "database.*", in any case.
+	Table string `json:"table,omitempty"`
+	// Match is text in a statement. Case, backticks and the amount of white space do not matter.
+	Match string `json:"match,omitempty"`
+	// Limit is how many of the newest matches are returned, from 1 to MaxFindLimit.
+	Limit int `json:"limit"`
+}
+
+// Answer is the one line of JSON that "instance query" writes: a Failure, or the field that matches the Query.
+type Answer struct {
+	Failure *Failure       `json:"failure,omitempty"`
+	Catalog *CatalogAnswer `json:"catalog,omitempty"`
+	Plan    *PlanAnswer    `json:"plan,omitempty"`
+	Find    *FindAnswer    `json:"find,omitempty"`
+}
+
+// CatalogAnswer is the content of one archive. Backups and Windows are oldest first.
+type CatalogAnswer struct {
+	ArchiveID string         `json:"archiveID"`
+	Backups   []StoredBackup `json:"backups"`
+	Windows   []Window       `json:"windows,omitempty"`
+	Disowned  gtid.Set       `json:"disowned,omitzero"`
+	Missing   gtid.Set       `json:"missing,omitzero"`
+}
+
+// StoredBackup is a base backup in the store.
+type StoredBackup struct {
+	ID            string    `json:"id"`
+	Name          string    `json:"name,omitempty"`
+	ServerVersion string    `json:"serverVersion,omitempty"`
+	ConsistentAt  time.Time `json:"consistentAt,omitzero"`
+	GTIDs         gtid.Set  `json:"gtids,omitzero"`
+	// Size is the bytes in the store, DataSize those of the restored files.
+	Size     int64 `json:"size,omitempty"`
+	DataSize int64 `json:"dataSize,omitempty"`
+	// Unusable is why the backup cannot be restored.
+	Unusable *Failure `json:"unusable,omitempty"`
+}
+
+// PlanAnswer is what a recovery would do.
+type PlanAnswer struct {
+	ArchiveID string       `json:"archiveID"`
+	Base      StoredBackup `json:"base"`
+	// Transactions are replayed from at most BinlogBytes of binary log.
+	Transactions uint64    `json:"transactions"`
+	BinlogBytes  int64     `json:"binlogBytes"`
+	End          gtid.Set  `json:"end"`
+	EndTime      time.Time `json:"endTime"`
+}
+
+// FindAnswer has the newest matches, oldest first.
+type FindAnswer struct {
+	Matches []Match `json:"matches"`
+	// More reports that older transactions match too.
+	More bool `json:"more,omitempty"`
+	// ArchivedUntil is the time up to which the archive is known to be complete, apart from Missing.
+	ArchivedUntil time.Time `json:"archivedUntil,omitzero"`
+	// Missing are transactions that never reached the archive and so were not searched.
+	Missing gtid.Set `json:"missing,omitzero"`
+}
+
+// Match is one transaction.
+type Match struct {
+	GTID   gtid.Set  `json:"gtid"`
+	Commit time.Time `json:"commit"`
+	// Tables are the first tables that the transaction changed, as database.table.
+	Tables []string `json:"tables,omitempty"`
+	// Statement is the beginning of the first matching statement, on one line. For row events without
+	// binlog_rows_query_log_events it is only the operation and the table.
+	Statement string `json:"statement"`
+}

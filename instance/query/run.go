@@ -1,0 +1,113 @@
+// Package query is "instance query": it answers one protocol.Query about the Cluster's backup store. The plugin runs it
+// in an instance's Pod, which has the store's credentials and the network path to it. It only reads.
+package query
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/search"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	maxQuery = 1 << 20
+	// memoryLimit is a soft limit: the process shares its container's memory with mysqld.
+	memoryLimit = 64 << 20
+	// timeout stops a search whose user has left: closing "kubectl exec" does not signal the process.
+	timeout = 30 * time.Minute
+)
+
+// Run reads a protocol.Query from stdin and writes one protocol.Answer to stdout. A failure is written and returned.
+func Run(ctx context.Context, stdin io.Reader, stdout io.Writer) error {
+	debug.SetMemoryLimit(memoryLimit)
+	return run(ctx, protocol.StoreDir, stdin, stdout)
+}
+
+func run(ctx context.Context, dir string, stdin io.Reader, stdout io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	a, err := answer(ctx, dir, stdin)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("the query did not finish in %s; search a shorter time range", timeout)
+	}
+	if err != nil {
+		a = protocol.Answer{Failure: protocol.FailureOf(err)}
+	}
+	return errors.Join(err, json.NewEncoder(stdout).Encode(a))
+}
+
+func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer, err error) {
+	q, err := readQuery(stdin)
+	if err != nil {
+		return a, err
+	}
+	d, err := readDestination(dir)
+	if err != nil {
+		return a, err
+	}
+	if q.Plan != nil && q.Plan.ArchiveID != "" {
+		d.ArchiveID = q.Plan.ArchiveID
+	}
+	r, err := repository.Open(d)
+	if err != nil {
+		return a, err
+	}
+	if q.Find != nil {
+		a.Find, err = search.Find(ctx, r, *q.Find)
+		return a, err
+	}
+	c, err := r.Catalog(ctx)
+	if err != nil {
+		return a, err
+	}
+	if q.Catalog != nil {
+		return protocol.Answer{Catalog: search.Catalog(c)}, nil
+	}
+	plan, err := r.Plan(ctx, c, q.Plan.BackupID, q.Plan.Target)
+	return protocol.Answer{Plan: search.Plan(plan)}, err
+}
+
+// readQuery rejects unknown fields: ignoring a newer plugin's filter would give a wrong answer.
+func readQuery(stdin io.Reader) (q protocol.Query, err error) {
+	in := json.NewDecoder(io.LimitReader(stdin, maxQuery))
+	in.DisallowUnknownFields()
+	if err := in.Decode(&q); err != nil {
+		return q, fmt.Errorf("reading the query: %w; use the plugin of the operator's version", err)
+	}
+	set := 0
+	for _, present := range []bool{q.Catalog != nil, q.Plan != nil, q.Find != nil} {
+		if present {
+			set++
+		}
+	}
+	if set != 1 {
+		return q, errors.New("a query has exactly one of catalog, plan and find")
+	}
+	return q, nil
+}
+
+func readDestination(dir string) (d protocol.Destination, err error) {
+	text, err := os.ReadFile(filepath.Join(dir, protocol.ArchiveFile))
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(bytes.TrimSpace(text)) == 0 {
+		return d, protocol.Failf(protocol.CauseStoreMisconfigured,
+			"this instance has no backup store; set spec.backup, or wait a minute if you just did")
+	}
+	if err != nil {
+		return d, fmt.Errorf("reading the store's settings: %w", err)
+	}
+	if json.Unmarshal(text, &d) != nil { // the error may quote a secret
+		return d, protocol.Failf(protocol.CauseStoreMisconfigured, "the store's settings in %s are not valid JSON", protocol.ArchiveFile)
+	}
+	return d, nil
+}
