@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // containerPaths are where the Pod mounts things.
@@ -18,8 +20,18 @@ func containerPaths() manager.Paths {
 	return manager.Paths{
 		Data: "/var/lib/mysql", Binlog: "/var/lib/mysql-binlog", Run: "/run/cnmsql", Tmp: "/tmp",
 		ServerTLS: "/etc/cnmsql/server-tls", MySQLTLS: "/etc/cnmsql/mysql-tls", Replication: "/etc/cnmsql/replication-tls",
-		Trust: "/etc/cnmsql/trust", Credentials: "/etc/cnmsql/credentials",
+		Trust: "/etc/cnmsql/trust", Credentials: "/etc/cnmsql/credentials", Store: protocol.StoreDir,
 	}
+}
+
+// serverCommand is the image's mysqld.
+func serverCommand(args ...string) mysqld.Command {
+	return mysqld.Command{Args: append([]string{"mysqld"}, args...)}
+}
+
+// archiverEnvironment limits the archiver to one core and a small heap. Of two values of a variable, Go takes the first.
+func archiverEnvironment(inherited []string) []string {
+	return append([]string{"GOMAXPROCS=1", "GOMEMLIMIT=32MiB"}, inherited...)
 }
 
 // environment is the configuration that the Pod gives.
@@ -27,10 +39,14 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 	c := manager.Config{
 		Cluster: get("CNMSQL_CLUSTER"), Namespace: get("CNMSQL_NAMESPACE"), ClusterUID: get("CNMSQL_CLUSTER_UID"),
 		Instance: get("CNMSQL_INSTANCE"), PodUID: get("CNMSQL_POD_UID"), Version: program.Version(), Paths: containerPaths(),
-		Mysqld: func(args ...string) mysqld.Command { return mysqld.Command{Args: append([]string{"mysqld"}, args...)} },
+		Mysqld: serverCommand,
 		// This very program, whatever has been installed in its place meanwhile.
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "watchdog"}, Env: []string{"GOMAXPROCS=1", "GOGC=20"}}
+		},
+		// It inherits the environment, which may configure a proxy or an IAM role for the store.
+		Archiver: func() mysqld.Command {
+			return mysqld.Command{Args: []string{"/proc/self/exe", "archive"}, Env: archiverEnvironment(os.Environ())}
 		},
 	}
 	var missing []error

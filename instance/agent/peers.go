@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -100,8 +101,31 @@ func (p *Peers) Vouch(ctx context.Context, instance string, q protocol.VouchQues
 	return a, nil
 }
 
+// Binlog requests transactions from an instance's binary logs. The caller closes the answer.
+func (p *Peers) Binlog(ctx context.Context, instance string, want gtid.Set) (io.ReadCloser, error) {
+	body, err := json.Marshal(protocol.BinlogRequest{GTIDs: want})
+	if err != nil {
+		return nil, fmt.Errorf("requesting transactions from %s: %w", instance, err)
+	}
+	return p.open(ctx, instance, http.MethodPost, protocol.PathBinlog, body)
+}
+
 // call asks one instance and returns its answer.
 func (p *Peers) call(ctx context.Context, instance, method, path string, body []byte) ([]byte, error) {
+	stream, err := p.open(ctx, instance, method, path, body)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = stream.Close() }()
+	answer, err := io.ReadAll(io.LimitReader(stream, protocol.MaxReport))
+	if err != nil {
+		return nil, fmt.Errorf("reading the answer of %s: %w", instance, err)
+	}
+	return answer, nil
+}
+
+// open sends a request and returns the body of a successful answer.
+func (p *Peers) open(ctx context.Context, instance, method, path string, body []byte) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+p.address(instance)+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("asking %s: %w", instance, err)
@@ -110,13 +134,9 @@ func (p *Peers) call(ctx context.Context, instance, method, path string, body []
 	if err != nil {
 		return nil, fmt.Errorf("asking %s: %w", instance, err)
 	}
-	defer func() { _ = response.Body.Close() }()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, protocol.MaxReport))
-	if err != nil {
-		return nil, fmt.Errorf("reading the answer of %s: %w", instance, err)
-	}
 	if response.StatusCode != http.StatusOK {
+		_ = response.Body.Close()
 		return nil, fmt.Errorf("asking %s: status %d", instance, response.StatusCode)
 	}
-	return answer, nil
+	return response.Body, nil
 }

@@ -50,6 +50,8 @@ type ReporterOptions struct {
 	Heartbeat func() *protocol.Heartbeat
 	// Certificates are those in use; nil for none.
 	Certificates func() *protocol.Certificates
+	// Backup returns Report.Archive and Report.Recovered; nil for neither.
+	Backup func() (*protocol.Archive, *protocol.Recovered)
 	// LoginRefused tells that a server that starts does not let its manager in; nil for never.
 	LoginRefused func() bool
 	// Reasserts is how often a server was opened that somebody else had made read-only; nil for never.
@@ -304,6 +306,9 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	if r.o.Certificates != nil {
 		out.Certificates = r.o.Certificates()
+	}
+	if r.o.Backup != nil {
+		out.Archive, out.Recovered = r.o.Backup()
 	}
 	if r.o.Reasserts != nil {
 		out.Role.Reasserts = r.o.Reasserts()

@@ -17,6 +17,7 @@ func shape(r protocol.Report) (material, content []byte) {
 	r.Heartbeat = r.Heartbeat.Coarse()
 	content = encode(r)
 	r.Role.Doing = ""
+	r.Archive = r.Archive.Coarse()
 	r.MySQL = r.MySQL.Coarse()
 	if p := r.Provision; p != nil {
 		q := *p

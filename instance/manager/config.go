@@ -29,6 +29,8 @@ type Config struct {
 	Mysqld func(args ...string) mysqld.Command
 	// Watchdog is the program of the dead man's switch; nil for none.
 	Watchdog func() mysqld.Command
+	// Archiver is the program that calls RunArchiver; nil for none.
+	Archiver func() mysqld.Command
 }
 
 // Paths are where things are in the container.
@@ -40,6 +42,8 @@ type Paths struct {
 	// ServerTLS holds the manager's tls.crt, tls.key and ca.crt, MySQLTLS the server's tls.crt and tls.key and Replication those
 	// by which it logs in as a replica; Trust holds authorities, Credentials a directory for each account.
 	ServerTLS, MySQLTLS, Replication, Trust, Credentials string
+	// Store is where the Secret with the settings of the backup stores is mounted.
+	Store string
 }
 
 // trusted is where the authorities are that the server trusts, or the file with one kind of them.

@@ -19,7 +19,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -39,6 +38,10 @@ type configurer struct {
 	log     logr.Logger
 	looked  sync.Once
 	found   provision.Layout // by layout
+
+	// writing is held while my.cnf is written. archived is whether that has ever had the archiving section.
+	writing  sync.Mutex
+	archived bool
 
 	mu      sync.Mutex
 	silent  bool      // the server that was started last has not answered
@@ -68,14 +71,12 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 		return command, fmt.Errorf("configuring the server: %w", err)
 	}
 	first := err != nil
-	text, err := c.choose(ctx, string(before), first)
+	text, err := c.choose(ctx, withoutArchiving(string(before)), first)
 	if err != nil {
 		return command, err
 	}
-	if first || text != string(before) {
-		if err := file.Replace(c.file(), []byte(text), 0o640); err != nil {
-			return command, fmt.Errorf("configuring the server: %w", err)
-		}
+	if err := c.write(text); err != nil {
+		return command, fmt.Errorf("configuring the server: %w", err)
 	}
 	c.started(hash(text))
 	return command, nil

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -49,6 +50,10 @@ type manager struct {
 	reporter     *agent.Reporter
 	shutdown     *agent.Shutdown
 	watchdog     *watchdog.Guard // nil for none
+	archiving    *archiving
+	archiver     *archiverProcess
+	purger       *purger
+	recovered    atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
 	abandoned context.Context //nolint:containedctx // ends provisioning
@@ -122,12 +127,13 @@ func assemble(c Config, kube agent.API, reaper *mysqld.Reaper, guard *watchdog.G
 		wake()
 		m.configurer.retryOn(m.instance)
 	}, log.WithName("watcher"))
+	m.assembleArchiving(kube, peers)
 	stopping := &agent.Stopping{}
 	m.reporter = agent.NewReporter(agent.ReporterOptions{
 		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
 		Server: m.instance, Stopping: stopping, Reader: m.server, Acknowledgements: m.server.Acknowledgements, Watcher: m.watcher, Keeper: m.keeper, Clock: clock,
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Heartbeat: func() *protocol.Heartbeat { return m.heartbeat.State() },
-		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin,
+		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin, Backup: m.backupReport,
 		Reasserts: func() int64 { return m.loop.Reasserts() }, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	})
 	m.heartbeat = agent.NewHeartbeat(agent.HeartbeatOptions{
@@ -167,6 +173,7 @@ func (m *manager) answers(ctx context.Context) error {
 // disconnect ends everybody's connections to a server that is about to be stopped, our own for good.
 func (m *manager) disconnect() {
 	defer m.server.Close()
+	m.archiver.beginFinalUpload()
 	if m.supervisor.State().Server != protocol.ServerRunning {
 		return
 	}
@@ -203,6 +210,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	for _, part := range []func(context.Context) error{
 		m.watch, m.keeper.Run, m.watcher.Run, m.reporter.Run, m.loop.Run, m.heartbeat.Run, m.events.Run, m.certificates.Run,
+		m.archiver.Run, m.purger.Run,
 	} {
 		group.Go(func() error { return part(ctx) })
 	}
@@ -218,6 +226,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		err := m.shutdown.Run(ctx, signals)
 		if ctx.Err() == nil {
 			<-provisioned
+			m.archiver.awaitFinalUpload()
 			end()
 		}
 		return err
@@ -252,7 +261,7 @@ func (m *manager) provision(ctx context.Context) {
 	defer context.AfterFunc(m.abandoned, cancel)()
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
-		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor,
+		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor, Recovery: m.recovery(),
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
 	})
@@ -261,6 +270,7 @@ func (m *manager) provision(ctx context.Context) {
 		return
 	}
 	m.volume = volume
+	m.loadRecovered()
 	m.instance.Provisioned()
 }
 
@@ -311,6 +321,7 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.keeper, Refused: agent.ErrRefused, Done: ctx.Done(),
+		Binlogs: m.archiving,
 	}
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()

@@ -96,8 +96,7 @@ func (a Archiving) settings() []setting {
 
 const archivingComment = "Continuous archiving. The instance manager purges binary logs once they are archived."
 
-// WithArchiving returns a rendered option file with its archiving section replaced, added or removed. The result
-// equals what Render gives for the same input with a.
+// WithArchiving returns a rendered option file with its archiving section replaced, added or removed.
 func WithArchiving(text string, a Archiving) string {
 	// The section comes last. A user's file may contain the same comment, but never after the managed part begins.
 	if at := strings.LastIndex(text, "\n# "+archivingComment+"\n"); at > strings.LastIndex(text, "\n[mysqld]\n") {

@@ -28,8 +28,7 @@ type Input struct {
 	// TLS may be left out as a whole, for a server that nobody reaches through the network.
 	TLS TLS
 
-	SemiSync  SemiSync
-	Archiving Archiving
+	SemiSync SemiSync
 	// BinlogFormat is ROW, MIXED or STATEMENT; empty means ROW.
 	BinlogFormat string
 	// MemoryLimitBytes is what the server may use in all, 0 when there is no limit.

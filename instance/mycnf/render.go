@@ -55,7 +55,7 @@ func Render(in Input) (string, error) {
 	for _, s := range in.managed() {
 		write(&b, s)
 	}
-	return WithArchiving(b.String(), in.Archiving), nil
+	return b.String(), nil
 }
 
 // Fit is the input without the user's settings that Render refuses. It is for a server that has data, where a later version

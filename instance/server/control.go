@@ -42,6 +42,8 @@ type Control struct {
 	Reporter Reporter
 	Settings Settings
 	Voter    Voter
+	// Binlogs may be nil; protocol.PathBinlog is then not served.
+	Binlogs Binlogs
 	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
 	Refused error
 	// Done ends the streams.
@@ -54,6 +56,9 @@ func (c *Control) Handler() http.Handler {
 	mux.HandleFunc("GET "+protocol.PathStatus, c.reader(c.status))
 	mux.HandleFunc("PUT "+protocol.PathSemiSync, c.operator(c.semiSync))
 	mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
+	if c.Binlogs != nil {
+		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
+	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		problem(w, http.StatusNotFound, "there is no such path, or not with this method")
 	})

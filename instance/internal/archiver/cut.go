@@ -1,0 +1,103 @@
+package archiver
+
+import (
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
+)
+
+// chunkSize is the most events in a chunk, in bytes. The archiver holds a chunk, its compressed copy and its encrypted
+// copy at once, so this is well below archive.MaxChunk.
+const chunkSize = 4 << 20
+
+// emitter takes a chunk without writer and number. It must not keep the events.
+type emitter func(c archive.Chunk, events []byte) error
+
+// cutter packs transactions into chunks by the rules of archive.Chunk.
+type cutter struct {
+	server Server
+	emit   emitter
+	// chunk and events are the chunk being filled. Its capacity is the size limit.
+	chunk  archive.Chunk
+	events []byte
+	// file is the one whose next transaction may join the chunk.
+	file string
+	// after is the history at the end of the chunk, current the transaction being copied.
+	after, current gtid.Set
+	emitErr        error
+}
+
+// cut emits those of the wanted transactions that the files hold, using buffer for their events.
+func (l *Log) cut(s Server, want gtid.Set, buffer []byte, emit emitter) (*walk, error) {
+	c := &cutter{server: s, emit: emit, events: buffer[:0]}
+	w, err := l.walk(s, want, c.add)
+	if err != nil {
+		return w, err
+	}
+	if c.after.Contains(s.Executed) {
+		c.chunk.Until = w.until()
+	}
+	return w, c.flush()
+}
+
+func (c *cutter) add(e entry) error {
+	fits := e.Length <= int64(cap(c.events)-len(c.events))
+	if !fits || e.file != c.file || !e.before.Equal(c.after) {
+		if err := c.flush(); err != nil {
+			return err
+		}
+	}
+	if len(c.events) == 0 {
+		c.file = e.file
+		c.chunk = archive.Chunk{
+			Before: e.before, FirstCommit: e.Commit, LastCommit: e.Commit,
+			Source: source(c.server, e.file), Description: e.description,
+		}
+	}
+	whole := len(c.events)
+	c.current = e.GTID
+	if _, err := e.scanner.WriteTo(c); err != nil {
+		c.events = c.events[:whole]
+		if c.emitErr != nil {
+			return c.emitErr
+		}
+		return damaged(err)
+	}
+	c.chunk.GTIDs, c.after = c.chunk.GTIDs.Union(e.GTID), e.before.Union(e.GTID)
+	if e.Commit.Before(c.chunk.FirstCommit) {
+		c.chunk.FirstCommit = e.Commit
+	}
+	if e.Commit.After(c.chunk.LastCommit) {
+		c.chunk.LastCommit = e.Commit
+	}
+	if c.chunk.Continued {
+		c.file = "" // A large transaction shares no chunk.
+	}
+	return nil
+}
+
+// Write takes the events of the current transaction. Only one that is larger than a chunk fills the buffer.
+func (c *cutter) Write(p []byte) (int, error) {
+	total := len(p)
+	for len(p) > 0 {
+		if len(c.events) == cap(c.events) {
+			part := c.chunk
+			part.Partial = c.current
+			if c.emitErr = c.emit(part, c.events); c.emitErr != nil {
+				return total - len(p), c.emitErr
+			}
+			c.chunk.Continued, c.events = true, c.events[:0]
+		}
+		n := min(len(p), cap(c.events)-len(c.events))
+		c.events, p = append(c.events, p[:n]...), p[n:]
+	}
+	return total, nil
+}
+
+func (c *cutter) flush() error {
+	if len(c.events) == 0 {
+		return nil
+	}
+	events := c.events
+	c.events = c.events[:0]
+	return c.emit(c.chunk, events)
+}

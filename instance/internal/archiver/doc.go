@@ -1,0 +1,19 @@
+// Package archiver copies the primary's binary log to the backup store, and purges binary logs that are archived.
+//
+// The Archiver runs in a child process of the primary's instance manager, which it reaches through Client. Export and
+// Log.Purgeable run in the manager of every instance.
+//
+// The work is driven by GTID sets, not by file positions: whatever the primary has executed and the archive does not
+// cover is taken from the primary's files, else from another instance's, and else recorded as missing. Heartbeat writes
+// are in no set and in no chunk.
+//
+// # Invariants
+//
+//   - A transaction counts as covered only after its chunk is stored.
+//   - Only transactions in the primary's gtid_executed are archived, so never one that waits for an acknowledgement.
+//   - An archiver reads the catalog, then confirms that it is the current primary, then reads gtid_executed. Only with
+//     these three, in this order, does it take over the archive or disown anything.
+//   - An archiver writes only under its own term, and stores one chunk after the other.
+//   - A file with an uncovered transaction is purged only from a full volume, and is then reported.
+//   - Memory use depends neither on the backlog nor on the size of a transaction.
+package archiver

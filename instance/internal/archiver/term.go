@@ -1,0 +1,186 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// indexEvery is how often the index is written and the base backups are listed without a cause.
+	indexEvery = 5 * time.Minute
+	// auditEvery is how often the whole catalog is read to check that this term is still the highest.
+	auditEvery = time.Hour
+	// catalogTimeout bounds a takeover or a refresh, which make many requests.
+	catalogTimeout = 2 * time.Minute
+)
+
+// errTermOver ends the work of a term that was dropped. The next round takes over again, if this is still the primary.
+var errTermOver = errors.New("the archive must be taken over again")
+
+// term is the state of an archiver that has taken over an archive.
+type term struct {
+	// catalog has only judged bases, and its index only stored chunks.
+	catalog archive.Catalog
+	covered gtid.Set
+	bases   int
+	// next is the number of the next chunk. The index's lags inside a large transaction.
+	next int64
+	// server is the last reading of the primary while it was writable.
+	server Server
+	// caughtUp is when the server was last read before all that it had executed was uploaded.
+	caughtUp time.Time
+	// unreadable are transactions in damaged files.
+	unreadable gtid.Set
+
+	// dirty is set when the index must be written now.
+	dirty     bool
+	indexedAt time.Time
+
+	// refreshed is the View.Revision of the last refresh.
+	refreshed              string
+	refreshedAt, auditedAt time.Time
+	refreshErr             error
+
+	// toAsk are the peers that have not yet been asked for the set asking.
+	toAsk   []string
+	asking  gtid.Set
+	askedAt time.Time
+
+	lastBinlog string
+	lastUpload time.Time
+	backlog    backlog
+	// summary is the part of the report that derives from the catalog; nil after a change.
+	summary *protocol.ArchiveState
+}
+
+func (t *term) index() *archive.Index { return t.catalog.Index }
+
+func (t *term) adopt(c archive.Catalog) {
+	t.catalog, t.covered, t.bases, t.summary = c, c.Covered(), len(c.Usable()), nil
+}
+
+// wanted is what the primary's own files should supply.
+func (t *term) wanted() gtid.Set {
+	return t.server.Executed.Minus(t.covered).Minus(t.server.Purged).Minus(t.unreadable)
+}
+
+// continuesWith reports whether a view is of the same primary with the same history.
+func (t *term) continuesWith(v View) bool {
+	return v.Generation == t.index().Writer.Generation &&
+		(v.Server == nil || v.Server.UUID == t.server.UUID && v.Server.Executed.Contains(t.server.Executed))
+}
+
+func (t *term) state() *protocol.ArchiveState {
+	if t.summary == nil {
+		x := t.index()
+		s := &protocol.ArchiveState{
+			Generation: x.Writer.Generation, Term: x.Writer.Term, Covered: t.covered, Disowned: x.Disowned,
+			Forked: t.catalog.Forked(), Missing: x.Missing, Bases: int32(t.bases),
+		}
+		s.Windows, s.Recoverable = t.catalog.Windows()
+		if n := len(t.catalog.Bases); n > 0 {
+			s.NewestBase = t.catalog.Bases[n-1].ID
+		}
+		t.summary = s
+	}
+	s := *t.summary
+	s.LastBinlog, s.LastUpload, s.PendingFiles, s.PendingSince = t.lastBinlog, t.lastUpload, int32(t.backlog.closed), t.backlog.since
+	return &s
+}
+
+// takeOver starts a term. The order matters: any primary whose chunks are in the catalog precedes the one that is
+// confirmed afterwards, so what that one has not executed is a dead branch.
+func (a *Archiver) takeOver(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	r, revision := a.destination.repository, a.view.Revision
+	catalog, err := r.Catalog(ctx)
+	if err != nil {
+		return fmt.Errorf("reading the archive: %w", err)
+	}
+	v, err := a.o.Manager.Confirm(ctx)
+	if err != nil || v.Server == nil {
+		return err
+	}
+	x := catalog.Takeover(v.Generation, v.Server.Executed, v.Server.UUID)
+	// The index of a failed attempt may still arrive, and must not replace this one.
+	x.Writer.Term = max(x.Writer.Term, a.lastTerm+1)
+	if err := r.Init(ctx); err != nil {
+		return fmt.Errorf("creating the archive: %w", err)
+	}
+	a.lastTerm = x.Writer.Term
+	if err := r.PutIndex(ctx, x, true); err != nil {
+		return fmt.Errorf("taking over the archive: %w", err)
+	}
+	now := time.Now()
+	catalog.Index = &x
+	a.view, a.term = v, &term{next: x.Next, server: *v.Server, refreshed: revision, refreshedAt: now, auditedAt: now}
+	a.term.adopt(catalog)
+	a.o.Log.Info("took over the archive", "term", x.Writer.Term, "generation", v.Generation, "disowned", x.Disowned.String())
+	return nil
+}
+
+// refresh looks for new base backups and expiries when that is due. A failure does not hold up uploads.
+func (a *Archiver) refresh(ctx context.Context) {
+	t := a.term
+	age := time.Since(t.refreshedAt)
+	if a.view.Server == nil || age < indexEvery && t.refreshed == a.view.Revision && (t.refreshErr == nil || age < maxBackoff) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	t.refreshed = a.view.Revision
+	t.refreshErr = a.judge(ctx)
+	if t.refreshErr == nil && a.term == t && time.Since(t.auditedAt) >= auditEvery {
+		t.refreshErr = a.audit(ctx)
+	}
+	t.refreshedAt = time.Now()
+}
+
+// judge adopts changes to the base backups, and disowns those of a dead branch.
+func (a *Archiver) judge(ctx context.Context) error {
+	t := a.term
+	catalog := t.catalog
+	changed, err := a.destination.repository.Refresh(ctx, &catalog)
+	if err != nil {
+		return fmt.Errorf("listing the base backups: %w", err)
+	}
+	if !changed {
+		return nil
+	}
+	v, err := a.o.Manager.Confirm(ctx)
+	if err != nil {
+		return err
+	}
+	if a.see(v); a.term != t || v.Server == nil {
+		t.refreshed = "" // Try again once the server is writable.
+		return nil
+	}
+	x := *t.index()
+	x.Drop(catalog.Expired)
+	catalog.Index = &x
+	x.Disowned = catalog.Disown(v.Server.Executed, v.Server.UUID)
+	t.adopt(catalog)
+	t.dirty = true
+	return nil
+}
+
+// audit ends a term that is no longer the highest. After a lost status has restarted the generations, a former
+// primary's late takeover can outrank the current one's.
+func (a *Archiver) audit(ctx context.Context) error {
+	catalog, err := a.destination.repository.Catalog(ctx)
+	if err != nil {
+		return fmt.Errorf("reading the archive: %w", err)
+	}
+	a.term.auditedAt = time.Now()
+	if catalog.Index == nil || catalog.Index.Writer != a.term.index().Writer {
+		a.term = nil
+	}
+	return nil
+}

@@ -1,0 +1,238 @@
+package manager
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server"
+)
+
+const (
+	// archiverCheckEvery is how often the manager checks whether the archiver should run.
+	archiverCheckEvery = 500 * time.Millisecond
+	// maxArchiverBackoff is the longest pause before an archiver that exited is restarted.
+	maxArchiverBackoff = 30 * time.Second
+	// finalReadTimeout bounds the last reading of a stopping primary, finalUploadTimeout the upload that follows it
+	// while the server shuts down.
+	finalReadTimeout   = 500 * time.Millisecond
+	finalUploadTimeout = 5 * time.Second
+)
+
+// archiverSettings is what the archiver reads from descriptor 3.
+type archiverSettings struct{ Socket, ClusterUID, BinlogDir, DestinationFile string }
+
+// RunArchiver is the process that Config.Archiver starts. It returns when ctx ends or after its final upload.
+func RunArchiver(ctx context.Context, log logr.Logger) error {
+	signals, wake := make(chan os.Signal, 1), make(chan struct{}, 1)
+	signal.Notify(signals, syscall.SIGUSR1)
+	defer signal.Stop(signals)
+	var s archiverSettings
+	if err := json.NewDecoder(os.NewFile(3, "settings")).Decode(&s); err != nil {
+		return fmt.Errorf("only the instance manager can start the archiver: %w", err)
+	}
+	go func() {
+		select {
+		case <-signals:
+			wake <- struct{}{}
+		case <-ctx.Done():
+		}
+	}()
+	archiver.New(archiver.Options{
+		Manager: archiver.NewClient(s.Socket), ClusterUID: s.ClusterUID, BinlogDir: s.BinlogDir,
+		DestinationFile: s.DestinationFile, Open: repository.Open, Wake: wake, Log: log,
+	}).Run(ctx)
+	return nil
+}
+
+// archiverProcess runs the archiver while this instance is the primary of a Cluster with archiving.
+type archiverProcess struct {
+	*archiving
+	reaper   *mysqld.Reaper
+	writable func() bool
+	log      logr.Logger
+
+	running atomic.Pointer[mysqld.Process]
+	// finishedAt is when the final upload was requested; nil before.
+	finishedAt atomic.Pointer[time.Time]
+}
+
+// Run supervises until ctx ends. No failure of the archiver ends the manager.
+func (p *archiverProcess) Run(ctx context.Context) error {
+	backoff := archiverCheckEvery
+	for p.Archiver != nil && sleep(ctx, backoff) && p.finishedAt.Load() == nil {
+		generation := p.generation(p.cluster())
+		if generation == 0 || !p.writable() {
+			backoff = archiverCheckEvery
+			continue
+		}
+		started := time.Now()
+		err := p.runOnce(ctx, generation)
+		if err == nil || time.Since(started) > maxArchiverBackoff {
+			backoff = archiverCheckEvery
+		}
+		if err != nil {
+			backoff = min(2*backoff, maxArchiverBackoff)
+			p.log.Error(err, "restarting the archiver", "after", backoff.String())
+			p.update(func(r *protocol.Archive) {
+				if r.Failure == nil {
+					r.FailingSince = time.Now()
+				}
+				r.Failure = protocol.FailureOf(err)
+			})
+		}
+	}
+	return nil
+}
+
+// runOnce runs one archiver until it exits or the generation is over. It is killed, since nothing it writes can be torn.
+func (p *archiverProcess) runOnce(ctx context.Context, generation int64) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	socket := filepath.Join(p.Paths.Run, "archiver.sock")
+	listener, err := listenPrivately(ctx, socket)
+	if err != nil {
+		return fmt.Errorf("starting the archiver: %w", err)
+	}
+	served := make(chan error, 1)
+	go func() {
+		defer cancel()
+		served <- (&server.Listener{Handler: archiver.Handler(p.archiving), Errors: errorLog(p.log)}).Serve(ctx, listener)
+	}()
+	err = p.supervise(ctx, socket, generation)
+	cancel()
+	return errors.Join(err, <-served)
+}
+
+func (p *archiverProcess) supervise(ctx context.Context, socket string, generation int64) error {
+	child, err := p.start(socket)
+	if err != nil {
+		return fmt.Errorf("starting the archiver: %w", err)
+	}
+	p.running.Store(child)
+	defer p.running.Store(nil)
+	ticker := time.NewTicker(archiverCheckEvery)
+	defer ticker.Stop()
+	for ctx.Err() == nil && p.generation(p.cluster()) == generation {
+		select {
+		case <-child.Gone():
+			if exit, err := child.Wait(ctx); err == nil && p.finishedAt.Load() == nil {
+				return fmt.Errorf("the archiver exited with %s", exit)
+			}
+			return nil
+		case <-ctx.Done():
+		case <-ticker.C:
+		}
+	}
+	p.update(func(r *protocol.Archive) { *r = protocol.Archive{} })
+	return child.Kill()
+}
+
+func (p *archiverProcess) start(socket string) (*mysqld.Process, error) {
+	settings, out, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer settings.Close()
+	err = json.NewEncoder(out).Encode(archiverSettings{
+		Socket: socket, ClusterUID: p.ClusterUID, BinlogDir: p.binlogDir(),
+		DestinationFile: filepath.Join(p.Paths.Store, protocol.ArchiveFile),
+	})
+	if err = errors.Join(err, out.Close()); err != nil {
+		return nil, err
+	}
+	command := p.Archiver()
+	command.Files, command.Output = []*os.File{settings}, p.relay
+	return p.reaper.Start(command)
+}
+
+// relay logs a line of the archiver's output as the manager's own.
+func (p *archiverProcess) relay(line string) {
+	var fields map[string]any
+	if json.Unmarshal([]byte(line), &fields) != nil {
+		p.log.Info(line)
+		return
+	}
+	var values []any
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if !slices.Contains([]string{"level", "ts", "logger", "msg", "error", "instance"}, key) {
+			values = append(values, key, fields[key])
+		}
+	}
+	if reason, failed := fields["error"].(string); failed {
+		p.log.Error(errors.New(reason), fmt.Sprint(fields["msg"]), values...)
+		return
+	}
+	p.log.Info(fmt.Sprint(fields["msg"]), values...)
+}
+
+// beginFinalUpload lets a running archiver upload the rest while the server shuts down.
+func (p *archiverProcess) beginFinalUpload() {
+	p.finishedAt.Store(new(time.Now()))
+	child := p.running.Load()
+	if child == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), finalReadTimeout)
+	defer cancel()
+	p.finish(ctx)
+	if err := child.Signal(syscall.SIGUSR1); err != nil {
+		p.log.Error(err, "requesting the final upload")
+	}
+}
+
+// awaitFinalUpload waits for the archiver to exit, unless the store is known to be failing.
+func (p *archiverProcess) awaitFinalUpload() {
+	child, since, r := p.running.Load(), p.finishedAt.Load(), p.report()
+	if child == nil || since == nil || r == nil || r.Failure != nil {
+		return
+	}
+	ctx, cancel := context.WithDeadline(context.Background(), since.Add(finalUploadTimeout))
+	defer cancel()
+	if _, err := child.Wait(ctx); err != nil {
+		p.log.Info("the final upload did not finish in time; the next primary archives the rest")
+	}
+}
+
+// listenPrivately opens a Unix socket for this user alone, replacing one that a killed container left behind.
+func listenPrivately(ctx context.Context, path string) (net.Listener, error) {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return l, nil
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+	return ctx.Err() == nil
+}

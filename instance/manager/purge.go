@@ -1,0 +1,193 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-logr/logr"
+	"golang.org/x/sys/unix"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// purgeCheckEvery is how often the volume is checked, purgeEvery how often files expire while it has space.
+	purgeCheckEvery = time.Second
+	purgeEvery      = 30 * time.Second
+	purgeTimeout    = 30 * time.Second
+)
+
+// purger replaces the server's expiry of binary logs while archiving is enabled.
+type purger struct {
+	*archiving
+	execute func(ctx context.Context, statement string) error
+	asker   agent.Asker
+	usage   func(dir string) (archiver.Usage, error)
+	// serverSince is when the server began to run; zero while it does not, or has no complete data.
+	serverSince func() time.Time
+	// configure updates my.cnf, and reports whether archiving has ever been in it while this process ran.
+	configure func(mycnf.Archiving) (bool, error)
+	log       logr.Logger
+
+	// applied is what was last set in a running server.
+	applied struct {
+		server    time.Time
+		retention mycnf.BinlogRetention
+	}
+	purgedAt time.Time
+}
+
+// Run purges until ctx ends.
+func (p *purger) Run(ctx context.Context) error {
+	// Not waited for: a volume that hangs must not keep the manager from exiting.
+	go func() {
+		failing := false
+		for sleep(ctx, purgeCheckEvery) {
+			err := p.round(ctx)
+			if err != nil && !failing && ctx.Err() == nil {
+				p.log.Error(err, "managing the binary log files")
+			}
+			failing = err != nil
+		}
+	}()
+	return nil
+}
+
+func (p *purger) round(ctx context.Context) error {
+	c, since := p.cluster(), p.serverSince()
+	if c == nil || since.IsZero() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	if err := p.setRetention(ctx, c, since); err != nil || !c.Archiving().Enabled {
+		return err
+	}
+	usage, err := p.usage(p.binlogDir())
+	if err != nil || !usage.AtLeast(archiver.EarlyPurgeAt) && time.Since(p.purgedAt) < purgeEvery {
+		return err
+	}
+	p.purgedAt = time.Now()
+	return p.purge(ctx, c, usage)
+}
+
+// archivingOptions is the part of my.cnf that archiving adds.
+func archivingOptions(c *api.Cluster) mycnf.Archiving {
+	a := c.Archiving()
+	if !a.Enabled {
+		return mycnf.Archiving{}
+	}
+	return mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(a.MaxBinlogSizeMB) << 20}
+}
+
+// setRetention applies the archiving options, or takes them back, without a restart. It never touches a server that
+// has not had them.
+func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
+	options := archivingOptions(c)
+	want := mycnf.Retention(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles, options)
+	if p.applied.server.Equal(since) && p.applied.retention == want {
+		return nil
+	}
+	touched, err := p.configure(options)
+	if err != nil {
+		return err
+	}
+	if touched {
+		for name, value := range map[string]uint64{"binlog_expire_logs_seconds": want.ExpireSeconds, "max_binlog_size": want.MaxSize} {
+			if err := p.execute(ctx, flavor.SetGlobal(name, strconv.FormatUint(value, 10))); err != nil {
+				return fmt.Errorf("setting %s: %w", name, err)
+			}
+		}
+	}
+	p.applied.server, p.applied.retention = since, want
+	return nil
+}
+
+func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) error {
+	server, _, err := p.readServer(ctx)
+	if err != nil {
+		return err
+	}
+	a := c.Archiving()
+	facts := archiver.Purge{
+		Now: time.Now(), Server: server, Usage: usage,
+		Expiry: time.Duration(*a.BinlogExpireSeconds) * time.Second, DropUncovered: a.OnFullVolume == api.FullVolumePurge,
+	}
+	facts.Covered, facts.Healthy = p.coverage(c)
+	p.recordUncovered(gtid.Set{}, facts.Covered)
+	// The peers are asked only if there is something to purge without them.
+	log := archiver.Log{Dir: p.binlogDir()}
+	d, err := log.Purgeable(facts)
+	if err == nil && d.Before != "" {
+		facts.Peers = p.holdings(ctx, c)
+		d, err = log.Purgeable(facts)
+	}
+	if err != nil || d.Before == "" {
+		return err
+	}
+	// Recorded first: a statement that fails may have deleted some of the files.
+	p.recordUncovered(d.Uncovered, facts.Covered)
+	if err := p.execute(ctx, "PURGE BINARY LOGS TO "+flavor.Quote(d.Before)); err != nil {
+		return fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
+	}
+	if d.Uncovered.IsEmpty() {
+		p.log.V(1).Info("purged archived binary logs", "before", d.Before)
+	} else {
+		p.log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", d.Uncovered.String())
+	}
+	return nil
+}
+
+// recordUncovered keeps the purged transactions that the archive still lacks. Another instance may supply them later.
+func (p *purger) recordUncovered(more, covered gtid.Set) {
+	p.update(func(*protocol.Archive) { p.purgedUncovered = p.purgedUncovered.Union(more).Minus(covered) })
+}
+
+// coverage is the covered set and whether archiving works: by this instance's archiver if it has taken over, else by
+// the status.
+func (p *purger) coverage(c *api.Cluster) (covered gtid.Set, healthy bool) {
+	if r := p.report(); r != nil && r.State != nil {
+		return r.State.Covered, r.Failure == nil
+	}
+	if s := c.Status.ContinuousArchiving; s != nil {
+		covered, _ = gtid.Parse(s.LastArchivedGTID) // An unreadable set covers nothing.
+	}
+	return covered, meta.IsStatusConditionTrue(c.Status.Conditions, api.ConditionContinuousArchiving)
+}
+
+// holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
+func (p *purger) holdings(ctx context.Context, c *api.Cluster) []archiver.Peer {
+	names := slices.DeleteFunc(p.peers(c), func(name string) bool { return slices.Contains(c.Status.DivergedInstances, name) })
+	reports := p.asker.Ask(ctx, names)
+	peers := make([]archiver.Peer, len(names))
+	for i, name := range names {
+		at := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == name && r.MySQL != nil })
+		if at < 0 {
+			peers[i].Held, _ = gtid.Parse(c.Status.GTIDExecutedByInstance[name]) // An unreadable set holds nothing.
+			continue
+		}
+		// Executed, not received: a replica discards its relay log when it changes its source.
+		m := reports[at].MySQL
+		peers[i] = archiver.Peer{Held: m.Executed, Current: m.Writable() || m.Replication != nil && m.Replication.Connected}
+	}
+	return peers
+}
+
+func volumeUsage(dir string) (archiver.Usage, error) {
+	var s unix.Statfs_t
+	if err := unix.Statfs(dir, &s); err != nil {
+		return archiver.Usage{}, fmt.Errorf("reading the free space of %s: %w", dir, err)
+	}
+	block := uint64(max(s.Bsize, 0))
+	return archiver.Usage{Used: (s.Blocks - s.Bfree) * block, Available: s.Bavail * block}, nil
+}
