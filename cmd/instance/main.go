@@ -5,6 +5,10 @@
 //	instance run            be the instance manager, configured by the environment
 //	instance listening      wait until the manager hears that it is to end
 //	instance watchdog       kill the server when the manager, which starts this, stands still
+//	instance archive        upload the binary log; the manager starts this
+//	instance job            take, verify, prune or delete backups, in a Job
+//	instance query          answer the plugin's question about the archive
+//	instance store          serve a volume store; --read-only for a recovery source
 //	instance version        print the version
 package main
 
@@ -52,7 +56,10 @@ func command(args []string, out io.Writer) error {
 		_, err := fmt.Fprintln(out, program.Version())
 		return err
 	}
-	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | version")
+	if t := backupTask(args, out); t != nil {
+		return t.run(out)
+	}
+	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive | job | query | store [--read-only] | version")
 }
 
 // run is the instance manager of this container.

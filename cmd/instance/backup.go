@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/go-logr/logr"
+	"go.uber.org/zap/zapcore"
+
+	"cnmsql.co/operator/cmd/internal/program"
+	"cnmsql.co/operator/instance/job"
+	"cnmsql.co/operator/instance/manager"
+	"cnmsql.co/operator/instance/query"
+	"cnmsql.co/operator/instance/volumestore"
+)
+
+// task is a subcommand that runs until it is done or its context ends.
+type task func(context.Context, logr.Logger) error
+
+// backupTask is the backup subcommand with these arguments; nil if there is none.
+func backupTask(args []string, out io.Writer) task {
+	switch strings.Join(args, " ") {
+	case "archive":
+		return manager.RunArchiver
+	case "job":
+		return func(ctx context.Context, log logr.Logger) error {
+			return job.Run(ctx, job.Options{Mysqld: serverCommand, Log: log})
+		}
+	case "query":
+		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }
+	case "store":
+		return func(ctx context.Context, log logr.Logger) error { return volumestore.Run(ctx, false, log) }
+	case "store --read-only":
+		return func(ctx context.Context, log logr.Logger) error { return volumestore.Run(ctx, true, log) }
+	}
+	return nil
+}
+
+// run ends the task's context on SIGTERM or SIGINT.
+func (t task) run(out io.Writer) error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	level, _ := zapcore.ParseLevel(os.Getenv("CNMSQL_LOG_LEVEL")) // An unknown level is info.
+	return t(ctx, program.Logger(level, out))
+}
