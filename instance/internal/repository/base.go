@@ -25,7 +25,7 @@ func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain 
 	buffer, _ := encoded.Get().(*[]byte)
 	stored, err := r.codec.Encode(*buffer, plain)
 	if err == nil {
-		err = transfer(ctx, func() error { return r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true}) })
+		err = r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true})
 	}
 	if err != nil {
 		// The buffer is not recycled: a failed request may still be reading it.
@@ -43,11 +43,7 @@ func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n in
 	if p.Size <= 0 || p.Size > maxStoredPart {
 		return nil, damaged(archive.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
 	}
-	var stored []byte
-	err := transfer(ctx, func() (err error) {
-		stored, err = r.read(ctx, key, store.Range{Length: p.Size}, p.Size)
-		return err
-	})
+	stored, err := r.read(ctx, key, store.Range{Length: p.Size}, p.Size)
 	if err != nil {
 		return nil, err
 	}

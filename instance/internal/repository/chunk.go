@@ -117,15 +117,8 @@ type Events struct {
 }
 
 // events reads a whole chunk.
-func (r *Repository) events(ctx context.Context, w archive.Writer, n int64) (e Events, err error) {
-	err = transfer(ctx, func() error {
-		e, err = r.readChunk(ctx, archive.ChunkKey(w, n))
-		return err
-	})
-	return e, err
-}
-
-func (r *Repository) readChunk(ctx context.Context, key string) (Events, error) {
+func (r *Repository) events(ctx context.Context, w archive.Writer, n int64) (Events, error) {
+	key := archive.ChunkKey(w, n)
 	object, err := r.store.Get(ctx, r.key(key), store.Range{})
 	if err != nil {
 		return Events{}, fmt.Errorf("reading %s: %w", key, err)

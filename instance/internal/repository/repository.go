@@ -74,19 +74,6 @@ func (r *Repository) Init(ctx context.Context) error {
 	return err
 }
 
-// transferAttempts is how often a part or chunk is tried while the store is unreachable. The store pauses between its
-// own retries; a failure here would cost a whole backup or restore.
-const transferAttempts = 4
-
-func transfer(ctx context.Context, try func() error) (err error) {
-	for range transferAttempts {
-		if err = try(); protocol.CauseOf(err) != protocol.CauseStoreUnreachable || ctx.Err() != nil {
-			break
-		}
-	}
-	return err
-}
-
 func absent(err error) bool { return protocol.CauseOf(err) == protocol.CauseObjectMissing }
 
 // read returns at most limit bytes of an object, from its start.

@@ -1,4 +1,4 @@
-package repository
+package repository_test
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/internal/store"
 	"cnmsql.co/operator/instance/internal/store/storetest"
 	"cnmsql.co/operator/instance/protocol"
@@ -48,7 +49,8 @@ func newCodec(t *testing.T) *store.Codec {
 
 // fixture writes an archive in which each chunk holds one transaction.
 type fixture struct {
-	*Repository
+	*repository.Repository
+	codec    *store.Codec
 	t        *testing.T
 	memory   *storetest.Memory
 	now      time.Time
@@ -64,7 +66,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func (f *fixture) begin(codec *store.Codec, info archive.Info) {
-	f.Repository = New(f.memory, codec, info)
+	f.Repository, f.codec = repository.New(f.memory, codec, info), codec
 	must(f.t, f.Init(f.t.Context()))
 	f.takeOver()
 }
@@ -108,7 +110,7 @@ func (f *fixture) backup(id string) {
 // recovered is the base's content followed by that of the replayed chunks.
 func (f *fixture) recovered(q protocol.Recovery) (string, error) {
 	q.Cluster = "c1"
-	r, plan, err := ResolveIn(f.t.Context(), f.memory, f.codec, q)
+	r, plan, err := repository.ResolveIn(f.t.Context(), f.memory, f.codec, q)
 	if err != nil {
 		return "", err
 	}
@@ -207,10 +209,10 @@ func TestDamageToAnyObjectIsAnErrorOrHarmless(t *testing.T) {
 func TestAnUnknownFormatIsReportedAndNeverDeleted(t *testing.T) {
 	f := newFixture(t)
 	f.backup("base")
-	f.memory.Set(f.key(archive.ManifestKey("future")), []byte(`{"format":2}`))
-	f.memory.Set(f.key(archive.PartKey("future", 0)), []byte("data"))
-	f.memory.Set(f.key(archive.PartKey("failed", 0)), []byte("data"))
-	f.memory.Set(f.key(archive.PartKey("running", 0)), []byte("data"))
+	f.memory.Set("c1/first/"+archive.ManifestKey("future"), []byte(`{"format":2}`))
+	f.memory.Set("c1/first/"+archive.PartKey("future", 0), []byte("data"))
+	f.memory.Set("c1/first/"+archive.PartKey("failed", 0), []byte("data"))
+	f.memory.Set("c1/first/"+archive.PartKey("running", 0), []byte("data"))
 	f.refuses(protocol.Recovery{BackupID: "future", Target: latest}, protocol.CauseUnknownFormat)
 	f.refuses(protocol.Recovery{BackupID: "failed", Target: latest}, protocol.CauseBackupNotFound)
 	f.expect(protocol.Recovery{Target: latest}, "base")
@@ -308,19 +310,4 @@ func TestTheLastDescendantIsRecoveredAndItsParentOnlyForEarlierTargets(t *testin
 	f.refuses(protocol.Recovery{Target: latest}, protocol.CauseAmbiguousArchive)
 	f.expect(protocol.Recovery{ArchiveID: "second", Target: latest}, "child")
 	f.expect(protocol.Recovery{BackupID: "parent", Target: latest}, "parent<1>")
-}
-
-func TestATransferSurvivesABrokenConnection(t *testing.T) {
-	f := newFixture(t)
-	f.commit(1, time.Minute)
-	f.backup("base")
-	failures := 2
-	f.memory.Before(func(_ context.Context, c storetest.Call) error {
-		if strings.HasSuffix(c.Key, ".part") && failures > 0 {
-			failures--
-			return protocol.Failf(protocol.CauseStoreUnreachable, "connection reset")
-		}
-		return nil
-	})
-	f.expect(protocol.Recovery{Target: latest}, "base")
 }
