@@ -68,9 +68,15 @@ func TestTheOperatorCannotDeleteSecretsNorManyObjectsAtOnce(t *testing.T) {
 // the caches.
 func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 	want := map[string]string{
-		"mysql.cnmsql.co/clusters":               "get list patch watch", // patch for the annotations about failovers
-		"mysql.cnmsql.co/clusters/status":        "patch update",         // both are given on to instances
-		"mysql.cnmsql.co/clusters/finalizers":    "update",
+		"mysql.cnmsql.co/clusters":                "get list patch watch", // patch for the annotations about failovers
+		"mysql.cnmsql.co/clusters/status":         "patch update",         // both are given on to instances
+		"mysql.cnmsql.co/clusters/finalizers":     "update",
+		"mysql.cnmsql.co/backups":                 "create delete get list patch watch", // patch for the finalizer
+		"mysql.cnmsql.co/backups/status":          "patch",
+		"mysql.cnmsql.co/scheduledbackups":        "get list watch",
+		"mysql.cnmsql.co/scheduledbackups/status": "patch",
+		"batch/jobs":                             "create delete get list patch watch",
+		"apps/deployments":                       "create delete list patch watch", // the server of a volume store
 		"/nodes":                                 "list watch",
 		"/pods":                                  "create delete get list patch watch",
 		"/persistentvolumeclaims":                "create delete get list watch", // delete for a person's order to make an instance anew

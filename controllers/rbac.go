@@ -19,6 +19,15 @@ package controllers
 // whose holder has ended (controllers/topology). Update of finalizers lets an
 // object be owned by a Cluster that must not go before it.
 //
+// Backups: schedules and the archive create and delete Backups, and a patch sets
+// their finalizer. Jobs take, verify and delete backups; the Secret of a Job is
+// deleted by the garbage collector. A Deployment serves a volume store.
+//
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups,verbs=create;delete;get;list;patch;watch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=scheduledbackups,verbs=get;list;watch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups/status;scheduledbackups/status,verbs=patch
+// +kubebuilder:rbac:groups=batch,resources=jobs,verbs=create;delete;get;list;patch;watch
+// +kubebuilder:rbac:groups=apps,resources=deployments,verbs=create;delete;list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=clusters,verbs=get;list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=clusters/status,verbs=patch;update
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=clusters/finalizers,verbs=update

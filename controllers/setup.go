@@ -19,7 +19,9 @@ import (
 	"cnmsql.co/operator/controllers/certificates"
 	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/fencing"
+	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/observer"
+	"cnmsql.co/operator/controllers/internal/scheduledbackup"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/lease"
 	"cnmsql.co/operator/controllers/policies"
@@ -51,6 +53,9 @@ func Scheme() (*runtime.Scheme, error) {
 
 // Cache is how the manager's cache is to be made: it holds what belongs to Clusters in these namespaces.
 func Cache(namespaces ...string) (cache.Options, error) { return scope.Cache(namespaces...) }
+
+// CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while the backup CRDs are missing.
+func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
 
 // Rights are what the operator may do in these namespaces; none means all. It is an error when it cannot work in any. live reads from
 // the API server itself.
@@ -97,10 +102,24 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
 			})
 		},
+		func() error { return setupBackups(ctx, mgr, o, instances) },
 	} {
 		if err := setup(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// setupBackups registers the controllers of backups. Without their CRDs or permissions the others run alone.
+func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances *observer.Observer) error {
+	if o.Rights.NoBackups != nil {
+		return backup.SetupUnavailable(mgr, o.Rights)
+	}
+	n := o.MaxConcurrentReconciles
+	err := backup.SetupWithManager(ctx, mgr, backup.Options{Instances: instances, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n})
+	if err != nil {
+		return err
+	}
+	return scheduledbackup.SetupWithManager(ctx, mgr, scheduledbackup.Options{MaxConcurrentReconciles: n})
 }

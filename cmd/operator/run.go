@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -76,7 +77,11 @@ func run(ctx context.Context, c config) error {
 	if !rights.Nodes {
 		log.Info("nodes may not be read: no primary is moved away before its node is drained")
 	}
-	mgr, err := newManager(c, kubernetes, scheme, rights.Namespaces)
+	watched, err := controllers.CacheFor(rights)
+	if err != nil {
+		return err
+	}
+	mgr, err := newManager(c, kubernetes, scheme, watched)
 	if err != nil {
 		return err
 	}
@@ -90,14 +95,10 @@ func run(ctx context.Context, c config) error {
 	return nil
 }
 
-func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, namespaces []string) (manager.Manager, error) {
-	cache, err := controllers.Cache(namespaces...)
-	if err != nil {
-		return nil, err
-	}
+func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, watched cache.Options) (manager.Manager, error) {
 	options := ctrl.Options{
 		Scheme:                  scheme,
-		Cache:                   cache,
+		Cache:                   watched,
 		Metrics:                 server.Options{BindAddress: c.metricsAddress, SecureServing: c.metricsCertDir != "", CertDir: c.metricsCertDir},
 		HealthProbeBindAddress:  c.probeAddress,
 		LeaderElection:          c.leaderElect,

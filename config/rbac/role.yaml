@@ -62,6 +62,27 @@ rules:
   verbs:
   - list
 - apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - create
+  - delete
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
   - cert-manager.io
   resources:
   - certificates
@@ -106,6 +127,24 @@ rules:
 - apiGroups:
   - mysql.cnmsql.co
   resources:
+  - backups
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - mysql.cnmsql.co
+  resources:
+  - backups/status
+  - scheduledbackups/status
+  verbs:
+  - patch
+- apiGroups:
+  - mysql.cnmsql.co
+  resources:
   - clusters
   verbs:
   - get
@@ -125,6 +164,14 @@ rules:
   verbs:
   - patch
   - update
+- apiGroups:
+  - mysql.cnmsql.co
+  resources:
+  - scheduledbackups
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - policy
   resources:

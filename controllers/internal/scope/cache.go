@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Cache is how the manager's cache is to be made: it holds the objects with a Cluster's label, Clusters and, for who may read them,
+// Cache is how the manager's cache is to be made: it holds the objects with a Cluster's label, Clusters, backups and, for who may read them,
 // nodes; of no object the managed fields, and of a node its name and whether it is cordoned. namespaces limits it; none means all.
 func Cache(namespaces ...string) (cache.Options, error) {
 	ours, err := labels.NewRequirement(api.LabelCluster, selection.Exists, nil)
@@ -26,8 +26,10 @@ func Cache(namespaces ...string) (cache.Options, error) {
 		DefaultNamespaces:    inNamespaces(namespaces),
 		DefaultLabelSelector: labels.NewSelector().Add(*ours),
 		ByObject: map[client.Object]cache.ByObject{
-			&api.Cluster{}: {Label: labels.Everything()},
-			&corev1.Node{}: {Label: labels.Everything(), Transform: cordon},
+			&api.Cluster{}:         {Label: labels.Everything()},
+			&api.Backup{}:          {Label: labels.Everything(), Transform: trimBackup},
+			&api.ScheduledBackup{}: {Label: labels.Everything()},
+			&corev1.Node{}:         {Label: labels.Everything(), Transform: cordon},
 		},
 	}, nil
 }

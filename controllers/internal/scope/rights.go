@@ -23,12 +23,17 @@ type Rights struct {
 	Why     error
 	// Nodes tells whether nodes may be read, which an operator for some namespaces need not be given.
 	Nodes bool
+	// NoBackups is why the backup controllers cannot run, as after an upgrade without the new CRDs; nil if they can.
+	NoBackups error
 }
 
 // RightsIn finds them; none means all namespaces. That nothing can be read is an error, since an informer would only try again and
 // again. live reads from the API server itself.
 func RightsIn(ctx context.Context, live client.Reader, namespaces ...string) (r Rights, err error) {
 	if err := r.look(ctx, live, namespaces); err != nil {
+		return r, err
+	}
+	if r.NoBackups, err = missingForBackups(ctx, live, r.Namespaces); err != nil {
 		return r, err
 	}
 	r.Nodes, err = nodesReadable(ctx, live)

@@ -28,7 +28,9 @@ func TestCacheHoldsOnlyWhatCarriesAClustersLabel(t *testing.T) {
 	for o, by := range options.ByObject {
 		_, cluster := o.(*api.Cluster)
 		_, node := o.(*corev1.Node)
-		if !cluster && !node || !by.Label.Matches(foreign) {
+		_, backup := o.(*api.Backup)
+		_, schedule := o.(*api.ScheduledBackup)
+		if !cluster && !node && !backup && !schedule || !by.Label.Matches(foreign) {
 			t.Errorf("%T is restricted to %v", o, by.Label)
 		}
 	}

@@ -1,0 +1,76 @@
+package backup
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// maxDonorLag keeps a backup from being much older than its name says.
+const maxDonorLag = time.Minute
+
+// reports has the last report of each reachable instance.
+type reports map[string]*protocol.Report
+
+// chooseDonor returns the eligible replica with the least lag, else the primary. The primary must be serving.
+func chooseDonor(c *api.Cluster, target api.BackupTarget, all reports) string {
+	primary := c.Status.CurrentPrimary
+	if target == api.BackupTargetPrimary {
+		return primary
+	}
+	candidates := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
+		return name == primary || excluded(&c.Status, name) || !follows(all[name], all[primary]) || !bridgesGap(c, all[name])
+	})
+	if len(candidates) == 0 {
+		return primary
+	}
+	behind := func(name string) uint64 { return all[primary].MySQL.Executed.Minus(all[name].MySQL.Executed).Count() }
+	return slices.MinFunc(candidates, func(a, b string) int {
+		return cmp.Or(cmp.Compare(lag(all[a]), lag(all[b])), cmp.Compare(behind(a), behind(b)), cmp.Compare(a, b))
+	})
+}
+
+// serving reports whether an instance's server runs on complete data and is not about to stop.
+func serving(r *protocol.Report) bool {
+	return r != nil && r.MySQL != nil && r.Server.State == protocol.ServerRunning && r.Provision == nil && !r.Stopping
+}
+
+func excluded(s *api.ClusterStatus, name string) bool {
+	return s.Leaves(name) || slices.Contains(s.DivergedInstances, name) || slices.Contains(s.FencedInstances, name) ||
+		slices.ContainsFunc(s.Reinit, func(r api.ReinitStatus) bool { return r.Instance == name })
+}
+
+// follows reports whether a replica replicates from the primary now, and holds nothing else.
+func follows(replica, primary *protocol.Report) bool {
+	if !serving(replica) || replica.Role.Name != api.RoleReplica {
+		return false
+	}
+	channel, source := replica.MySQL.Replication, primary.MySQL
+	return channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil && channel.DelaySeconds == 0 &&
+		channel.SourceUUID == source.ServerUUID && lag(replica) <= maxDonorLag &&
+		replica.Role.Errant.IsEmpty() && replica.MySQL.Errant(source.Executed, source.ServerUUID).IsEmpty()
+}
+
+// bridgesGap reports whether a backup of the replica would hold the transactions that the archive lacks.
+func bridgesGap(c *api.Cluster, replica *protocol.Report) bool {
+	if c.Status.ContinuousArchiving == nil {
+		return true
+	}
+	var missing gtid.Set
+	return missing.UnmarshalText([]byte(c.Status.ContinuousArchiving.MissingGTIDs)) == nil && replica.MySQL.Executed.Contains(missing)
+}
+
+// lag comes from the heartbeat, else from the server. An unknown lag is acceptable, but ranks last.
+func lag(r *protocol.Report) time.Duration {
+	if d, known := r.Lag(); known {
+		return d
+	}
+	if s := r.MySQL.Replication.SecondsBehind; s != nil {
+		return time.Duration(*s) * time.Second
+	}
+	return maxDonorLag
+}

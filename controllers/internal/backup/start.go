@@ -1,0 +1,187 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/stores"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/webhooks/validate"
+)
+
+// queuedRecheck is long, because the end of the running Backup wakes the queued ones.
+const queuedRecheck = time.Minute
+
+// admit moves a pending Backup to running, or records what it waits for.
+func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, error) {
+	// The webhook is optional.
+	if problems := validate.Backup(b); len(problems) > 0 {
+		return 0, r.fail(ctx, b, api.ReasonInvalid, problems.ToAggregate().Error())
+	}
+	s, err := r.observe(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	d := decide(s)
+	if d.donor != "" {
+		if d, err = r.begin(ctx, s, d.donor); err != nil || d.donor != "" {
+			return r.poll, err
+		}
+	}
+	after := r.poll
+	if d.reason == api.ReasonBackupQueued && s.running != "" {
+		after = queuedRecheck
+	}
+	next := b.Status.DeepCopy()
+	next.Phase = api.BackupPending
+	return after, r.commit(ctx, b, next, incomplete(d.reason, d.message))
+}
+
+func (r *reconciler) observe(ctx context.Context, b *api.Backup) (snapshot, error) {
+	s := snapshot{now: r.now(), backup: b, reports: reports{}}
+	c, err := r.cluster(ctx, b)
+	if c == nil || c.DeletionTimestamp != nil {
+		return s, err
+	}
+	s.cluster = c
+	for _, name := range c.Status.InstanceNames {
+		if report, _, ok := r.instances.Report(clusterKey(b), name); ok && report.ClusterUID == string(c.UID) {
+			s.reports[name] = &report
+		}
+	}
+	s.running, err = r.running(ctx, b)
+	return s, err
+}
+
+// running is the name of the Cluster's running Backup, as the cache has it.
+func (r *reconciler) running(ctx context.Context, b *api.Backup) (string, error) {
+	list, err := r.list(ctx, b, indexRunning)
+	if len(list) == 0 {
+		return "", err
+	}
+	return list[0].Name, nil
+}
+
+// begin records that the Backup runs; follow then creates the Job. It returns a decision without a donor if the Backup
+// has to wait after all.
+func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decision, error) {
+	b, c := s.backup, s.cluster
+	planned := b.DeepCopy()
+	next := &planned.Status
+	next.Phase, next.InstanceName, next.Method = api.BackupRunning, donor, api.BackupMethodClone
+	next.BackupID, next.ArchiveID, next.JobName = string(b.UID), string(c.UID), jobName(b, "backup")
+	next.Store = storeOf(b, c)
+	next.DestinationPath = stores.URL(next.Store, c.Name, next.ArchiveID, "base", next.BackupID)
+	next.BeginGTID = s.reports[donor].MySQL.Executed.String()
+	next.StartedAt = new(metav1.NewTime(s.now))
+	// A missing Secret can still be created, so it leaves the Backup pending.
+	if _, err := r.jobSpec(ctx, planned, c); err != nil {
+		if f, ok := errors.AsType[*protocol.Failure](err); ok {
+			return wait(string(f.Cause), "%s", f.Message), nil
+		}
+		return decision{}, err
+	}
+
+	r.turn.Lock()
+	defer r.turn.Unlock()
+	if busy, err := r.busy(ctx, b); busy || err != nil {
+		return queued(), err
+	}
+	r.started[clusterKey(b)] = b.Name // before the write, which may succeed although it returns an error
+	return decision{donor: donor}, r.commit(ctx, b, next, incomplete(api.ReasonBackupStarting, "copying instance "+donor))
+}
+
+// busy reports whether a Backup of the Cluster is running, even if the cache is behind. The caller holds r.turn.
+func (r *reconciler) busy(ctx context.Context, b *api.Backup) (bool, error) {
+	if name, err := r.running(ctx, b); name != "" || err != nil {
+		return true, err
+	}
+	name := r.started[clusterKey(b)]
+	if name == "" || name == b.Name {
+		return false, nil
+	}
+	last := &api.Backup{}
+	if err := r.live.Get(ctx, client.ObjectKey{Namespace: b.Namespace, Name: name}, last); client.IgnoreNotFound(err) != nil {
+		return true, fmt.Errorf("reading Backup %s: %w", name, err)
+	}
+	return isRunning(last), nil
+}
+
+// jobName includes a part of the UID, so that a recreated Backup does not meet its predecessor's Job.
+func jobName(b *api.Backup, task string) string {
+	return jobs.Name(b.Name, fmt.Sprintf("%s-%.5s", task, b.UID))
+}
+
+func template(b *api.Backup, c *api.Cluster) *api.JobTemplate {
+	if c == nil || c.Spec.Backup == nil {
+		return b.Spec.JobTemplate
+	}
+	return jobs.Merge(c.Spec.Backup.JobTemplate, b.Spec.JobTemplate)
+}
+
+// jobSpec is the Job that b's status describes. What the user must fix is a protocol.Failure.
+func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster) (jobs.Spec, error) {
+	store, err := stores.Resolve(ctx, r.live, b.Namespace, storeField(b), b.Status.Store)
+	if err != nil {
+		return jobs.Spec{}, err
+	}
+	donor, err := r.donor(ctx, c, b.Status.InstanceName)
+	if err != nil {
+		return jobs.Spec{}, err
+	}
+	// A clone needs the donor's server version, which differs from the spec's until the donor has restarted.
+	pod := &corev1.Pod{}
+	if err := r.client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: donor.Instance}, pod); client.IgnoreNotFound(err) != nil {
+		return jobs.Spec{}, fmt.Errorf("reading Pod %s: %w", donor.Instance, err)
+	}
+	if image := objects.ServerImage(pod); image != "" {
+		c = c.DeepCopy()
+		c.Spec.ImageName = image
+	}
+	return jobs.Spec{
+		Name: b.Status.JobName, Owner: b, Cluster: c, Store: b.Status.Store, Template: template(b, c),
+		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
+			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
+			Checksums: c.Spec.Backup != nil && c.Spec.Backup.Verification != nil,
+		}},
+	}, nil
+}
+
+// donor has the account, the certificate and the CAs with which a replica would clone the instance.
+func (r *reconciler) donor(ctx context.Context, c *api.Cluster, instance string) (protocol.Donor, error) {
+	d := protocol.Donor{Instance: instance, Host: c.InstanceHost(instance), Port: api.PortMySQL}
+	var otherCAs string
+	for _, source := range []struct {
+		secret   string
+		keys     map[string]*string
+		optional bool
+	}{
+		{secret: c.ReplicationSecretName(), keys: map[string]*string{api.SecretKeyUsername: &d.User, api.SecretKeyPassword: &d.Password}},
+		{secret: c.ReplicaTLSSecretName(), keys: map[string]*string{corev1.TLSCertKey: &d.Certificate, corev1.TLSPrivateKeyKey: &d.Key}},
+		{secret: api.ServerTLSSecretName(instance), keys: map[string]*string{api.SecretKeyCA: &d.CA}},
+		{secret: c.TrustSecretName(), keys: map[string]*string{api.TrustServers: &otherCAs}, optional: true},
+	} {
+		secret := &corev1.Secret{}
+		if err := r.live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: source.secret}, secret); err != nil && !apierrors.IsNotFound(err) {
+			return d, fmt.Errorf("reading Secret %s: %w", source.secret, err)
+		}
+		for key, to := range source.keys {
+			if *to = string(secret.Data[key]); *to == "" && !source.optional {
+				return d, protocol.Failf(api.ReasonSecretMissing,
+					"Secret %s is missing or incomplete; see the conditions of Cluster %s", source.secret, c.Name)
+			}
+		}
+	}
+	d.CA += "\n" + otherCAs
+	return d, nil
+}
