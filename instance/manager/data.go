@@ -3,6 +3,7 @@ package manager
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -37,8 +38,8 @@ type data struct {
 	secrets *secrets
 }
 
-// origin waits until the Cluster says where the data come from: empty only as the first primary of a Cluster
-// that never had one, else from the current primary.
+// origin waits until the Cluster says where the data come from: empty or recovered only as the first primary of a
+// Cluster that never had one, else from the current primary.
 func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 	var origin provision.Origin
 	_, err := await(ctx, d.cluster, func(c *api.Cluster) bool {
@@ -49,6 +50,9 @@ func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 		switch {
 		case !c.Established() && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
 			origin = provision.InitDB
+			if c.Recovery() != nil {
+				origin = provision.Recover
+			}
 		case d.foreignPrimary(c):
 			origin = provision.Join
 		default:
@@ -130,6 +134,9 @@ func (d *data) database(ctx context.Context) (provision.Database, error) {
 		return provision.Database{}, err
 	}
 	i := c.Spec.Bootstrap.InitDB
+	if i == nil {
+		return provision.Database{}, errors.New("spec.bootstrap.initdb was replaced by spec.bootstrap.recovery")
+	}
 	out := provision.Database{Name: i.Database, CharacterSet: i.CharacterSet, Collation: i.Collation, PostInitSQL: i.PostInitSQL, Heartbeat: c.HeartbeatEnabled()}
 	user, password, err := d.account("app")
 	if err != nil {

@@ -68,19 +68,11 @@ const unlimited = " WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER"
 
 // statements make the accounts in a server that is being initialised, one to a line.
 func (a Accounts) statements() []string {
-	root := user("root", "localhost")
-	control := user(a.Control.User, "localhost")
-	replication := user(a.Replication.User, "%")
-	list := []string{
+	list := append([]string{
 		"SET NAMES utf8mb4",
 		"SET SESSION sql_mode = ''",
-		"ALTER USER " + root + identified(a.Root),
-		"CREATE USER " + control + identified(a.Control.Password) + unlimited,
-		"GRANT ALL ON *.* TO " + control + " WITH GRANT OPTION",
-		"CREATE USER " + replication + identified(a.Replication.Password) + " REQUIRE SUBJECT " + flavor.Quote(a.ReplicationSubject) + unlimited,
-		// CONNECTION_ADMIN: replicas read on from a server that refuses clients, or has no connection left.
-		"GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO " + replication,
-	}
+		"ALTER USER " + user("root", "localhost") + identified(a.Root),
+	}, a.operatorStatements()...)
 	if a.RootEverywhere {
 		everywhere := user("root", "%")
 		list = append(list,
@@ -88,6 +80,19 @@ func (a Accounts) statements() []string {
 			"GRANT ALL ON *.* TO "+everywhere+" WITH GRANT OPTION")
 	}
 	return list
+}
+
+// operatorStatements create the control and replication accounts.
+func (a Accounts) operatorStatements() []string {
+	control := user(a.Control.User, "localhost")
+	replication := user(a.Replication.User, "%")
+	return []string{
+		"CREATE USER " + control + identified(a.Control.Password) + unlimited,
+		"GRANT ALL ON *.* TO " + control + " WITH GRANT OPTION",
+		"CREATE USER " + replication + identified(a.Replication.Password) + " REQUIRE SUBJECT " + flavor.Quote(a.ReplicationSubject) + unlimited,
+		// CONNECTION_ADMIN: replicas read on from a server that refuses clients, or has no connection left.
+		"GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO " + replication,
+	}
 }
 
 func user(name, host string) string { return flavor.Quote(name) + "@" + flavor.Quote(host) }

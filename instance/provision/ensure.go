@@ -68,6 +68,10 @@ type maker struct {
 	percent   int32
 	attempts  int32
 	lastError string
+	// While recovering, cause classifies lastError, which happened in failedStep.
+	recovering bool
+	cause      protocol.Cause
+	failedStep string
 }
 
 // lock waits for the volume, and for somebody to mend what keeps it from being locked.
@@ -99,6 +103,9 @@ func (m *maker) run(ctx context.Context) error {
 		if _, refused := errors.AsType[*Refusal](err); refused {
 			return err
 		}
+		if errors.Is(err, errRequestChanged) && ctx.Err() == nil {
+			continue
+		}
 		if err := m.failed(ctx, err); err != nil {
 			return err
 		}
@@ -111,7 +118,10 @@ func (m *maker) failed(ctx context.Context, err error) error {
 		return fmt.Errorf("provisioning: %w", err)
 	}
 	m.attempts++
-	m.lastError = err.Error()
+	m.lastError, m.cause, m.failedStep = err.Error(), "", m.step
+	if m.recovering {
+		m.cause = protocol.CauseOf(err)
+	}
 	m.tell(m.step, m.percent)
 	m.p.Log.Error(err, "provisioning", "attempt", m.attempts, "again in", m.backoff.String())
 	if err := sleep(ctx, m.backoff); err != nil {
@@ -182,22 +192,32 @@ func (m *maker) awaitUnfenced(ctx context.Context) error {
 }
 
 // makeData begins with the same empty server whatever the Cluster wants of it, so that this is done by the
-// time the answer comes.
+// time the answer comes. Only a recovery needs none.
 func (m *maker) makeData(ctx context.Context) error {
 	m.tell(protocol.StepWaiting, 0)
 	accounts, err := m.p.Accounts(ctx)
 	if err != nil {
 		return fmt.Errorf("reading the accounts: %w", err)
 	}
-	if err := m.emptyServer(ctx, accounts); err != nil {
-		return err
+	if m.recovering = m.p.Recovery.expected(); !m.recovering {
+		if err := m.emptyServer(ctx, accounts); err != nil {
+			return err
+		}
 	}
 	m.tell(protocol.StepWaiting, 0)
 	origin, err := m.p.Origin(ctx)
 	if err != nil {
 		return fmt.Errorf("finding out where the data come from: %w", err)
 	}
+	if m.recovering && origin != Recover {
+		m.recovering = false
+		if err := m.emptyServer(ctx, accounts); err != nil {
+			return err
+		}
+	}
 	switch origin {
+	case Recover:
+		return m.recoverData(ctx)
 	case InitDB:
 		err = m.initDB(ctx, accounts)
 	case Join:
@@ -288,6 +308,6 @@ func (m *maker) tell(step string, percent int32) {
 // progress tells where it is, with what failed before.
 func (m *maker) progress(now protocol.Provision) {
 	m.step, m.percent = now.Step, now.Percent
-	now.Attempts, now.LastError = m.attempts, m.lastError
+	now.Attempts, now.LastError, now.Cause = m.attempts, m.lastError, m.cause
 	m.p.Progress(&now)
 }

@@ -20,6 +20,9 @@ const (
 	InitDB Origin = "initdb"
 	// Join clones the current primary.
 	Join Origin = "join"
+	// Recover restores a backup and replays archived transactions: the first instance of a Cluster with
+	// spec.bootstrap.recovery.
+	Recover Origin = "recover"
 )
 
 // Layout is where things are on the volumes.
@@ -45,6 +48,8 @@ type Plan struct {
 	Database func(context.Context) (Database, error)
 	// Donor is the current primary, with the replication account. It is asked again for each try.
 	Donor func(context.Context) (mysql.Source, error)
+	// Recovery is required for the origin Recover.
+	Recovery *Recovery
 	// Command is mysqld with its my.cnf, which the function has written: the same as the Supervisor's. To
 	// initialise the data directory, options are added at its end.
 	Command func(context.Context) (mysqld.Command, error)

@@ -1,0 +1,8 @@
+// Package backup takes a base backup in a Job: it clones the donor, starts the copy, and uploads it.
+//
+// Invariants:
+//
+//   - Only a copy that a server has started and shut down cleanly is uploaded. Its GTID set is read from that server.
+//   - The manifest is written last, and nothing is written for a backup that has one.
+//   - The donor never waits for the store.
+package backup

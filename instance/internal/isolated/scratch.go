@@ -1,0 +1,118 @@
+package isolated
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// small keeps a Job's server within a fixed amount of memory and scratch space, whatever the Cluster's parameters say.
+var small = []string{
+	"--innodb-dedicated-server=OFF", "--innodb-buffer-pool-size=128M", "--innodb-buffer-pool-instances=1",
+	"--innodb-log-buffer-size=16M", "--loose-innodb-redo-log-capacity=96M", "--loose-innodb-log-file-size=48M",
+	"--key-buffer-size=1M", "--max-connections=20", "--table-open-cache=400", "--table-open-cache-instances=1",
+	"--performance-schema-error-size=0", "--performance-schema-digests-size=100", "--performance-schema-max-digest-length=0",
+	"--performance-schema-max-sql-text-length=0", "--performance-schema-max-memory-classes=0",
+	"--performance-schema-events-statements-history-long-size=10", "--performance-schema-events-waits-history-long-size=10",
+	"--performance-schema-events-stages-history-long-size=10", "--performance-schema-events-transactions-history-long-size=10",
+	// Nobody connects over the network, and generating keys takes time.
+	"--auto-generate-certs=OFF", "--loose-sha256-password-auto-generate-rsa-keys=OFF", "--caching-sha2-password-auto-generate-rsa-keys=OFF",
+}
+
+// Scratch is the container of a Job.
+type Scratch struct {
+	Reaper *mysqld.Reaper
+	// Mysqld is the server's program with these arguments.
+	Mysqld func(args ...string) mysqld.Command
+	// Dir is the scratch volume, RunDir takes the socket and the option file, TmpDir the server's temporary files.
+	Dir, RunDir, TmpDir string
+	Log                 logr.Logger
+}
+
+// Workspace is an empty data directory and the server for it.
+type Workspace struct {
+	Host
+	// Server is what the data directory depends on.
+	Server archive.Server
+	// DataDir is the server's data directory, LogDir takes relay logs. Both are in Dir.
+	Dir, DataDir, LogDir string
+}
+
+// Prepare removes what an earlier attempt left and writes an option file with the Cluster's settings. A clone requires
+// the donor's page size, character set and plugins, and replay requires the source's limits.
+func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) (Workspace, error) {
+	server, err := s.detect(ctx)
+	if err != nil {
+		return Workspace{}, err
+	}
+	dir := filepath.Join(s.Dir, "job")
+	w := Workspace{Dir: dir, DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "log")}
+	if err := os.RemoveAll(dir); err != nil {
+		return Workspace{}, fmt.Errorf("emptying the scratch volume: %w", err)
+	}
+	for _, d := range []string{w.DataDir, w.LogDir} {
+		if err := os.MkdirAll(d, 0o750); err != nil {
+			return Workspace{}, fmt.Errorf("preparing the scratch volume: %w", err)
+		}
+	}
+	in := mycnf.Input{
+		Server: server, InstanceName: "a Job", ServerID: 1, ReportHost: "localhost", Port: 3306,
+		DataDir: w.DataDir, BinlogDir: w.LogDir, TmpDir: s.TmpDir,
+		SocketPath: filepath.Join(s.RunDir, "mysql.sock"), PidFile: filepath.Join(s.RunDir, "mysqld.pid"),
+		SemiSync:   mycnf.SemiSync{TimeoutMillis: 1, WaitForReplicaCount: 1},
+		Parameters: settings.Parameters, AdditionalFiles: settings.AdditionalFiles,
+	}.Fit()
+	text, err := mycnf.Render(in)
+	if err != nil {
+		return Workspace{}, err
+	}
+	cnf := filepath.Join(s.RunDir, "my.cnf")
+	if err := os.WriteFile(cnf, []byte(text), 0o600); err != nil {
+		return Workspace{}, fmt.Errorf("writing the option file: %w", err)
+	}
+	w.Host = Host{Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Log: s.Log}
+	w.Command.Args = append(w.Command.Args, small...)
+	w.Server = Describe(in)
+	return w, nil
+}
+
+// Describe is what the data directory of a server with this configuration depends on.
+func Describe(in mycnf.Input) archive.Server {
+	return archive.Server{
+		Flavor: string(in.Server.Flavor), Version: in.Server.Version.String(),
+		Options: mycnf.FixedOptions(in.Parameters, in.AdditionalFiles),
+	}
+}
+
+func (s Scratch) detect(ctx context.Context) (flavor.Server, error) {
+	var mu sync.Mutex
+	var lines []string
+	c := s.Mysqld("--no-defaults", "--version")
+	c.Output = func(line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		lines = append(lines, line)
+	}
+	p, err := s.Reaper.Start(c)
+	if err != nil {
+		return flavor.Server{}, fmt.Errorf("reading the version of mysqld: %w", err)
+	}
+	if _, err := p.Wait(ctx); err != nil {
+		_ = p.Kill()
+		return flavor.Server{}, fmt.Errorf("reading the version of mysqld: %w", err)
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	return flavor.Detect(strings.Join(lines, " "))
+}

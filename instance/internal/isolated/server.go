@@ -1,0 +1,251 @@
+package isolated
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/go-logr/logr"
+	driver "github.com/go-sql-driver/mysql"
+	"golang.org/x/sys/unix"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/mysqld"
+)
+
+// overrides follow the option file on the command line, so they win over it.
+var overrides = []string{
+	"--skip-networking", "--skip-log-bin", "--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF",
+	"--event-scheduler=DISABLED", "--super-read-only=OFF", "--read-only=OFF", "--offline-mode=OFF", "--autocommit=ON",
+	"--server-id=4294967295", "--general-log=OFF", "--slow-query-log=OFF", "--rpl-stop-replica-timeout=3600",
+	"--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-fast-shutdown=1",
+	"--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",
+	// Replay must accept whatever the source did.
+	"--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
+	// The password policy of the data must not reject the temporary account or the passwords in the Secrets.
+	"--password-history=0", "--password-reuse-interval=0", "--loose-validate-password.policy=LOW",
+	"--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
+	"--loose-validate-password.mixed-case-count=0", "--loose-validate-password.special-char-count=0",
+}
+
+// Host is how to run the server.
+type Host struct {
+	Reaper *mysqld.Reaper
+	// Command is mysqld with the option file of an instance.
+	Command mysqld.Command
+	// RunDir takes the socket.
+	RunDir string
+	// StartTimeout bounds the wait for the first connection. Default: an hour.
+	StartTimeout time.Duration
+	Log          logr.Logger
+}
+
+// Server is a running server. Call Kill when done with it, also after Shutdown.
+type Server struct {
+	// Session stays logged in whatever replayed statements do to the accounts.
+	Session *sql.Conn
+	// DB opens further sessions. They keep the server's sql_mode.
+	DB *sql.DB
+
+	account string
+	process *mysqld.Process
+	lines   *mysqld.ServerLog
+}
+
+// Start starts the server with additional options and waits until it accepts connections.
+func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
+	socket := filepath.Join(h.RunDir, "isolated.sock")
+	// The lock of a killed server may name a process ID that is in use again.
+	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("removing a stale socket lock: %w", err)
+	}
+	config := driver.NewConfig()
+	config.Net, config.Addr, config.Logger = "unix", socket, &driver.NopLogger{}
+	config.User, config.Passwd = "cnmsql_tmp_"+rand.Text()[:16], rand.Text()+"a1-"
+	config.Params = map[string]string{"max_execution_time": "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"}
+	connector, err := driver.NewConnector(config)
+	if err != nil {
+		return nil, fmt.Errorf("configuring the connection: %w", err)
+	}
+	s := &Server{account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLog(h.Log)}
+	script, err := memoryFile("CREATE USER " + s.account + " IDENTIFIED BY " + flavor.Quote(config.Passwd) +
+		" WITH MAX_USER_CONNECTIONS 100 PASSWORD EXPIRE NEVER;\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
+	if err != nil {
+		return nil, err
+	}
+	defer script.Close()
+	c := h.Command
+	c.Args = slices.Concat(c.Args, overrides, options, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
+	c.Files, c.Output = append(slices.Clone(c.Files), script), s.lines.Take
+	if s.process, err = h.Reaper.Start(c); err != nil {
+		return nil, fmt.Errorf("starting mysqld: %w", err)
+	}
+	s.DB = sql.OpenDB(connector)
+	if err := s.connect(ctx, cmp.Or(h.StartTimeout, time.Hour)); err != nil {
+		s.Kill()
+		return nil, fmt.Errorf("starting mysqld: %w", err)
+	}
+	return s, nil
+}
+
+func (s *Server) connect(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for {
+		conn, err := s.DB.Conn(ctx)
+		if err == nil {
+			s.Session = conn
+			return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0")
+		}
+		select {
+		case <-s.process.Gone():
+			return s.exited(ctx)
+		case <-ctx.Done():
+			return fmt.Errorf("%w (last attempt: %w)", context.Cause(ctx), err)
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
+
+// exited describes the exit of a server that is gone.
+func (s *Server) exited(ctx context.Context) error {
+	exit, err := s.process.Wait(ctx)
+	if err != nil {
+		return err
+	}
+	if exit.Signal == unix.SIGKILL {
+		return errors.New("mysqld was killed, probably OOM-killed; raise the memory limit")
+	}
+	return fmt.Errorf("mysqld exited with %s: %s", exit, cmp.Or(s.lines.FirstError(), "its log has no error"))
+}
+
+// Explain adds the server's exit to an error that it may have caused.
+func (s *Server) Explain(ctx context.Context, err error) error {
+	if !errors.Is(err, driver.ErrInvalidConn) {
+		return err
+	}
+	select {
+	case <-s.process.Gone():
+		return fmt.Errorf("%w: %w", err, s.exited(ctx))
+	case <-time.After(time.Second):
+		return err
+	}
+}
+
+// Exec runs statements in Session. An error does not quote the statement, which may hold a password.
+func (s *Server) Exec(ctx context.Context, statements ...string) error {
+	const syntaxError = 1064
+	for _, statement := range statements {
+		_, err := s.Session.ExecContext(ctx, statement)
+		if ErrorNumber(err) == syntaxError {
+			return &driver.MySQLError{Number: syntaxError, Message: "syntax error (the statement is withheld)"}
+		}
+		if err != nil {
+			return s.Explain(ctx, err)
+		}
+	}
+	return nil
+}
+
+// Rows runs a query in Session and returns its rows by column name. NULL is the empty string.
+func (s *Server) Rows(ctx context.Context, query string) ([]map[string]string, error) {
+	rows, err := s.Session.QueryContext(ctx, query)
+	if err != nil {
+		return nil, s.Explain(ctx, err)
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return nil, err
+	}
+	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
+	for i := range values {
+		into[i] = &values[i]
+	}
+	var out []map[string]string
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return nil, err
+		}
+		row := make(map[string]string, len(names))
+		for i, name := range names {
+			row[name] = values[i].String
+		}
+		out = append(out, row)
+	}
+	return out, s.Explain(ctx, rows.Err())
+}
+
+// Executed is gtid_executed without the heartbeat.
+func (s *Server) Executed(ctx context.Context) (gtid.Set, error) {
+	var text string
+	if err := s.Session.QueryRowContext(ctx, "SELECT @@global.gtid_executed").Scan(&text); err != nil {
+		return gtid.Set{}, fmt.Errorf("reading gtid_executed: %w", s.Explain(ctx, err))
+	}
+	set, err := gtid.Parse(text)
+	if err != nil {
+		return gtid.Set{}, fmt.Errorf("reading gtid_executed: %w", err)
+	}
+	return set.WithoutSource(flavor.HeartbeatSource), nil
+}
+
+// Shutdown drops the temporary account and waits for a clean shutdown.
+func (s *Server) Shutdown(ctx context.Context) error {
+	if err := s.Exec(ctx, "DROP USER "+s.account); err != nil {
+		return fmt.Errorf("dropping the temporary account: %w", err)
+	}
+	s.disconnect()
+	exit, err := s.process.Stop(ctx)
+	if err == nil && exit.Code != 0 {
+		err = cmp.Or(context.Cause(ctx), s.exited(ctx))
+	}
+	if err != nil {
+		return fmt.Errorf("shutting down mysqld: %w", err)
+	}
+	return nil
+}
+
+// Kill stops the server at once, if it still runs. Its data is then worthless.
+func (s *Server) Kill() {
+	_ = s.process.Kill()
+	<-s.process.Gone()
+	s.disconnect()
+}
+
+func (s *Server) disconnect() {
+	if s.Session != nil {
+		_ = s.Session.Close()
+	}
+	_ = s.DB.Close()
+}
+
+// ErrorNumber is the server's error number, or 0 if the error is not the server's.
+func ErrorNumber(err error) uint16 {
+	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
+
+// memoryFile keeps a secret off every disk.
+func memoryFile(content string) (*os.File, error) {
+	fd, err := unix.MemfdCreate("init-file", unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("creating the init file: %w", err)
+	}
+	f := os.NewFile(uintptr(fd), "init-file")
+	if _, err := f.WriteAt([]byte(content), 0); err != nil {
+		_ = f.Close()
+		return nil, fmt.Errorf("writing the init file: %w", err)
+	}
+	return f, nil
+}

@@ -1,0 +1,12 @@
+// Package restore turns a recovery plan into a data directory, and verifies an archive by doing so.
+//
+// It unpacks the base backup, starts an isolated server, and feeds the archived transactions to the server's parallel
+// applier as relay log files.
+//
+// Invariants:
+//
+//   - The result has exactly the planned transactions, heartbeat writes aside, or there is an error.
+//   - The store is only read.
+//   - Memory and extra disk space do not depend on the size of the archive, except that a relay log file holds whole
+//     transactions.
+package restore

@@ -1,0 +1,196 @@
+package restore
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// batchSize is the size at which a batch ends. Two exist at a time: one is applied while the next is written.
+const batchSize = 128 << 20
+
+// batch is one relay log file. Its transactions come from one source file in their order, so that their logical clock
+// only increases. A hole in the clock, where a heartbeat write was dropped, makes the applier wait for its workers once.
+type batch struct {
+	path     string
+	source   string
+	gtids    gtid.Set
+	size     int64
+	sequence int64
+	// first and last are commit times.
+	first, last time.Time
+}
+
+// batcher writes archived transactions into batches.
+type batcher struct {
+	dir string
+	// left is what no emitted batch holds.
+	left gtid.Set
+	emit func(context.Context, batch) error
+
+	count   int
+	current batch
+	file    *os.File
+	out     *bufio.Writer
+}
+
+// run emits batches until the chunks end. After an error it can run again, with the chunks that hold left.
+func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, error]) error {
+	defer b.discard()
+	next, stop := iter.Pull2(chunks)
+	defer stop()
+	for {
+		e, err, more := next()
+		switch {
+		case !more:
+			return b.flush(ctx)
+		case err != nil:
+			return err
+		}
+		body := &bodyReader{events: e, next: next}
+		if err := b.copy(ctx, e.Chunk, body); err != nil {
+			if body.err != nil {
+				return body.err
+			}
+			return fmt.Errorf("chunk %s: %w", archive.ChunkKey(e.Chunk.Writer, e.Chunk.Number), err)
+		}
+	}
+}
+
+func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) error {
+	scanner, err := binlog.NewScanner(body, c.Description)
+	if err != nil {
+		return err
+	}
+	for {
+		t, err := scanner.Next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case !b.left.Contains(t.GTID) || b.current.gtids.Contains(t.GTID):
+			continue
+		}
+		if err := b.prepare(ctx, c, t); err != nil {
+			return err
+		}
+		if _, err := scanner.WriteTo(b.out); err != nil {
+			return err
+		}
+		b.current.gtids, b.current.size = b.current.gtids.Union(t.GTID), b.current.size+t.Length
+		b.current.sequence, b.current.last = t.SequenceNumber, t.Commit
+	}
+}
+
+// prepare opens a batch that the transaction fits into.
+func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transaction) error {
+	restarted := t.SequenceNumber != 0 && t.SequenceNumber <= b.current.sequence
+	if b.file != nil && b.current.source == c.Source && b.current.size < batchSize && !restarted {
+		return nil
+	}
+	if err := b.flush(ctx); err != nil {
+		return err
+	}
+	header, err := relayHeader(c.Description)
+	if err != nil {
+		return err
+	}
+	b.count++
+	b.current = batch{path: filepath.Join(b.dir, fmt.Sprintf("batch.%d", b.count)), source: c.Source, first: t.Commit}
+	if b.file, err = os.OpenFile(b.current.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
+		return err
+	}
+	b.out = bufio.NewWriterSize(b.file, 256<<10)
+	_, err = b.out.Write(header)
+	return err
+}
+
+func (b *batcher) flush(ctx context.Context) error {
+	if b.file == nil {
+		return nil
+	}
+	if err := errors.Join(b.out.Flush(), b.file.Close()); err != nil {
+		return fmt.Errorf("writing a relay log: %w", err)
+	}
+	full := b.current
+	b.file, b.current, b.left = nil, batch{}, b.left.Minus(full.gtids)
+	return b.emit(ctx, full)
+}
+
+func (b *batcher) discard() {
+	if b.file != nil {
+		_ = b.file.Close()
+		_ = os.Remove(b.current.path)
+	}
+	b.file, b.current = nil, batch{}
+}
+
+// relayHeader begins a file as the source did. The server rejects a log with GTIDs but without a Previous_gtids event,
+// so it gets an empty one.
+func relayHeader(description []byte) ([]byte, error) {
+	checksummed, err := binlog.Checksummed(description)
+	if err != nil {
+		return nil, err
+	}
+	const typeAt, sizeAt, positionAt, flagsAt, emptySet, ignorable = 4, 9, 13, 17, 8, 0x80
+	event := make([]byte, binlog.HeaderSize+emptySet)
+	size := len(event)
+	if checksummed {
+		size += binlog.ChecksumSize
+	}
+	copy(event, description[:sizeAt]) // time and server_id
+	event[typeAt] = byte(binlog.PreviousGTIDsEvent)
+	binary.LittleEndian.PutUint32(event[sizeAt:], uint32(size))
+	binary.LittleEndian.PutUint32(event[positionAt:], uint32(len(binlog.Magic)+len(description)+size))
+	binary.LittleEndian.PutUint16(event[flagsAt:], ignorable)
+	if checksummed {
+		event = binary.LittleEndian.AppendUint32(event, crc32.ChecksumIEEE(event))
+	}
+	return slices.Concat([]byte(binlog.Magic), description, event), nil
+}
+
+// bodyReader reads a chunk's events, and the following chunks' while a transaction continues.
+type bodyReader struct {
+	events repository.Events
+	next   func() (repository.Events, error, bool)
+	// err is why the next chunk could not be read.
+	err error
+}
+
+func (r *bodyReader) Read(p []byte) (int, error) {
+	for len(r.events.Data) == 0 {
+		before := r.events.Chunk
+		if before.Partial.IsEmpty() {
+			return 0, io.EOF
+		}
+		e, err, more := r.next()
+		if err == nil && (!more || !e.Chunk.Continued || e.Chunk.Writer != before.Writer || e.Chunk.Number != before.Number+1) {
+			err = protocol.Failf(protocol.CauseObjectDamaged, "the transaction %s does not continue after chunk %s",
+				before.Partial, archive.ChunkKey(before.Writer, before.Number))
+		}
+		if err != nil {
+			r.err = err
+			return 0, err
+		}
+		r.events = e
+	}
+	n := copy(p, r.events.Data)
+	r.events.Data = r.events.Data[n:]
+	return n, nil
+}

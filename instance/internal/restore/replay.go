@@ -1,0 +1,171 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/transfer"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// The server names a channel's files <relay_log>-<channel>.
+	relayName  = "relay"
+	channel    = "recovery"
+	forChannel = " FOR CHANNEL '" + channel + "'"
+	// idlePolls is how many polls in a row, a second each, may find the applier idle before a batch counts as failed.
+	idlePolls = 120
+)
+
+// Replay applies archived transactions until the server has exactly end, which is Plan.End or an earlier point of the
+// same history. It can be called again with a later point.
+func (r Restore) Replay(ctx context.Context, s *isolated.Server, end gtid.Set) error {
+	executed, err := s.Executed(ctx)
+	if err != nil {
+		return err
+	}
+	if want := end.Minus(executed); !want.IsEmpty() {
+		if err := r.replay(ctx, s, want); err != nil {
+			return fmt.Errorf("replaying the archive: %w", err)
+		}
+	}
+	if err := requireExecuted(ctx, s, end, protocol.CauseReplayFailed); err != nil {
+		return fmt.Errorf("replay did not end at the target: %w", err)
+	}
+	return nil
+}
+
+func (r Restore) replay(ctx context.Context, s *isolated.Server, want gtid.Set) error {
+	group, ctx := errgroup.WithContext(ctx)
+	batches := make(chan batch)
+	group.Go(func() error {
+		defer close(batches)
+		b := batcher{dir: r.relayDir(), left: want, emit: func(ctx context.Context, next batch) error {
+			select {
+			case batches <- next:
+				return nil
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}}
+		return transfer.Retry(ctx, func() error { return b.run(ctx, r.Repository.Chunks(ctx, r.Plan.Spans, b.left)) })
+	})
+	group.Go(func() error {
+		a := applier{server: s, dir: r.relayDir(), meter: r.Progress.Start(protocol.StepReplaying, 0), total: want.Count()}
+		for next := range batches {
+			if err := a.apply(ctx, next); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return group.Wait()
+}
+
+// applier applies one batch after another in a running server.
+type applier struct {
+	server *isolated.Server
+	dir    string
+	meter  *transfer.Meter
+	// total and done count transactions; size is that of the done ones.
+	total, done uint64
+	size        int64
+}
+
+// apply creates a channel whose only relay log is the batch, runs its applier, and removes the channel with its files.
+func (a *applier) apply(ctx context.Context, b batch) error {
+	base := filepath.Join(a.dir, relayName+"-"+channel)
+	file := base + ".000001"
+	if err := os.Rename(b.path, file); err != nil {
+		return err
+	}
+	if err := os.WriteFile(base+".index", []byte(file+"\n"), 0o640); err != nil {
+		return err
+	}
+	// The channel needs a host. Its receiver is never started.
+	err := a.server.Exec(ctx,
+		"CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'recovery.invalid', RELAY_LOG_FILE = "+flavor.Quote(file)+", RELAY_LOG_POS = 4"+forChannel,
+		"START REPLICA SQL_THREAD"+forChannel)
+	if err != nil {
+		return fmt.Errorf("starting the applier: %w", err)
+	}
+	if err := a.await(ctx, b); err != nil {
+		return err
+	}
+	a.report(b, b.gtids.Count())
+	a.done, a.size = a.done+b.gtids.Count(), a.size+b.size
+	if err := a.server.Exec(ctx, "STOP REPLICA"+forChannel, "RESET REPLICA ALL"+forChannel); err != nil {
+		return fmt.Errorf("stopping the applier: %w", err)
+	}
+	return nil
+}
+
+func (a *applier) await(ctx context.Context, b batch) error {
+	left := b.gtids
+	for idle := 0; idle < idlePolls; idle++ {
+		if err := a.server.Exec(ctx, "DO WAIT_FOR_EXECUTED_GTID_SET("+flavor.Quote(left.String())+", 1)"); err != nil {
+			return fmt.Errorf("waiting for the applier: %w", err)
+		}
+		executed, err := a.server.Executed(ctx)
+		if err != nil {
+			return err
+		}
+		before := left
+		if left = left.Minus(executed); left.IsEmpty() {
+			return nil
+		}
+		a.report(b, b.gtids.Count()-left.Count())
+		busy, err := a.busy(ctx)
+		if err != nil {
+			return err
+		}
+		if busy || !left.Equal(before) {
+			idle = 0
+		}
+	}
+	return protocol.Failf(protocol.CauseReplayFailed, "the applier is idle and has not applied %.300s", left)
+}
+
+// busy reports whether a worker applies a transaction. An applier that has stopped is an error.
+func (a *applier) busy(ctx context.Context) (bool, error) {
+	status, err := a.server.Rows(ctx, flavor.ShowReplicaStatus+forChannel)
+	if err != nil || len(status) != 1 {
+		return false, fmt.Errorf("reading the applier's status: %w", cmp.Or(err, os.ErrNotExist))
+	}
+	workers, err := a.server.Rows(ctx, "SELECT APPLYING_TRANSACTION, LAST_ERROR_NUMBER, LAST_ERROR_MESSAGE"+
+		" FROM performance_schema.replication_applier_status_by_worker WHERE CHANNEL_NAME = '"+channel+"'")
+	if err != nil {
+		return false, fmt.Errorf("reading the applier's status: %w", err)
+	}
+	busy := false
+	for _, w := range workers {
+		if w["LAST_ERROR_NUMBER"] != "0" {
+			return false, protocol.Failf(protocol.CauseReplayFailed, "error %s: %s; recover from a later backup, or to a point before this transaction",
+				w["LAST_ERROR_NUMBER"], w["LAST_ERROR_MESSAGE"])
+		}
+		busy = busy || w["APPLYING_TRANSACTION"] != ""
+	}
+	if s := status[0]; s["Replica_SQL_Running"] != "Yes" {
+		return false, protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %s: %s", s["Last_SQL_Errno"], s["Last_SQL_Error"])
+	}
+	return busy, nil
+}
+
+// report estimates bytes and commit time from the number of applied transactions of the current batch.
+func (a *applier) report(b batch, applied uint64) {
+	share := float64(applied) / float64(b.gtids.Count())
+	a.meter.Update(func(p *protocol.Progress) {
+		p.Bytes = a.size + int64(share*float64(b.size))
+		p.TotalBytes = int64(float64(p.Bytes) * float64(a.total) / float64(max(a.done+applied, 1)))
+		p.CommitTime = b.first.Add(time.Duration(share * float64(b.last.Sub(b.first)))).UTC()
+	})
+}

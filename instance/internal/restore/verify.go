@@ -1,0 +1,193 @@
+package restore
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/pack"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/transfer"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Verify restores the previous base backup, replays to the newest one and compares that one's checksums. It then
+// replays to the end of the archive and runs the user's queries. If no archived logs lead from the previous base to the
+// newest, it restores the newest.
+func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
+	progress.Start(protocol.StepPlanning, 0)
+	plan, newest, err := planVerification(ctx, repo)
+	if err != nil {
+		return protocol.VerifyResult{}, err
+	}
+	w, err := scratch.Prepare(ctx, job.Server)
+	if err != nil {
+		return protocol.VerifyResult{}, err
+	}
+	if w.Server.Restores(plan.Base.Server) != nil {
+		// The image was upgraded since the previous base.
+		if plan, err = planFrom(ctx, repo, newest.ID); err != nil {
+			return protocol.VerifyResult{}, err
+		}
+	}
+	if err := w.Server.Restores(plan.Base.Server); err != nil {
+		return protocol.VerifyResult{}, err
+	}
+	v := verification{
+		Restore: Restore{Repository: repo, Plan: plan, Host: w.Host, DataDir: w.DataDir, LogDir: w.LogDir, Progress: progress},
+		newest:  newest, result: protocol.VerifyResult{BackupID: plan.Base.ID},
+	}
+	err = v.run(ctx, job.SQL)
+	return v.result, err
+}
+
+// planVerification plans a recovery to the latest point that passes through the newest base.
+func planVerification(ctx context.Context, repo *repository.Repository) (plan archive.Plan, newest archive.Manifest, err error) {
+	c, err := repo.Catalog(ctx)
+	if err != nil {
+		return plan, newest, err
+	}
+	latest := protocol.Target{Kind: protocol.TargetLatest}
+	if plan, err = repo.Plan(ctx, c, "", latest); err != nil {
+		return plan, newest, err
+	}
+	newest = plan.Base
+	bases := c.Usable()
+	for i := 1; i < len(bases); i++ {
+		if bases[i].ID != newest.ID || !newest.GTIDs.Contains(bases[i-1].GTIDs) {
+			continue
+		}
+		longer, err := repo.Plan(ctx, c, bases[i-1].ID, latest)
+		switch cause := protocol.CauseOf(err); {
+		case err == nil && longer.End.Equal(plan.End):
+			return longer, newest, nil
+		case err != nil && cause != protocol.CauseTargetInGap:
+			return plan, newest, err
+		}
+	}
+	return plan, newest, nil
+}
+
+func planFrom(ctx context.Context, repo *repository.Repository, backupID string) (archive.Plan, error) {
+	c, err := repo.Catalog(ctx)
+	if err != nil {
+		return archive.Plan{}, err
+	}
+	return repo.Plan(ctx, c, backupID, protocol.Target{Kind: protocol.TargetLatest})
+}
+
+type verification struct {
+	Restore
+	newest archive.Manifest
+	result protocol.VerifyResult
+}
+
+func (v *verification) run(ctx context.Context, queries []string) error {
+	if v.Plan.Base.ID != v.newest.ID {
+		// A recovery would use the newest base, so its parts must be intact too.
+		size, err := pack.Check(ctx, len(v.newest.Parts), parts(v.Repository, v.newest, v.Progress.Start(protocol.StepChecking, v.newest.Size)))
+		if err := checkSize(v.newest, size, err); err != nil {
+			return err
+		}
+	}
+	started := time.Now()
+	if err := v.Unpack(ctx); err != nil {
+		return err
+	}
+	s, err := v.Start(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Kill()
+	if err := v.Replay(ctx, s, v.newest.GTIDs); err != nil {
+		return err
+	}
+	v.result.RecoveryTime = time.Since(started)
+	if err := v.compare(ctx, s); err != nil {
+		return err
+	}
+	started = time.Now()
+	if err := v.Replay(ctx, s, v.Plan.End); err != nil {
+		return err
+	}
+	v.result.RecoveryTime += time.Since(started)
+	v.Progress.Start(protocol.StepChecking, 0)
+	for i, query := range queries {
+		if err := check(ctx, s.DB, query); err != nil {
+			return protocol.Failf(protocol.CauseCheckFailed, "spec.backup.verification.sql[%d]: %v", i, s.Explain(ctx, err))
+		}
+	}
+	return nil
+}
+
+// compare does nothing for a backup from before verification was configured.
+func (v *verification) compare(ctx context.Context, s *isolated.Server) error {
+	base := v.newest
+	if base.Checksums == nil {
+		return nil
+	}
+	v.Progress.Start(protocol.StepChecking, 0)
+	var text []byte
+	err := transfer.Retry(ctx, func() (err error) {
+		text, err = v.Repository.Part(ctx, nil, base.ID, len(base.Parts), *base.Checksums)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("reading the checksums of backup %s: %w", base.ID, err)
+	}
+	var recorded Checksums
+	if err := json.Unmarshal(text, &recorded); err != nil {
+		return protocol.Failf(protocol.CauseObjectDamaged, "reading the checksums of backup %s: %v", base.ID, err)
+	}
+	restored, err := ReadChecksums(ctx, s)
+	if err != nil {
+		return err
+	}
+	if err := restored.compare(recorded); err != nil {
+		return fmt.Errorf("comparing the recovery from backup %s with backup %s: %w", v.Plan.Base.ID, base.ID, err)
+	}
+	v.result.Tables = len(recorded)
+	return nil
+}
+
+// check runs a user's query. It fails on an error, without a row, and if the first value is NULL or 0.
+func check(ctx context.Context, db *sql.DB, query string) error {
+	rows, err := db.QueryContext(ctx, query)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	if !rows.Next() {
+		if err := rows.Err(); err != nil {
+			return err
+		}
+		return errors.New("the query returned no row")
+	}
+	columns, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	values := make([]any, len(columns))
+	for i := range values {
+		values[i] = new(sql.NullString)
+	}
+	var first sql.NullString
+	values[0] = &first
+	if err := rows.Scan(values...); err != nil {
+		return err
+	}
+	if !first.Valid {
+		return errors.New("the query returned NULL")
+	}
+	if n, err := strconv.ParseFloat(first.String, 64); err == nil && n == 0 {
+		return errors.New("the query returned 0")
+	}
+	// An error can follow the first row.
+	return rows.Close()
+}

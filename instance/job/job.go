@@ -1,0 +1,183 @@
+package job
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/signal"
+	"strconv"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup"
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/restore"
+	"cnmsql.co/operator/instance/internal/transfer"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server"
+)
+
+// Options configure a run. Only Mysqld and Log are required: the other defaults are those of a Job's container.
+type Options struct {
+	// Mysqld is the server's program with these arguments.
+	Mysqld func(args ...string) mysqld.Command
+	Log    logr.Logger
+	// Reaper is the process's reaper, if it has one already.
+	Reaper *mysqld.Reaper
+	// JobFile holds the protocol.Job, ResultFile takes the protocol.JobResult.
+	JobFile, ResultFile string
+	// ScratchDir takes the data, RunDir the socket and the option file, TmpDir the server's temporary files.
+	ScratchDir, RunDir, TmpDir string
+	// Address is where progress is served.
+	Address string
+}
+
+// Run runs the Job until it is done, the context ends or SIGTERM arrives. It returns the failure that it reports.
+func Run(ctx context.Context, o Options) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	progress := &progress{log: o.Log}
+	served := make(chan struct{})
+	go func() {
+		defer close(served)
+		l := server.Listener{Address: cmp.Or(o.Address, ":"+strconv.Itoa(api.PortProbes)), Handler: progress.handler()}
+		if err := l.Run(ctx); err != nil {
+			o.Log.Error(err, "progress is not available")
+		}
+	}()
+	result, err := o.run(ctx, progress.report)
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("the Job was stopped before it finished: its Pod was deleted or evicted, or jobTemplate.deadline has passed")
+	}
+	if err != nil {
+		result = protocol.JobResult{Failure: protocol.FailureOf(transfer.VolumeFull(err, "jobTemplate.scratch.size"))}
+	}
+	stop()
+	<-served
+	return errors.Join(err, writeResult(cmp.Or(o.ResultFile, "/dev/termination-log"), result))
+}
+
+func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.JobResult, error) {
+	job, err := readJob(cmp.Or(o.JobFile, protocol.JobFile))
+	if err != nil {
+		return protocol.JobResult{}, err
+	}
+	repo, err := repository.Open(job.Destination)
+	if err != nil {
+		return protocol.JobResult{}, err
+	}
+	switch {
+	case job.Prune != nil:
+		r, err := repo.Prune(ctx, *job.Prune, time.Now())
+		return protocol.JobResult{Prune: &r}, err
+	case job.Delete != nil:
+		r, err := repo.Delete(ctx, *job.Delete, time.Now())
+		return protocol.JobResult{Delete: &r}, err
+	}
+	scratch := isolated.Scratch{
+		Reaper: o.Reaper, Mysqld: o.Mysqld, Log: o.Log.WithName("mysqld"),
+		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: cmp.Or(o.TmpDir, "/tmp"),
+	}
+	if scratch.Reaper == nil {
+		scratch.Reaper = mysqld.NewReaper(o.Log)
+		defer scratch.Reaper.Close()
+	}
+	if job.Backup != nil {
+		r, err := backup.Take(ctx, repo, scratch, *job.Backup, progress)
+		return protocol.JobResult{Backup: &r}, err
+	}
+	r, err := restore.Verify(ctx, repo, scratch, *job.Verify, progress)
+	return protocol.JobResult{Verify: &r}, err
+}
+
+func readJob(path string) (job protocol.Job, err error) {
+	b, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(b, &job)
+	}
+	if err != nil {
+		return job, fmt.Errorf("reading the Job: %w", err)
+	}
+	tasks := 0
+	for _, set := range []bool{job.Backup != nil, job.Verify != nil, job.Prune != nil, job.Delete != nil} {
+		if set {
+			tasks++
+		}
+	}
+	if tasks != 1 {
+		return job, fmt.Errorf("%s has %d of backup, verify, prune and delete; it must have one", path, tasks)
+	}
+	return job, nil
+}
+
+// writeResult writes in place: the termination message is a mounted file.
+func writeResult(path string, r protocol.JobResult) error {
+	b, err := encodeResult(r)
+	if err == nil {
+		err = os.WriteFile(path, b, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	return nil
+}
+
+// encodeResult makes a result fit: it leaves out the GTID set, then shortens the text. It changes r.
+func encodeResult(r protocol.JobResult) ([]byte, error) {
+	text := new(string)
+	switch {
+	case r.Failure != nil:
+		text = &r.Failure.Message
+	case r.Backup != nil:
+		text = &r.Backup.Warning
+	case r.Prune != nil:
+		text = &r.Prune.Warning
+	}
+	for {
+		b, err := json.Marshal(r)
+		runes := []rune(*text)
+		switch {
+		case err != nil || len(b) <= protocol.MaxJobResult:
+			return b, err
+		case r.Backup != nil && !r.Backup.GTIDs.IsEmpty():
+			r.Backup.GTIDs = gtid.Set{}
+		case len(runes) > 100:
+			// The fact comes first and the remedy last, so the middle goes.
+			*text = string(runes[:len(runes)/2]) + " ... " + string(runes[len(runes)*3/4:])
+		default:
+			return nil, fmt.Errorf("it has %d bytes", len(b))
+		}
+	}
+}
+
+// progress is the latest report.
+type progress struct {
+	log    logr.Logger
+	latest atomic.Pointer[protocol.Progress]
+}
+
+func (p *progress) report(now protocol.Progress) {
+	if before := p.latest.Swap(&now); before == nil || before.Step != now.Step {
+		p.log.Info("next step", "step", now.Step)
+	}
+}
+
+func (p *progress) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+protocol.PathProgress, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(cmp.Or(p.latest.Load(), &protocol.Progress{Step: protocol.StepWaiting}))
+	})
+	return mux
+}

@@ -1,0 +1,187 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/restore"
+	"cnmsql.co/operator/instance/internal/transfer"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Recovery is what the origin Recover needs. The functions are called again for each attempt.
+type Recovery struct {
+	// Expected reports whether the Cluster is waiting to be recovered. It must not block.
+	Expected func() bool
+	// Request waits for the request that reflects the Cluster's current spec.
+	Request func(context.Context) (protocol.Recovery, error)
+	// Owner is the application account that gets a new password; its User is empty for none.
+	Owner func(context.Context) (Account, error)
+	// Server is the configuration that the recovered server will run with.
+	Server func(context.Context) (mycnf.Input, error)
+	// RunDir takes the socket of the server that replays.
+	RunDir string
+}
+
+func (r *Recovery) expected() bool { return r != nil && r.Expected() }
+
+var errRequestChanged = errors.New("spec.bootstrap.recovery has changed")
+
+// recoverData recovers the data and starts the server on it. Until the data is complete, only an isolated server runs:
+// nothing can connect, replicate or archive.
+func (m *maker) recoverData(ctx context.Context) error {
+	if m.p.Recovery == nil {
+		return errors.New("this manager is not set up for recovery")
+	}
+	m.recovering = true
+	outcome, err := m.recoverRequested(ctx)
+	if errors.Is(err, errRequestChanged) {
+		m.p.Log.Info("restarting the recovery", "reason", err.Error())
+		m.forgetFailure()
+		return errRequestChanged
+	}
+	if err != nil {
+		return transfer.VolumeFull(err, "spec.storage.size")
+	}
+	err = m.insist(ctx, func() error {
+		return cmp.Or(flush(m.p.Layout.Data), writeRecovered(m.p.Layout.State, outcome))
+	})
+	if err == nil {
+		err = m.insist(ctx, func() error { return m.note(Complete) })
+	}
+	if err != nil {
+		return err
+	}
+	m.p.Log.Info("recovered", "archiveID", outcome.ArchiveID, "backupID", outcome.BackupID, "end", outcome.End.String(), "endTime", outcome.EndTime)
+	m.recovering = false
+	m.forgetFailure()
+	m.tell(protocol.StepRestarting, 100)
+	return m.startServer(ctx)
+}
+
+// recoverRequested carries out the current request, and aborts if the user changes it.
+func (m *maker) recoverRequested(ctx context.Context) (protocol.Recovered, error) {
+	// At this stage, Command checks the current spec with the server instead of reusing an older my.cnf.
+	if err := m.note(Initialising); err != nil {
+		return protocol.Recovered{}, err
+	}
+	request, err := m.p.Recovery.Request(ctx)
+	if err != nil {
+		return protocol.Recovered{}, fmt.Errorf("reading the recovery request: %w", err)
+	}
+	running, abort := context.WithCancelCause(ctx)
+	watched := make(chan struct{})
+	go func() {
+		defer close(watched)
+		for sleep(running, lookAgain) == nil {
+			if errors.Is(m.stillRequested(running, request), errRequestChanged) {
+				abort(errRequestChanged)
+			}
+		}
+	}()
+	outcome, err := m.restore(running, request)
+	abort(nil)
+	<-watched
+	if cause := context.Cause(running); errors.Is(cause, errRequestChanged) {
+		return outcome, cause
+	}
+	if err != nil {
+		return outcome, err
+	}
+	// A change of the spec reaches the mounted Secret up to a minute later; this waits for it.
+	return outcome, m.stillRequested(ctx, request)
+}
+
+func (m *maker) stillRequested(ctx context.Context, request protocol.Recovery) error {
+	now, err := m.p.Recovery.Request(ctx)
+	switch {
+	case !m.p.Recovery.Expected(), err == nil && !sameData(request, now):
+		return errRequestChanged
+	case err != nil:
+		return fmt.Errorf("reading the recovery request: %w", err)
+	}
+	return nil
+}
+
+// sameData reports whether two requests ask for the same data. Credentials may rotate during a recovery.
+func sameData(a, b protocol.Recovery) bool {
+	place := func(q protocol.Recovery) [8]string {
+		s3, server := cmp.Or(q.Store.S3, &protocol.S3{}), cmp.Or(q.Store.Server, &protocol.StoreServer{})
+		return [8]string{s3.Endpoint, s3.Bucket, server.Address, q.Store.Directory, q.Store.Path, q.Cluster, q.ArchiveID, q.BackupID}
+	}
+	return place(a) == place(b) && a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs)
+}
+
+func (m *maker) restore(ctx context.Context, request protocol.Recovery) (protocol.Recovered, error) {
+	r, err := m.planRecovery(ctx, request)
+	if err != nil {
+		return protocol.Recovered{}, err
+	}
+	m.p.Log.Info("recovering", "archiveID", r.Plan.ArchiveID, "backupID", r.Plan.Base.ID, "transactions", r.Plan.End.Minus(r.Plan.Base.GTIDs).Count())
+	if err := m.p.Layout.wipeData(); err != nil {
+		return protocol.Recovered{}, err
+	}
+	if err := r.Unpack(ctx); err != nil {
+		return protocol.Recovered{}, err
+	}
+	s, err := r.Start(ctx)
+	if err != nil {
+		return protocol.Recovered{}, err
+	}
+	defer s.Kill()
+	if err := m.replay(ctx, r, s); err != nil {
+		return protocol.Recovered{}, err
+	}
+	return protocol.Recovered{ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: r.Plan.End, EndTime: r.Plan.EndTime}, nil
+}
+
+func (m *maker) replay(ctx context.Context, r restore.Restore, s *isolated.Server) error {
+	if err := r.Replay(ctx, s, r.Plan.End); err != nil {
+		return err
+	}
+	if err := m.takeOver(ctx, s); err != nil {
+		return err
+	}
+	return r.Finish(ctx, s)
+}
+
+// planRecovery finds everything that can refuse a recovery before any data is downloaded.
+func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r restore.Restore, err error) {
+	m.tell(protocol.StepPlanning, 0)
+	if r.Repository, r.Plan, err = repository.Resolve(ctx, request); err != nil {
+		return r, err
+	}
+	server, err := m.p.Recovery.Server(ctx)
+	if err != nil {
+		return r, err
+	}
+	if err := isolated.Describe(server).Restores(r.Plan.Base.Server); err != nil {
+		return r, err
+	}
+	if _, _, err := m.newAccounts(ctx); err != nil {
+		return r, err
+	}
+	command, err := m.p.Command(ctx)
+	r.Host = isolated.Host{Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
+	r.DataDir, r.LogDir, r.Progress = m.p.Layout.Data, cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data), m.recoveryProgress
+	return r, err
+}
+
+// recoveryProgress reports a step of the recovery. A failure is reported until a later attempt gets past its step.
+func (m *maker) recoveryProgress(p protocol.Progress) {
+	order := []string{protocol.StepPlanning, protocol.StepRestoring, protocol.StepReplaying}
+	if slices.Index(order, p.Step) > slices.Index(order, m.failedStep) {
+		m.lastError, m.cause = "", ""
+	}
+	m.progress(protocol.Provision{Step: p.Step, Percent: p.Percent, Recovery: &p})
+}
+
+func (m *maker) forgetFailure() {
+	m.attempts, m.lastError, m.cause, m.backoff = 0, "", "", m.p.FirstBackoff
+}
