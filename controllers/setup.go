@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/controllers/certificates"
 	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/fencing"
+	"cnmsql.co/operator/controllers/internal/archive"
 	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/observer"
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
@@ -102,7 +103,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
 			})
 		},
-		func() error { return setupBackups(ctx, mgr, o, instances) },
+		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {
 		if err := setup(); err != nil {
 			return err
@@ -112,7 +113,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 }
 
 // setupBackups registers the controllers of backups. Without their CRDs or permissions the others run alone.
-func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances *observer.Observer) error {
+func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances *observer.Observer, secrets cache.Cache) error {
 	if o.Rights.NoBackups != nil {
 		return backup.SetupUnavailable(mgr, o.Rights)
 	}
@@ -121,5 +122,10 @@ func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances
 	if err != nil {
 		return err
 	}
-	return scheduledbackup.SetupWithManager(ctx, mgr, scheduledbackup.Options{MaxConcurrentReconciles: n})
+	if err := scheduledbackup.SetupWithManager(ctx, mgr, scheduledbackup.Options{MaxConcurrentReconciles: n}); err != nil {
+		return err
+	}
+	return archive.SetupWithManager(ctx, mgr, archive.Options{
+		Instances: instances, Changes: instances.Changes(), Secrets: secrets, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n,
+	})
 }

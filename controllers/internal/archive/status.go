@@ -124,7 +124,7 @@ func archiving(f *facts, before *metav1.Condition) *metav1.Condition {
 		return condition(metav1.ConditionFalse, string(report.Failure.Cause), report.Failure.Message)
 	case report.State != nil:
 		return condition(metav1.ConditionTrue, api.ReasonArchiving, "the primary archives its binary log")
-	case primary != nil && primary.Archive == nil:
+	case primary != nil && primary.MySQL != nil && primary.Archive == nil: // a manager that runs a server has read the spec
 		if before != nil && (before.Reason == api.ReasonArchiverOutdated ||
 			before.Reason == api.ReasonArchiverStarting && f.now.Sub(before.LastTransitionTime.Time) >= archiverGrace) {
 			return condition(metav1.ConditionFalse, api.ReasonArchiverOutdated, fmt.Sprintf(
