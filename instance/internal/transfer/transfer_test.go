@@ -1,0 +1,56 @@
+package transfer
+
+import (
+	"fmt"
+	"slices"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestOnlyAShortOutageIsRetried(t *testing.T) {
+	for _, c := range []struct {
+		cause, want protocol.Cause
+		lasts       time.Duration
+	}{
+		{protocol.CauseStoreUnreachable, "", time.Minute},
+		{protocol.CauseStoreUnreachable, protocol.CauseStoreUnreachable, time.Hour},
+		{protocol.CauseObjectDamaged, protocol.CauseObjectDamaged, time.Millisecond},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			started := time.Now()
+			err := Retry(t.Context(), func() error {
+				if time.Since(started) < c.lasts {
+					return protocol.Failf(c.cause, "failed")
+				}
+				return nil
+			})
+			if got := protocol.CauseOf(err); got != c.want {
+				t.Errorf("%s for %s: got %q, want %q", c.cause, c.lasts, got, c.want)
+			}
+		})
+	}
+}
+
+func TestProgressIsThrottledAndEstimatesTheTimeLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got [][2]int64
+		m := Report(func(p protocol.Progress) { got = append(got, [2]int64{int64(p.Percent), p.SecondsLeft}) }).Start(protocol.StepUploading, 100)
+		time.Sleep(10 * time.Second)
+		m.Add(25)
+		m.Add(25)
+		m.Add(50)
+		if want := [][2]int64{{0, 0}, {25, 30}, {100, 0}}; !slices.Equal(got, want) {
+			t.Errorf("got percent and seconds %v, want %v", got, want)
+		}
+	})
+}
+
+func TestAFullVolumeIsNamed(t *testing.T) {
+	if err := VolumeFull(fmt.Errorf("writing: %w", syscall.ENOSPC), "spec.storage.size"); protocol.CauseOf(err) != protocol.CauseVolumeFull {
+		t.Errorf("got %v", err)
+	}
+}
