@@ -43,9 +43,9 @@ type term struct {
 	indexedAt time.Time
 
 	// refreshed is the View.Revision of the last refresh.
-	refreshed              string
-	refreshedAt, auditedAt time.Time
-	refreshErr             error
+	refreshed            string
+	refreshedAt, auditAt time.Time
+	refreshErr           error
 
 	// toAsk are the peers that have not yet been asked for the set asking.
 	toAsk   []string
@@ -120,7 +120,8 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	}
 	now := time.Now()
 	catalog.Index = &x
-	a.view, a.term = v, &term{next: x.Next, server: *v.Server, refreshed: revision, refreshedAt: now, auditedAt: now}
+	a.view, a.term = v, &term{next: x.Next, server: *v.Server, refreshed: revision, refreshedAt: now}
+	a.term.auditAt = now.Add(catalogTimeout) // By then, every takeover that began before this one has ended.
 	a.term.adopt(catalog)
 	a.o.Log.Info("took over the archive", "term", x.Writer.Term, "generation", v.Generation, "disowned", x.Disowned.String())
 	return nil
@@ -137,7 +138,7 @@ func (a *Archiver) refresh(ctx context.Context) {
 	defer cancel()
 	t.refreshed = a.view.Revision
 	t.refreshErr = a.judge(ctx)
-	if t.refreshErr == nil && a.term == t && time.Since(t.auditedAt) >= auditEvery {
+	if t.refreshErr == nil && a.term == t && time.Now().After(t.auditAt) {
 		t.refreshErr = a.audit(ctx)
 	}
 	t.refreshedAt = time.Now()
@@ -178,7 +179,7 @@ func (a *Archiver) audit(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading the archive: %w", err)
 	}
-	a.term.auditedAt = time.Now()
+	a.term.auditAt = time.Now().Add(auditEvery)
 	if catalog.Index == nil || catalog.Index.Writer != a.term.index().Writer {
 		a.term = nil
 	}
