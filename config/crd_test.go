@@ -28,8 +28,13 @@ type crd struct {
 
 func loadCRD(t *testing.T) crd {
 	t.Helper()
+	return loadCRDOf(t, "clusters")
+}
+
+func loadCRDOf(t *testing.T, plural string) crd {
+	t.Helper()
 	v1 := &apiextensionsv1.CustomResourceDefinition{}
-	if err := yaml.UnmarshalStrict(read(t, "crd/bases/mysql.cnmsql.co_clusters.yaml"), v1); err != nil {
+	if err := yaml.UnmarshalStrict(read(t, "crd/bases/mysql.cnmsql.co_"+plural+".yaml"), v1); err != nil {
 		t.Fatal(err)
 	}
 	apiextensionsv1.SetDefaults_CustomResourceDefinition(v1)
@@ -109,7 +114,8 @@ func merge(into, patch map[string]any) {
 
 func TestAnAPIServerTakesTheSamples(t *testing.T) {
 	c := loadCRD(t)
-	for _, file := range []string{"samples/mysql_v1alpha1_cluster.yaml", "samples/mysql_v1alpha1_cluster_full.yaml", "samples/mysql_v1alpha1_cluster_single.yaml"} {
+	for _, file := range []string{"", "_full", "_single", "_backup", "_recovery"} {
+		file = "samples/mysql_v1alpha1_cluster" + file + ".yaml"
 		if errs := c.update(t.Context(), nil, object(t, string(read(t, file)))); len(errs) > 0 {
 			t.Errorf("%s: %v", file, errs.ToAggregate())
 		}

@@ -149,6 +149,9 @@ func (m metricSet) labels(e metricsql.Expr) []string {
 		}
 		return m.labels(p.Args[0])
 	case *metricsql.BinaryOpExpr:
+		if f, is := p.Left.(*metricsql.FuncExpr); is && f.Name == "time" {
+			return m.labels(p.Right)
+		}
 		return m.labels(p.Left)
 	}
 	return nil

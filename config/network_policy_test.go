@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // pod is one end of a connection.
@@ -29,6 +30,9 @@ func takes(t *testing.T, p *networkingv1.NetworkPolicy, from, to pod, port int32
 	}
 	return slices.ContainsFunc(p.Spec.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool {
 		opens := slices.ContainsFunc(rule.Ports, func(o networkingv1.NetworkPolicyPort) bool {
+			if o.Port.StrVal == "" {
+				return o.Port.IntVal == port
+			}
 			named := slices.IndexFunc(to.ports, func(c corev1.ContainerPort) bool { return c.Name == o.Port.StrVal })
 			if named < 0 {
 				t.Fatalf("the Pods have no port %s", o.Port)
@@ -114,6 +118,36 @@ func TestInstancesLetInWhoeverNeedsThem(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestThePoliciesAllowBackupTrafficAndNoMore(t *testing.T) {
+	instances, backups := &networkingv1.NetworkPolicy{}, &networkingv1.NetworkPolicy{}
+	unmarshal(t, read(t, "samples/network_policy.yaml"), instances)
+	unmarshal(t, read(t, "samples/network_policy_backup.yaml"), backups)
+	instances.Namespace, backups.Namespace = "shop", "shop"
+	instances.Spec.Ingress = instances.Spec.Ingress[1:] // Without the rule for all clients of the namespace.
+	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
+	c.Default()
+	made := objects.Pod(c, "demo-1", objects.Options{OperatorImage: "operator"})
+	instance, operator := pod{made.Namespace, made.Labels, made.Spec.Containers[0].Ports}, operatorPod(t, build(t, "default"))
+	backup, client := pod{namespace: "shop", labels: map[string]string{api.LabelBackupCluster: "demo"}}, pod{namespace: "shop"}
+	for _, tc := range []struct {
+		policy   *networkingv1.NetworkPolicy
+		from, to pod
+		port     int32
+		want     bool
+	}{
+		{instances, backup, instance, api.PortMySQL, true},
+		{instances, backup, instance, api.PortControl, false},
+		{backups, operator, backup, api.PortProbes, true},
+		{backups, instance, backup, protocol.StorePort, true},
+		{backups, client, backup, api.PortProbes, false},
+		{backups, client, backup, protocol.StorePort, false},
+	} {
+		if got := takes(t, tc.policy, tc.from, tc.to, tc.port); got != tc.want {
+			t.Errorf("from %v to port %d of %v: %t", tc.from.labels, tc.port, tc.to.labels, got)
+		}
 	}
 }
 

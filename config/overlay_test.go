@@ -188,10 +188,11 @@ type webhook struct {
 func webhooksOf(t *testing.T, o overlay) []webhook {
 	t.Helper()
 	m, v := of[*admissionv1.MutatingWebhookConfiguration](t, o)[0], of[*admissionv1.ValidatingWebhookConfiguration](t, o)[0]
-	return []webhook{
-		{m.Webhooks[0].Name, m.Name, m.Annotations, m.Webhooks[0].ClientConfig.Service, m.Webhooks[0].NamespaceSelector},
-		{v.Webhooks[0].Name, v.Name, v.Annotations, v.Webhooks[0].ClientConfig.Service, v.Webhooks[0].NamespaceSelector},
+	all := []webhook{{m.Webhooks[0].Name, m.Name, m.Annotations, m.Webhooks[0].ClientConfig.Service, m.Webhooks[0].NamespaceSelector}}
+	for _, w := range v.Webhooks {
+		all = append(all, webhook{w.Name, v.Name, v.Annotations, w.ClientConfig.Service, w.NamespaceSelector})
 	}
+	return all
 }
 
 // grant is a binding of either kind; in is its namespace, empty for all.

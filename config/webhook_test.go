@@ -62,7 +62,7 @@ func TestOnlyWhatIsSpecifiedDependsOnTheOperator(t *testing.T) {
 	var validating admissionv1.ValidatingWebhookConfiguration
 	unmarshal(t, parts[0], &mutating)
 	unmarshal(t, parts[1], &validating)
-	if len(mutating.Webhooks) != 1 || len(validating.Webhooks) != 1 {
+	if len(mutating.Webhooks) != 1 || len(validating.Webhooks) != 3 {
 		t.Fatalf("%d and %d webhooks", len(mutating.Webhooks), len(validating.Webhooks))
 	}
 	one, other := mutating.Webhooks[0], validating.Webhooks[0]

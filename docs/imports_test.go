@@ -30,6 +30,7 @@ type goPackage struct {
 var pure = []string{
 	"api/v1alpha1", "instance/gtid", "instance/flavor", "instance/mycnf", "instance/protocol", "instance/role", "instance/lease", "instance/pace",
 	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
+	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 
 // forbiddenInPure are packages through which time, chance or the world outside would come in.

@@ -15,21 +15,39 @@ import (
 
 // The reference of the fields is what the CRD says of them.
 func TestTheReferenceListsEveryField(t *testing.T) {
-	schema := clusterSchema(t)
-	for part, of := range map[string]reflect.Type{"spec": reflect.TypeFor[api.ClusterSpec](), "status": reflect.TypeFor[api.ClusterStatus]()} {
-		r := reference{t: t}
-		r.fields(part, of, schema.Properties[part])
-		if len(r.rows) < 30 {
-			t.Errorf("%d fields of %s: does this test still look at anything?", len(r.rows), part)
+	listed := map[reflect.Type]string{
+		reflect.TypeFor[api.ObjectStore](): "", reflect.TypeFor[api.VolumeStore](): "", reflect.TypeFor[api.JobTemplate](): "",
+	}
+	for _, table := range []struct {
+		name, plural, part string
+		of                 reflect.Type
+		least              int
+	}{
+		{"spec", "clusters", "spec", reflect.TypeFor[api.ClusterSpec](), 30},
+		{"status", "clusters", "status", reflect.TypeFor[api.ClusterStatus](), 30},
+		{"Backup spec", "backups", "spec", reflect.TypeFor[api.BackupSpec](), 5},
+		{"Backup status", "backups", "status", reflect.TypeFor[api.BackupStatus](), 10},
+		{"ScheduledBackup spec", "scheduledbackups", "spec", reflect.TypeFor[api.ScheduledBackupSpec](), 10},
+		{"ScheduledBackup status", "scheduledbackups", "status", reflect.TypeFor[api.ScheduledBackupStatus](), 4},
+	} {
+		r := reference{t: t, listed: listed}
+		r.fields(table.part, table.of, schemaOf(t, table.plural).Properties[table.part])
+		if len(r.rows) < table.least {
+			t.Errorf("%d fields of %s: does this test still look at anything?", len(r.rows), table.name)
 		}
-		generated(t, "reference.md", part, "| field | type | |\n| --- | --- | --- |\n"+strings.Join(r.rows, ""))
+		generated(t, "reference.md", table.name, "| field | type | |\n| --- | --- | --- |\n"+strings.Join(r.rows, ""))
 	}
 }
 
 // clusterSchema is what the CRD says of a Cluster.
 func clusterSchema(t *testing.T) *apiextensions.JSONSchemaProps {
 	t.Helper()
-	raw, err := os.ReadFile("../config/crd/bases/mysql.cnmsql.co_clusters.yaml")
+	return schemaOf(t, "clusters")
+}
+
+func schemaOf(t *testing.T, plural string) *apiextensions.JSONSchemaProps {
+	t.Helper()
+	raw, err := os.ReadFile("../config/crd/bases/mysql.cnmsql.co_" + plural + ".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,12 +62,18 @@ func clusterSchema(t *testing.T) *apiextensions.JSONSchemaProps {
 type reference struct {
 	t    *testing.T
 	rows []string
+	// listed has the first path of each large type that several fields share.
+	listed map[reflect.Type]string
 }
 
 // fields walks through a type and its schema. What is Kubernetes' own is named and not unfolded.
 func (r *reference) fields(path string, of reflect.Type, schema apiextensions.JSONSchemaProps) {
 	for field := range of.Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if name == "" { // inline
+			r.fields(path, field.Type, schema)
+			continue
+		}
 		properties, is := schema.Properties[name]
 		if !is {
 			r.t.Errorf("the schema has no %s.%s", path, name)
@@ -83,7 +107,12 @@ func (r *reference) field(path string, of reflect.Type, schema apiextensions.JSO
 	}
 	ours := inner.Kind() == reflect.Struct && strings.HasPrefix(inner.PkgPath(), "cnmsql.co/")
 	r.rows = append(r.rows, fmt.Sprintf("| `%s` | %s%s | %s |\n", path, what, typeName(inner, element, ours), describeField(schema, element)))
-	if ours {
+	if first, shared := r.listed[inner]; shared && first != "" {
+		r.rows = append(r.rows, fmt.Sprintf("| `%s.*` | | As in the Cluster's `%s`. |\n", path, first))
+	} else if ours {
+		if shared {
+			r.listed[inner] = path
+		}
 		r.fields(path, inner, element)
 	}
 }

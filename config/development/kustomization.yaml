@@ -21,3 +21,9 @@ patches:
     - op: replace
       path: /webhooks/0/failurePolicy
       value: Ignore
+    - op: replace
+      path: /webhooks/1/failurePolicy
+      value: Ignore
+    - op: replace
+      path: /webhooks/2/failurePolicy
+      value: Ignore

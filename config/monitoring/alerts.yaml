@@ -287,3 +287,93 @@ spec:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} is running out of connections"
         description: "{{ $value | humanizePercentage }} of max_connections of {{ $labels.namespace }}/{{ $labels.instance }} are in use."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlconnectionsnearlimit
+  - name: cnmsql-backups
+    rules:
+    - alert: CnmsqlArchivingFails
+      expr: |-
+        max by (namespace, cluster) (cnmsql_archive_failing) == 1
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} cannot archive its binary log"
+        description: "Uploads of {{ $labels.namespace }}/{{ $labels.cluster }} have failed for five minutes. New transactions exist only on the instances, and their binary logs are not purged."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlarchivingfails
+    - alert: CnmsqlArchiveBehind
+      expr: |-
+        max by (namespace, cluster) (cnmsql_archive_lag_seconds)
+        > 3 * max by (namespace, cluster) (cnmsql_archive_rpo_target_seconds) + 60
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "the archive of {{ $labels.namespace }}/{{ $labels.cluster }} is behind its RPO target"
+        description: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlarchivebehind
+    - alert: CnmsqlArchiveBacklogFillsVolume
+      expr: |-
+        predict_linear(cnmsql_instance_volume_available_bytes[30m], 6 * 3600)
+        < 0.05 * cnmsql_instance_volume_size_bytes
+        and on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_archive_failing) == 1
+      for: 10m
+      labels: {severity: critical}
+      annotations:
+        summary: "unarchived binary logs will fill the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }}"
+        description: "Archiving fails, and at the current rate the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} is 95 % full within six hours."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlarchivebacklogfillsvolume
+    - alert: CnmsqlArchiveForked
+      expr: |-
+        max by (namespace, cluster) (cnmsql_archive_forked) == 1
+      for: 5m
+      labels: {severity: info}
+      annotations:
+        summary: "the archive of {{ $labels.namespace }}/{{ $labels.cluster }} holds transactions that a failover left behind"
+        description: "A former primary of {{ $labels.namespace }}/{{ $labels.cluster }} archived transactions that its successor never received. Recovery skips them."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlarchiveforked
+    - alert: CnmsqlNotRecoverable
+      expr: |-
+        max by (namespace, cluster) (cnmsql_backup_recoverable) == 0
+      for: 2h
+      labels: {severity: critical}
+      annotations:
+        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} cannot be recovered from its store"
+        description: "For two hours {{ $labels.namespace }}/{{ $labels.cluster }} has had no base backup, or none that reaches the end of its archive."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlnotrecoverable
+    - alert: CnmsqlBackupFailed
+      expr: |-
+        max by (namespace, cluster) (cnmsql_backup_last_failure_timestamp_seconds) > 0
+        unless on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_backup_last_success_timestamp_seconds)
+        > max by (namespace, cluster) (cnmsql_backup_last_failure_timestamp_seconds)
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: "the last backup of {{ $labels.namespace }}/{{ $labels.cluster }} failed"
+        description: "A backup of {{ $labels.namespace }}/{{ $labels.cluster }} failed, and none has completed since."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlbackupfailed
+    - alert: CnmsqlBackupTooOld
+      expr: |-
+        time() - (max by (namespace, cluster) (cnmsql_backup_last_success_timestamp_seconds) > 0) > 8 * 24 * 3600
+      for: 1h
+      labels: {severity: warning}
+      annotations:
+        summary: "the newest backup of {{ $labels.namespace }}/{{ $labels.cluster }} is more than eight days old"
+        description: "The newest backup of {{ $labels.namespace }}/{{ $labels.cluster }} completed {{ $value | humanizeDuration }} ago."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlbackuptooold
+    - alert: CnmsqlBackupVerificationFailed
+      expr: |-
+        max by (namespace, cluster) (cnmsql_backup_verification_failed) == 1
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        summary: "the test restore of {{ $labels.namespace }}/{{ $labels.cluster }} failed"
+        description: "The last verification of the backups of {{ $labels.namespace }}/{{ $labels.cluster }} failed. A real recovery may fail in the same way."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlbackupverificationfailed
+    - alert: CnmsqlBackupNotVerified
+      expr: |-
+        time() - (max by (namespace, cluster) (cnmsql_backup_last_verified_timestamp_seconds) > 0) > 35 * 24 * 3600
+      for: 1h
+      labels: {severity: info}
+      annotations:
+        summary: "the backups of {{ $labels.namespace }}/{{ $labels.cluster }} have not been verified for five weeks"
+        description: "The last successful test restore of {{ $labels.namespace }}/{{ $labels.cluster }} was {{ $value | humanizeDuration }} ago."
+        runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlbackupnotverified

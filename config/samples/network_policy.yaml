@@ -22,6 +22,13 @@ spec:
     - podSelector:
         matchLabels:
           mysql.cnmsql.co/cluster: demo
+  # Backup Jobs clone an instance. Keep this rule if you narrow the one for clients.
+  - ports:
+    - {protocol: TCP, port: mysql}
+    from:
+    - podSelector:
+        matchLabels:
+          mysql.cnmsql.co/backup-cluster: demo
   # The operator.
   - ports:
     - {protocol: TCP, port: control}
