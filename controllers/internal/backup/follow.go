@@ -98,11 +98,16 @@ func (r *reconciler) showProgress(ctx context.Context, b *api.Backup, state jobs
 	key, now := client.ObjectKeyFromObject(b), r.now()
 	value, _ := r.progressAt.Load(key)
 	last, _ := value.(time.Time)
-	if p := state.Progress; p != nil && (next.Progress == nil || next.Progress.Step != p.Step || now.Sub(last) >= progressInterval) {
+	p := state.Progress
+	due := p != nil && (next.Progress == nil || next.Progress.Step != p.Step || now.Sub(last) >= progressInterval)
+	if due {
 		next.Progress = p
+	}
+	err := r.commit(ctx, b, next, incomplete(api.ReasonBackupRunning, fmt.Sprintf("Job %s is running", b.Status.JobName)))
+	if due && err == nil {
 		r.progressAt.Store(key, now)
 	}
-	return r.commit(ctx, b, next, incomplete(api.ReasonBackupRunning, fmt.Sprintf("Job %s is running", b.Status.JobName)))
+	return err
 }
 
 func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protocol.BackupResult) error {

@@ -26,7 +26,11 @@ const queuedRecheck = time.Minute
 func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, error) {
 	// The webhook is optional.
 	if problems := validate.Backup(b); len(problems) > 0 {
-		return 0, r.fail(ctx, b, api.ReasonInvalid, problems.ToAggregate().Error())
+		reason := api.ReasonInvalid
+		if b.Spec.Method == api.BackupMethodVolumeSnapshot {
+			reason = api.ReasonBackupMethodUnsupported
+		}
+		return 0, r.fail(ctx, b, reason, problems.ToAggregate().Error())
 	}
 	s, err := r.observe(ctx, b)
 	if err != nil {
