@@ -23,7 +23,7 @@ func (w *World) breach(contract, format string, args ...any) {
 // decide is a decision of the operator.
 func (o *operator) decide(asked *answers) core.Decision {
 	s := o.snapshot(asked)
-	d := o.w.rules.Core(s)
+	d := o.w.decideWithArchive(s)
 	if d.Refresh {
 		return d
 	}

@@ -13,7 +13,7 @@ import (
 
 // Violation is an invariant that did not hold, and where.
 type Violation struct {
-	// Invariant is its name, I1 to I7, F1 and F2 for those of fencing, or C1 to C3 for a contract.
+	// Invariant is its name, I1 to I7, A1 for that of the archive, F1 and F2 for those of fencing, or C1 to C3 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -50,6 +50,9 @@ func (w *World) check() {
 			return
 		}
 		writer = n
+		if w.cfg.Archiving {
+			w.archive.follow(i.srv)
+		}
 	}
 	w.record()
 	if writer >= 0 && w.api.cluster.c.Status.CurrentPrimary != name(writer) {

@@ -111,6 +111,7 @@ var Mutants = []Mutant{
 	{Name: "data are discarded only when a person asks for that", change: orderReinit, Kinds: []FaultKind{KillServer, DeletePod}},
 	{Name: "an instance is removed when others hold what it holds", change: leaveAtOnce, scene: soleWitnessLeaves},
 	{Name: "what a diverged instance holds counts", change: ignoreDiverged, scene: soleWitnessDiverges},
+	{Name: "a holder of disowned transactions is not elected", change: ignoreDisowned, config: Config{AckTimeout: 1, Preferred: true, Archiving: true}, scene: deadBranchReturns},
 	{Name: "what the primary sent is nobody's own", change: forgetSource, scene: replayedBefore},
 	{Name: "a volume is locked while its server may run", change: func(r *Rules) { r.NoVolumeLock = true }, Kinds: []FaultKind{ForceDelete}},
 	{Name: "a Pod made anew is another holder of the lease", change: func(r *Rules) { r.HoldByName = true }, Kinds: []FaultKind{ForceDelete}},

@@ -32,6 +32,9 @@ func (c Config) String() string {
 	if c.Kept {
 		text += ", lease not renewed"
 	}
+	if c.Archiving {
+		text += ", archiving"
+	}
 	if c.Drift > 0 {
 		text += fmt.Sprintf(", clocks off by %d ppm", c.Drift)
 	}
@@ -117,6 +120,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 	for part := range strings.SplitSeq(config, ", ") {
 		c.Preferred = c.Preferred || part == "durability preferred"
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
+		c.Archiving = c.Archiving || part == "archiving"
 		c.Kept = c.Kept || part == "lease not renewed"
 		for format, value := range map[string]any{
 			"%d instances": &c.Instances, "semi-sync %d": &c.SemiSync, "acknowledgements within %d s": &c.AckTimeout, "clocks off by %d ppm": &c.Drift, "failover delay %d s": &c.FailoverDelay,

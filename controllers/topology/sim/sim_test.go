@@ -116,7 +116,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // some were left out
 	}
 	// A check that never speaks would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "F1", "F2", "C1", "C2", "C3"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "C1", "C2", "C3"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

@@ -27,6 +27,8 @@ type Config struct {
 	Unwaited bool
 	// AckTimeout is mysql.semiSync.timeoutMillis in seconds, after which the primary goes on without acknowledgements; 0 for the default, for ever.
 	AckTimeout int
+	// Archiving has the binary log archived, and the operator told what is disowned.
+	Archiving bool
 	// Drift is by how much the rate of a machine's clock may differ from that of the world, in parts per million.
 	Drift int
 	// FailoverDelay is spec.failoverDelay, in seconds.
@@ -60,6 +62,7 @@ type World struct {
 	op        *operator
 	net       network
 	led       ledger
+	archive   archive
 
 	violation *Violation
 	// breached is the first contract that a decision broke.
