@@ -39,6 +39,9 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	if os.Getenv(beArchiver) != "" {
+		os.Exit(archiverMain())
+	}
 	if os.Getenv(mysqltest.RootVariable) == "" || os.Getuid() != 0 {
 		os.Exit(m.Run())
 	}

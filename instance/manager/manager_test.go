@@ -113,7 +113,7 @@ func (c *cluster) start(n int) *member {
 	p := Paths{
 		Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "none"), Run: filepath.Join(dir, "run"), Tmp: filepath.Join(dir, "tmp"),
 		ServerTLS: filepath.Join(dir, "tls"), MySQLTLS: filepath.Join(dir, "tls"), Replication: filepath.Join(dir, "replication"),
-		Trust: filepath.Join(dir, "trust"), Credentials: filepath.Join(dir, "credentials"),
+		Trust: filepath.Join(dir, "trust"), Credentials: filepath.Join(dir, "credentials"), Store: filepath.Join(c.dir, "secret"),
 	}
 	for _, d := range []string{p.Data, p.Run, p.Tmp} {
 		c.must(os.MkdirAll(d, 0o755))
@@ -136,6 +136,9 @@ func (c *cluster) start(n int) *member {
 		},
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beWatchdog + "=1"}}
+		},
+		Archiver: func() mysqld.Command {
+			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiver + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=32MiB"}}
 		},
 	}
 	c.api.SetPod(metav1.ObjectMeta{Name: name, UID: types.UID(e.PodUID)})

@@ -1,0 +1,203 @@
+package manager
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr/funcr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// beArchiver makes this program the archiver of a manager.
+const beArchiver = "CNMSQL_TEST_ARCHIVER"
+
+func archiverMain() int {
+	if err := RunArchiver(context.Background(), funcr.NewJSON(func(line string) { fmt.Println(line) }, funcr.Options{})); err != nil {
+		fmt.Println(err)
+		return 1
+	}
+	return 0
+}
+
+// archiveTo mounts the store's Secret, and returns the archive.
+func (c *cluster) archiveTo() *repository.Repository {
+	d := protocol.Destination{Store: protocol.Store{Directory: filepath.Join(c.dir, "store")}, Cluster: "c", ArchiveID: "u"}
+	c.must(os.MkdirAll(d.Store.Directory, 0o755))
+	text, err := json.Marshal(d)
+	c.must(err)
+	c.write(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, string(text))
+	r, err := repository.Open(d)
+	c.must(err)
+	return r
+}
+
+func (c *cluster) setArchiving(a api.ContinuousArchiving) {
+	c.api.Change(func(o *api.Cluster) {
+		o.Spec.Backup = &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "store"}}, ContinuousArchiving: &a}
+	})
+}
+
+// commit runs statements and returns gtid_executed.
+func (m *member) commit(statements ...string) gtid.Set {
+	m.c.t.Helper()
+	for _, q := range statements {
+		m.c.must(m.server.Execute(m.c.t.Context(), q))
+	}
+	facts, err := m.server.Read(m.c.t.Context())
+	m.c.must(err)
+	return facts.Executed
+}
+
+func (m *member) awaitRetention(want string) {
+	m.c.t.Helper()
+	db, err := sql.Open("mysql", api.AccountControl+":control-secret@unix("+m.Paths.socket()+")/")
+	m.c.must(err)
+	defer db.Close()
+	m.await("set to "+want, time.Minute, func(protocol.Report) bool {
+		var got string
+		return db.QueryRow("SELECT CONCAT(@@binlog_expire_logs_seconds, ' ', @@max_binlog_size)").Scan(&got) == nil && got == want
+	})
+}
+
+func covering(set gtid.Set) func(protocol.Report) bool {
+	return func(r protocol.Report) bool {
+		return r.Archive != nil && r.Archive.Failure == nil && r.Archive.State != nil && r.Archive.State.Covered.Contains(set)
+	}
+}
+
+func (c *cluster) expectRecovery(r *repository.Repository, want gtid.Set) {
+	c.t.Helper()
+	catalog, err := r.Catalog(c.t.Context())
+	c.must(err)
+	plan, err := r.Plan(c.t.Context(), catalog, "", protocol.Target{Kind: protocol.TargetLatest})
+	if err != nil || !plan.End.Equal(want) {
+		c.t.Fatalf("a recovery ends at %s (%v), want %s", plan.End, err, want)
+	}
+}
+
+func (c *cluster) putBase(r *repository.Repository, set gtid.Set) {
+	_, err := r.PutManifest(c.t.Context(), archive.Manifest{Format: archive.Format, Method: archive.MethodClone, ID: "b", GTIDs: set, ConsistentAt: time.Now()})
+	c.must(err)
+	c.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
+}
+
+func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, false)
+	r, m := c.archiveTo(), c.bootstrap()
+	cnf := func() string {
+		text, err := os.ReadFile(m.configurer.file())
+		c.must(err)
+		return string(text)
+	}
+	plain, pid := cnf(), m.supervisor.State().Pid
+	if a := m.reporter.Report().Archive; a != nil || m.archiver.running.Load() != nil {
+		t.Errorf("archiving is off: %+v", a)
+	}
+
+	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
+	m.awaitRetention("0 1048576")
+	if !strings.HasSuffix(cnf(), "binlog_expire_logs_seconds = 0\nmax_binlog_size = 1048576\n") {
+		t.Errorf("the next start would purge:\n%s", cnf())
+	}
+	c.putBase(r, m.commit("CREATE DATABASE d", "CREATE TABLE d.t (v LONGBLOB)"))
+	executed := m.commit("INSERT INTO d.t VALUES (REPEAT('larger than a chunk', 300000))")
+	m.await("archived", time.Minute, covering(executed))
+	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
+
+	c.must(m.archiver.running.Load().Kill())
+	m.await("reporting the archiver's exit", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
+	executed = m.commit("INSERT INTO d.t VALUES ('after the restart')")
+	m.await("archived by a new archiver", time.Minute, covering(executed))
+
+	// One round of a purger of the test's own: the manager's runs only twice a minute.
+	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
+	m.awaitRetention("0 16777216")
+	m.await("purging", time.Minute, func(r protocol.Report) bool {
+		usage, err := volumeUsage(m.archiving.binlogDir())
+		c.must(err)
+		c.must(m.purger.purge(t.Context(), m.watcher.Cluster(), usage))
+		return r.MySQL != nil && executed.Minus(r.MySQL.Purged).Count() == 1
+	})
+
+	c.setArchiving(api.ContinuousArchiving{})
+	m.awaitRetention("604800 1073741824")
+	report := m.await("without an archiver", time.Minute, func(protocol.Report) bool { return m.archiver.running.Load() == nil })
+	if report.Archive != nil || cnf() != plain {
+		t.Errorf("archiving is off again: %+v\n%s", report.Archive, cnf())
+	}
+
+	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600})
+	report = m.await("archiving again", time.Minute, covering(executed))
+	if report.Server.Outdated() || m.supervisor.State().Pid != pid {
+		t.Errorf("a restart was needed: %+v", report.Server)
+	}
+	executed = m.commit("INSERT INTO d.t VALUES ('just before the shutdown')")
+	m.stop()
+	c.expectRecovery(r, executed)
+}
+
+func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
+	mysqltest.Extended(t)
+	inNamespaces(t)
+	t.Parallel()
+	c := newCluster(t, false)
+	r, first := c.archiveTo(), c.bootstrap()
+	c.putBase(r, first.commit("CREATE DATABASE d", "CREATE TABLE d.t (v BLOB)"))
+	// 40 MB that do not compress, in one transaction. The clone has them in no binary log.
+	first.commit("INSERT INTO d.t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT RANDOM_BYTES(1000) FROM n a, n b")
+	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2"} })
+	second := c.start(2)
+	second.await("a replica", 3*time.Minute, following("c-1"))
+	first.commit("INSERT INTO d.t VALUES ('replicated')")
+	c.transition(api.TransitionSwitchover, "c-1", "c-2")
+	second.await("the primary", time.Minute, writable)
+	c.api.Change(func(o *api.Cluster) { o.Status.PrimaryTransition = nil })
+
+	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1})
+	executed := second.commit("INSERT INTO d.t VALUES ('new primary')")
+	second.await("archived", time.Minute, covering(executed))
+	c.expectRecovery(r, executed)
+	if a := first.reporter.Report().Archive; a == nil || a.State != nil || first.archiver.running.Load() != nil {
+		t.Errorf("the replica reports %+v", a)
+	}
+
+	// The store fails and the volume is full: the primary purges, reports that, and later gets it back from its replica.
+	c.must(os.Remove(filepath.Join(second.Paths.Store, protocol.ArchiveFile)))
+	second.await("failing", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
+	unarchived := second.commit("INSERT INTO d.t VALUES ('during the outage')", "FLUSH BINARY LOGS").Minus(executed)
+	report := second.await("purging", time.Minute, func(r protocol.Report) bool {
+		c.must(second.purger.purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
+		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
+	})
+	if !report.Archive.PurgedUncovered.Equal(unarchived) {
+		t.Errorf("purged %s, reported %s", unarchived, report.Archive.PurgedUncovered)
+	}
+	c.archiveTo()
+	second.await("archived", time.Minute, covering(unarchived))
+	c.expectRecovery(r, executed.Union(unarchived))
+
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", second.archiver.running.Load().Pid()))
+	c.must(err)
+	var peakKiB int
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	if _, err := fmt.Sscan(peak, &peakKiB); err != nil || peakKiB > 64<<10 {
+		t.Errorf("the archiver needed more than 64 MiB (%v)", err)
+	}
+	t.Logf("peak resident memory of the archiver: %d MiB", peakKiB>>10)
+}
