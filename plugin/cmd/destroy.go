@@ -27,7 +27,7 @@ func destroyCommand(o Options) *cobra.Command {
 		Long: "Discard the volume claims of an instance that the Cluster does not have any more: scaling down keeps them. With them go the\n" +
 			"volumes, unless their class retains these. An instance that the Cluster has is refused: reinit makes its data anew, and\n" +
 			"kubectl scale removes the newest. INSTANCE is a name (demo-3) or a number (3). CLUSTER may be left out when the namespace\n" +
-			"has only one.",
+			"has only one. Backups are not affected.",
 		Example: "  kubectl cnmsql destroy demo 4",
 		Args:    arguments(1, 2),
 		ValidArgsFunction: completeWith(o, func(ctx context.Context, c client.Client, cluster *api.Cluster) []string {
@@ -67,6 +67,12 @@ func (d *destruction) run(ctx context.Context, key client.ObjectKey, asked strin
 	for _, claim := range claims {
 		names = append(names, claim.Name)
 		_, _ = fmt.Fprintf(d.o.Out, "%s: %s, made %s\n", claim.Name, cmp.Or(claim.Status.Capacity.Storage().String(), "no size yet"), claim.CreationTimestamp.Format("2006-01-02 15:04"))
+	}
+	if d.cluster.BackupStore().IsSet() {
+		_, _ = fmt.Fprintf(d.o.Out, "The backups and the binary log archive of %s are not affected.\n", d.cluster.Name)
+	}
+	if a := d.cluster.Status.ContinuousArchiving; a != nil && a.MissingGTIDs != "" {
+		_, _ = fmt.Fprintf(d.o.Out, "The archive lacks %s, and these volumes may hold the last copy in a binary log.\n", a.MissingGTIDs)
 	}
 	if err := confirm(d.o, yes, "Discard "+strings.Join(names, ", ")+", with all that is in them?"); err != nil {
 		return err

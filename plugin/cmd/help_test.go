@@ -85,6 +85,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	t.Helper()
 	c := cluster("a", "demo")
 	c.Status.FencedInstances, c.Status.LatestGeneratedNode = nil, 4
+	c.Spec = storedCluster().Spec
 	w := newWorld(t, c, aClaim(c, "demo-4", "demo-4"), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}})
 	for _, name := range c.Status.InstanceNames {
 		pod := aPod(name, name)
@@ -100,6 +101,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	var out syncWriter
 	o := w.options(&out)
 	o.In, o.Terminal, o.Err = strings.NewReader("y\n"), true, io.Discard
+	o.Exec = (&fakeInstance{}).exec
 	o.Dial = func() (control.Dialer, error) { return nil, nil }
 	o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
 		if line[0] == "accept-loss" && pod.Name == "demo-2" {

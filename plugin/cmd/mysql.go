@@ -71,8 +71,11 @@ func mysqlCommand(o Options) *cobra.Command {
 				return err
 			}
 			if account == accountApp {
-				found.Default()
-				rest = slices.Concat([]string{"--database=" + found.Spec.Bootstrap.InitDB.Database}, rest)
+				database, err := appDatabase(found)
+				if err != nil {
+					return err
+				}
+				rest = slices.Concat(database, rest)
 			}
 			kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", namespace, "--quiet"})
 			var sql *script
@@ -101,6 +104,15 @@ func mysqlCommand(o Options) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&account, "account", accountRoot, "who to log in as: "+accountRoot+", or "+accountApp+", the application's account, in its database")
 	return cmd
+}
+
+// appDatabase is the client's argument for the application's database. A recovered Cluster does not name one.
+func appDatabase(c *api.Cluster) ([]string, error) {
+	if c.Recovery() != nil {
+		return nil, fmt.Errorf("%s was recovered from a backup, so its Pods have no application password: use --account root", c.Name)
+	}
+	c.Default()
+	return []string{"--database=" + c.Spec.Bootstrap.InitDB.Database}, nil
 }
 
 // split takes apart what comes before and after --.

@@ -95,6 +95,10 @@ func (r rights) funcs() interceptor.Funcs {
 			}
 			return c.Watch(ctx, l, opts...)
 		},
+		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+			r.note(c, "create", o, "")
+			return c.Create(ctx, o, opts...)
+		},
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
 			r.note(c, "patch", o, "")
 			return c.Patch(ctx, o, p, opts...)
@@ -161,6 +165,7 @@ func everyVerb(t *testing.T, r rights) {
 	}
 	c := diverged()
 	c.Status.LatestGeneratedNode = 9
+	c.Spec = storedCluster().Spec
 	pods := []client.Object{aPod("c1-1", "x"), aPod("c1-2", "y"), aPod("c1-3", "z")}
 	for _, pod := range pods {
 		pod.SetAnnotations(map[string]string{api.AnnotationFencing: "true"})
@@ -183,6 +188,10 @@ func everyVerb(t *testing.T, r rights) {
 			r.add("get", "", "pods", "log")
 			return io.NopCloser(strings.NewReader("")), nil
 		},
+		Exec: func(ctx context.Context, in io.Reader, args ...string) ([]byte, error) {
+			r.add("create", "", "pods", "exec")
+			return (&fakeInstance{}).exec(ctx, in, args...)
+		},
 		Kubectl: func(context.Context, io.Reader, ...string) error {
 			r.add("create", "", "pods", "exec")
 			return nil
@@ -192,6 +201,8 @@ func everyVerb(t *testing.T, r rights) {
 		"status", "status -w", "certificates", "explain", "debug snapshot", "logs", "logs -f", "mysql", "destroy 9 --yes", "cluster create shop", "version",
 		"fence on 2 --wait --timeout 1ms", "fence off 2", "restart c1 --yes --wait --timeout 1ms", "reinit 3 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 100ms",
 		"accept-loss 2 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 5s",
+		"backup --wait --timeout 1ms", "backup list", "backup list --store", "backup find", "backup verify --wait --timeout 1ms",
+		"recover c1 c2 --wait --timeout 1ms",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
 		if slices.Contains([]string{"status -w", "logs -f"}, line) {

@@ -48,6 +48,8 @@ type Options struct {
 	Logs func(ctx context.Context, pod client.ObjectKey, options *corev1.PodLogOptions) (io.ReadCloser, error)
 	// Kubectl runs kubectl on the terminal, or on what it is to read instead; nil runs the one in the PATH.
 	Kubectl func(ctx context.Context, in io.Reader, args ...string) error
+	// Exec runs kubectl without a terminal and returns its standard output; nil runs the one in the PATH.
+	Exec func(ctx context.Context, in io.Reader, args ...string) ([]byte, error)
 }
 
 // New returns the root command.
@@ -69,6 +71,9 @@ func New(o Options) *cobra.Command {
 	}
 	if o.Kubectl == nil {
 		o.Kubectl = runKubectl
+	}
+	if o.Exec == nil {
+		o.Exec = kubectlOutput
 	}
 	root := &cobra.Command{
 		Use:   "kubectl-cnmsql",
@@ -92,6 +97,7 @@ func New(o Options) *cobra.Command {
 		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), debugCommand(o), clusterCommand(o), versionCommand(o))
 	addGroup(root, "To change something:",
 		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o))
+	addGroup(root, "To back up and recover:", backupCommand(o), recoverCommand(o))
 	return root
 }
 

@@ -42,6 +42,7 @@ func New(in Input) Status {
 		Next:     core.WaysOn(st), Election: election(st),
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
+		Backup: backupSummary(c), Recovery: st.Recovery,
 		Wanted: c.Spec.Instances, Conditions: conditions(st.Conditions), Notes: []string{},
 	}
 	if at := st.GTIDExecutedUpdatedAt; at != nil {
@@ -320,7 +321,7 @@ func reinit(c *api.Cluster, name string) string {
 }
 
 // bad are the conditions that are good when False.
-var bad = []string{api.ConditionProgressing, api.ConditionDegraded, api.ConditionFailoverBlocked}
+var bad = []string{api.ConditionProgressing, api.ConditionDegraded, api.ConditionFailoverBlocked, api.ConditionArchiveForked}
 
 func conditions(list []metav1.Condition) []Condition {
 	out := []Condition{}

@@ -31,6 +31,9 @@ type Status struct {
 	Brake string `json:"brake"`
 	// Certificates are those that the Cluster uses, the next to expire first.
 	Certificates []Certificate `json:"certificates"`
+	// Backup is absent without spec.backup, Recovery unless the Cluster was created from a backup.
+	Backup   *BackupSummary      `json:"backup,omitempty"`
+	Recovery *api.RecoveryStatus `json:"recovery,omitempty"`
 
 	// Wanted is how many instances there should be, Ready how many are Ready; nil when Pods cannot be read.
 	Wanted    int32      `json:"wanted"`

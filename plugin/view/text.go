@@ -29,6 +29,7 @@ func (s Status) Text(on Screen) string {
 		row("Failover", "%s", s.Brake)
 	}
 	s.certificatesText(row, on.Now)
+	s.backupText(row, on.Now)
 	_ = head.Flush()
 	s.electionText(&b, on.Now)
 	s.instancesText(&b, on)

@@ -1,0 +1,145 @@
+package cmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/plugin/view"
+)
+
+// finalCauses are the failures of a recovery that waiting does not fix.
+var finalCauses = []protocol.Cause{
+	protocol.CauseBackupNotFound, protocol.CauseAmbiguousArchive, protocol.CauseInvalidTarget, protocol.CauseTargetBeforeBackup,
+	protocol.CauseTargetInGap, protocol.CauseTargetDisowned, protocol.CauseIncompatibleServer, protocol.CauseWrongEncryptionKey,
+	protocol.CauseObjectMissing, protocol.CauseObjectDamaged, protocol.CauseUnknownFormat,
+}
+
+// targetFlags rewrites the field names in an error about a target.
+var targetFlags = strings.NewReplacer("targetTime", "--target-time", "targetGTID", "--target-gtid",
+	"targetBeforeGTID", "--target-before-gtid", "targetImmediate", "--target-immediate")
+
+// recovery is the flags of "recover".
+type recovery struct {
+	waiting
+	target              protocol.TargetText
+	backupID, archiveID string
+	dryRun              bool
+}
+
+func recoverCommand(o Options) *cobra.Command {
+	var r recovery
+	cmd := &cobra.Command{
+		Use:   "recover SOURCE NEW",
+		Short: "Create a new Cluster from another's backups",
+		Long: "Create the Cluster NEW with the spec of SOURCE and its data at a point in time, by default the latest. SOURCE is not changed. " +
+			"The target is checked first if SOURCE has a running Pod. If SOURCE was deleted, apply a manifest with bootstrap.recovery instead.",
+		Example: "  kubectl cnmsql recover demo copy --wait\n" +
+			"  kubectl cnmsql recover demo old --target-time 2026-03-01T14:30:00Z --dry-run",
+		Args: arguments(2, 2),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
+			if len(args) > 0 {
+				return nil, cobra.ShellCompDirectiveNoFileComp
+			}
+			anyArgs := &cobra.Command{Args: cobra.ArbitraryArgs} // one name alone is no valid call
+			anyArgs.SetContext(cmd.Context())
+			return complete(o)(anyArgs, args, prefix)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd, o, args[0], args[1]) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&r.target.Time, "target-time", "", "stop after this RFC 3339 time")
+	f.StringVar(&r.target.GTID, "target-gtid", "", "stop once this GTID set is applied")
+	f.StringVar(&r.target.BeforeGTID, "target-before-gtid", "", "stop just before this transaction")
+	f.BoolVar(&r.target.Immediate, "target-immediate", false, "restore the base backup only")
+	f.StringVar(&r.backupID, "backup-id", "", "the base backup; without a target, restore only it")
+	f.StringVar(&r.archiveID, "archive-id", "", "the archive of an earlier Cluster named SOURCE")
+	f.BoolVar(&r.dryRun, "dry-run", false, "print the plan and the manifest; create nothing")
+	r.flags(cmd, "NEW is ready, and show the progress", api.DefaultJobDeadline)
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
+	return cmd
+}
+
+func (r *recovery) run(cmd *cobra.Command, o Options, sourceName, name string) error {
+	if r.backupID != "" && r.target == (protocol.TargetText{}) {
+		r.target.Immediate = true
+	}
+	target, err := r.target.Parse()
+	if err != nil {
+		return fmt.Errorf("%s", targetFlags.Replace(err.Error()))
+	}
+	if target.Time.After(o.Now()) {
+		return fmt.Errorf("--target-time %s is in the future: check its time zone, or leave it out for the latest point", r.target.Time)
+	}
+	c, source, err := withStore(cmd.Context(), o, sourceName)
+	if err != nil {
+		return err
+	}
+	cluster, err := recoveredCluster(source, name, api.RecoveryConfiguration{BackupID: r.backupID, ArchiveID: r.archiveID, RecoveryTarget: &api.RecoveryTarget{
+		TargetTime: r.target.Time, TargetGTID: r.target.GTID, TargetBeforeGTID: r.target.BeforeGTID, TargetImmediate: r.target.Immediate,
+	}})
+	if err != nil {
+		return err
+	}
+	a, err := queryStore(cmd, o, c, source, protocol.Query{Plan: &protocol.PlanQuery{ArchiveID: r.archiveID, BackupID: r.backupID, Target: target}})
+	var plan []string
+	switch cause := protocol.CauseOf(err); {
+	case err == nil:
+		plan = view.Plan(*a.Plan)
+	case cmd.Context().Err() != nil:
+		return err
+	case slices.Contains(finalCauses, cause), r.dryRun && cause != protocol.CauseOther:
+		return fmt.Errorf("cannot recover (%s): %w", cause, err)
+	default: // a source that is down is a reason to recover, and the archive may still reach the target
+		_, _ = fmt.Fprintf(o.Err, "Warning: the target is not confirmed: %v\n", err)
+	}
+	if r.dryRun {
+		return printManifest(o, cluster, plan...)
+	}
+	return r.create(cmd.Context(), &request{o: o, c: c, cluster: client.ObjectKeyFromObject(cluster)}, cluster, plan)
+}
+
+func (r *recovery) create(ctx context.Context, q *request, cluster *api.Cluster, plan []string) error {
+	if err := q.c.Create(ctx, cluster, fieldOwner); apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf("the Cluster %s already exists, and a recovery never overwrites data: choose another name", cluster.Name)
+	} else if err != nil {
+		return fmt.Errorf("creating the Cluster %s: %w", cluster.Name, permitted(err, "create Clusters"))
+	}
+	for _, line := range plan {
+		q.say("%s", line)
+	}
+	q.say("Cluster %s created", cluster.Name)
+	if !r.wait {
+		return nil
+	}
+	return r.until(ctx, q.o.Out, "kubectl delete mysql "+cluster.Name, func(ctx context.Context) (bool, string, error) {
+		c, err := q.read(ctx)
+		if err != nil {
+			return false, "", err
+		}
+		return recovered(c)
+	})
+}
+
+func recovered(c *api.Cluster) (bool, string, error) {
+	st := c.Status
+	switch condition := meta.FindStatusCondition(st.Conditions, api.ConditionRecovered); {
+	case condition != nil && condition.Status == metav1.ConditionFalse && slices.Contains(finalCauses, protocol.Cause(condition.Reason)):
+		return false, "", fmt.Errorf("the recovery is blocked (%s): %s; correct spec.bootstrap.recovery of %s, or delete the Cluster",
+			condition.Reason, condition.Message, c.Name)
+	case st.Phase == api.PhaseReady && st.Recovery != nil && st.Recovery.EndTime != nil:
+		return true, fmt.Sprintf("%s is ready, recovered to %s", c.Name, view.Stamp(st.Recovery.EndTime.Time)), nil
+	case st.Phase == "":
+		return false, "waiting for the operator", nil
+	}
+	return false, strings.TrimSuffix(string(st.Phase)+": "+st.PhaseReason, ": "), nil
+}

@@ -1,0 +1,60 @@
+package cmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/webhooks/validate"
+)
+
+// recoveredCluster is a new Cluster with the source's spec, bootstrapped from the source's archive. It leaves out what
+// belongs to the source alone, so that both can run side by side.
+func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryConfiguration) (*api.Cluster, error) {
+	if name == source.Name {
+		return nil, fmt.Errorf("a recovery creates a new Cluster and never overwrites %s: choose another name", name)
+	}
+	c := &api.Cluster{
+		TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Cluster"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: source.Namespace, Name: name},
+		Spec:       *source.Spec.DeepCopy(),
+	}
+	s := &c.Spec
+	recovery.Source, recovery.ArchiveID = source.Name, cmp.Or(recovery.ArchiveID, string(source.UID))
+	s.Bootstrap = &api.BootstrapConfiguration{Recovery: &recovery}
+	s.ExternalClusters = []api.ExternalCluster{{Name: source.Name, Store: c.BackupStore()}}
+	s.Description, s.Managed, s.NodeMaintenanceWindow = "", nil, nil
+	if s.Certificates != nil {
+		s.Certificates.ServerTLSSecret, s.Certificates.ServerAltDNSNames = nil, nil
+	}
+	if s.FailoverPolicy != nil {
+		s.FailoverPolicy.PreferredPrimary = nil
+	}
+	for _, storage := range []*api.StorageConfiguration{&s.Storage, s.BinlogStorage} {
+		if storage != nil && storage.PVCTemplate != nil {
+			t := storage.PVCTemplate
+			t.VolumeName, t.DataSource, t.DataSourceRef = "", nil, nil
+		}
+	}
+	if errs := validate.Cluster(c); len(errs) > 0 {
+		return nil, fmt.Errorf("the new Cluster would be refused: %w", errs.ToAggregate())
+	}
+	return c, nil
+}
+
+// printManifest writes valid YAML: the comments, then the Cluster.
+func printManifest(o Options, c *api.Cluster, comments ...string) error {
+	text, err := manifest(c)
+	if err != nil {
+		return err
+	}
+	var head strings.Builder
+	for _, line := range comments {
+		head.WriteString("# " + strings.ReplaceAll(line, "\n", " ") + "\n")
+	}
+	_, err = fmt.Fprintf(o.Out, "%s%s", &head, text)
+	return err
+}

@@ -1,0 +1,88 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Catalog is what the store holds of one Cluster.
+type Catalog protocol.CatalogAnswer
+
+// Text lists the base backups and the recoverable time ranges.
+func (c Catalog) Text(on Screen) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Archive %s\n\n", c.ArchiveID)
+	t := table{head: []string{"ID", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
+	for _, s := range c.Backups {
+		at, state := "-", "usable"
+		if !s.ConsistentAt.IsZero() {
+			at = Stamp(s.ConsistentAt)
+		}
+		if s.Unusable != nil {
+			state = join("unusable", s.Unusable.Message)
+		}
+		t.row(s.ID, cmp.Or(s.Name, "-"), at, cmp.Or(s.ServerVersion, "-"), Bytes(s.Size), state)
+	}
+	if len(t.rows) == 0 {
+		b.WriteString("The store has no base backup.\n")
+	} else {
+		t.write(&b, on.Width)
+	}
+	if len(c.Windows) > 0 {
+		b.WriteString("\nRecoverable\n")
+	}
+	for _, w := range c.Windows {
+		fmt.Fprintf(&b, "  %s to %s\n", Stamp(w.From), Stamp(w.To))
+	}
+	if !c.Disowned.IsEmpty() {
+		fmt.Fprintf(&b, "\nDisowned by a failover, never replayed: %s\n", c.Disowned)
+	}
+	if !c.Missing.IsEmpty() {
+		fmt.Fprintf(&b, "\nMissing from the archive: %s\n", c.Missing)
+	}
+	return on.Fit(b.String())
+}
+
+// Matches are the result of a search in the archive.
+type Matches protocol.FindAnswer
+
+// Text lists the transactions, oldest first.
+func (m Matches) Text(on Screen) string {
+	var b strings.Builder
+	if m.More {
+		b.WriteString("Older transactions match too: raise --limit, or narrow the search.\n\n")
+	}
+	for _, t := range m.Matches {
+		fmt.Fprintf(&b, "%s  %s\n", t.GTID, Stamp(t.Commit))
+		if len(t.Tables) > 0 {
+			fmt.Fprintf(&b, "  Tables     %s\n", strings.Join(t.Tables, ", "))
+		}
+		fmt.Fprintf(&b, "  Statement  %s\n\n", cmp.Or(t.Statement, "(an empty transaction)"))
+	}
+	if len(m.Matches) == 0 {
+		b.WriteString("No archived transaction matches. Widen --since, or retry if it was committed in the last seconds.\n")
+		if !m.ArchivedUntil.IsZero() {
+			fmt.Fprintf(&b, "The archive reaches %s.\n", Stamp(m.ArchivedUntil))
+		}
+	}
+	if !m.Missing.IsEmpty() {
+		fmt.Fprintf(&b, "Not searched, because they are missing from the archive: %s\n", m.Missing)
+	}
+	return on.Fit(b.String())
+}
+
+// Plan describes a recovery, one fact per line.
+func Plan(p protocol.PlanAnswer) []string {
+	replay := "Replay nothing."
+	if p.Transactions > 0 {
+		replay = fmt.Sprintf("Replay up to %s of binary log; transactions: %d.", Bytes(p.BinlogBytes), p.Transactions)
+	}
+	return []string{
+		fmt.Sprintf("Restore backup %s of %s: %s in the store, %s on disk.", p.Base.ID, Stamp(p.Base.ConsistentAt), Bytes(p.Base.Size), Bytes(p.Base.DataSize)),
+		replay,
+		fmt.Sprintf("Stop at %s with the GTID set %q.", Stamp(p.EndTime), p.End.String()),
+	}
+}
