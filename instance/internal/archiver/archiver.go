@@ -73,9 +73,8 @@ type Archiver struct {
 
 	view        View
 	destination destination
-	// term is nil until the archive is taken over. lastTerm is the highest that was ever attempted.
-	term     *term
-	lastTerm int64
+	// term is nil until the archive is taken over.
+	term *term
 
 	failure      *protocol.Failure
 	failingSince time.Time

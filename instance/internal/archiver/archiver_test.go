@@ -213,7 +213,7 @@ func TestAnOutageIsReportedWithItsBacklogAndRetriedEveryThirtySeconds(t *testing
 		w.store.Before(nil)
 		pass(maxBackoff + 2*time.Second)
 		w.expectStored(n.executed)
-		if s := n.state(); s.PendingFiles != 0 || s.Term != 1 {
+		if s := n.state(); s.PendingFiles != 0 || s.Term != 2 {
 			t.Errorf("afterwards: %+v", s)
 		}
 	})
@@ -274,7 +274,7 @@ func TestTheDestinationIsReloaded(t *testing.T) {
 		}
 		w.mount(protocol.Destination{ArchiveID: "u", Store: protocol.Store{EncryptionKey: "new"}})
 		pass(maxBackoff)
-		if w.expectStored(n.executed); n.state().Term != 1 {
+		if w.expectStored(n.executed); n.state().Term != 2 {
 			t.Errorf("a new secret began term %d", n.state().Term)
 		}
 

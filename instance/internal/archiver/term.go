@@ -14,8 +14,6 @@ import (
 const (
 	// indexEvery is how often the index is written and the base backups are listed without a cause.
 	indexEvery = 5 * time.Minute
-	// auditEvery is how often the whole catalog is read to check that this term is still the highest.
-	auditEvery = time.Hour
 	// catalogTimeout bounds a takeover or a refresh, which make many requests.
 	catalogTimeout = 2 * time.Minute
 )
@@ -43,9 +41,9 @@ type term struct {
 	indexedAt time.Time
 
 	// refreshed is the View.Revision of the last refresh.
-	refreshed            string
-	refreshedAt, auditAt time.Time
-	refreshErr           error
+	refreshed   string
+	refreshedAt time.Time
+	refreshErr  error
 
 	// toAsk are the peers that have not yet been asked for the set asking.
 	toAsk   []string
@@ -96,6 +94,10 @@ func (t *term) state() *protocol.ArchiveState {
 
 // takeOver starts a term. The order matters: any primary whose chunks are in the catalog precedes the one that is
 // confirmed afterwards, so what that one has not executed is a dead branch.
+//
+// It takes two terms: one to announce itself and, after a second confirmation, one to write in. No index, however late
+// it arrives, is then more than one term above what a successor has listed, and the successor writes two above that.
+// So the order does not depend on generations, which restart when the status is lost (TestAStaleArchiverChangesNoPlan).
 func (a *Archiver) takeOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
@@ -109,19 +111,22 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 		return err
 	}
 	x := catalog.Takeover(v.Generation, v.Server.Executed, v.Server.UUID)
-	// The index of a failed attempt may still arrive, and must not replace this one.
-	x.Writer.Term = max(x.Writer.Term, a.lastTerm+1)
 	if err := r.Init(ctx); err != nil {
 		return fmt.Errorf("creating the archive: %w", err)
 	}
-	a.lastTerm = x.Writer.Term
+	if err := r.PutIndex(ctx, x, true); err != nil {
+		return fmt.Errorf("announcing the takeover of the archive: %w", err)
+	}
+	if v, err = a.o.Manager.Confirm(ctx); err != nil || v.Server == nil || v.Generation != x.Writer.Generation {
+		return err
+	}
+	x.Writer.Term++
 	if err := r.PutIndex(ctx, x, true); err != nil {
 		return fmt.Errorf("taking over the archive: %w", err)
 	}
 	now := time.Now()
 	catalog.Index = &x
 	a.view, a.term = v, &term{next: x.Next, server: *v.Server, refreshed: revision, refreshedAt: now}
-	a.term.auditAt = now.Add(catalogTimeout) // By then, every takeover that began before this one has ended.
 	a.term.adopt(catalog)
 	a.o.Log.Info("took over the archive", "term", x.Writer.Term, "generation", v.Generation, "disowned", x.Disowned.String())
 	return nil
@@ -138,9 +143,6 @@ func (a *Archiver) refresh(ctx context.Context) {
 	defer cancel()
 	t.refreshed = a.view.Revision
 	t.refreshErr = a.judge(ctx)
-	if t.refreshErr == nil && a.term == t && time.Now().After(t.auditAt) {
-		t.refreshErr = a.audit(ctx)
-	}
 	t.refreshedAt = time.Now()
 }
 
@@ -169,19 +171,5 @@ func (a *Archiver) judge(ctx context.Context) error {
 	x.Disowned = catalog.Disown(v.Server.Executed, v.Server.UUID)
 	t.adopt(catalog)
 	t.dirty = true
-	return nil
-}
-
-// audit ends a term that is no longer the highest. After a lost status has restarted the generations, a former
-// primary's late takeover can outrank the current one's.
-func (a *Archiver) audit(ctx context.Context) error {
-	catalog, err := a.destination.repository.Catalog(ctx)
-	if err != nil {
-		return fmt.Errorf("reading the archive: %w", err)
-	}
-	a.term.auditAt = time.Now().Add(auditEvery)
-	if catalog.Index == nil || catalog.Index.Writer != a.term.index().Writer {
-		a.term = nil
-	}
 	return nil
 }

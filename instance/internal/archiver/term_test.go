@@ -3,13 +3,11 @@ package archiver
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/store/storetest"
 )
 
@@ -37,11 +35,9 @@ func staleArchiver(w *world, conditional bool, generation int64, at int32) (reac
 	old.rotate()
 	old.commit(100) // never replicated
 	var calls atomic.Int32
-	var stalledIn string
 	resume := make(chan struct{})
-	w.store.Before(hook(func(_ context.Context, c storetest.Call) error {
+	w.store.Before(hook(func(context.Context, storetest.Call) error {
 		if calls.Add(1) == at {
-			w.locked(func() { stalledIn = c.Key })
 			<-resume
 		}
 		return nil
@@ -61,10 +57,7 @@ func staleArchiver(w *world, conditional bool, generation int64, at int32) (reac
 	old.commit(100)
 	w.backup("later", next.executed)
 	pass(rpo)
-	if generation == 1 && strings.Contains(stalledIn, "/index/") || generation == 1 && strings.HasSuffix(stalledIn, archive.InfoKey) {
-		// It was confirmed before the status was lost, and its term may outrank the successor's until that one checks.
-		pass(indexEvery)
-	}
+	w.expectRecovery(next.executed)
 	next.commit(100)
 	pass(rpo)
 	w.expectRecovery(next.executed)
@@ -92,7 +85,7 @@ func TestADeadBranchIsDisownedAtTakeoverAndInALateBackup(t *testing.T) {
 		next.commit(100)
 		next.start(chunkSize)
 		pass(time.Second)
-		if s := next.state(); !s.Disowned.Equal(archived) || !s.Forked || !s.Recoverable || s.Term != 2 {
+		if s := next.state(); !s.Disowned.Equal(archived) || !s.Forked || !s.Recoverable || s.Term != 4 {
 			t.Errorf("after the takeover: %+v", s)
 		}
 		w.backup("late", old.executed)
