@@ -1,0 +1,4 @@
+package job
+
+// EncodeResult is encodeResult.
+var EncodeResult = encodeResult
