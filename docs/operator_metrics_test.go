@@ -43,8 +43,13 @@ func TestTheDocumentListsTheOperatorsMetricsWithTheirLabelsAndNoOthers(t *testin
 	if err != nil {
 		t.Fatal(err)
 	}
+	more, err := os.ReadFile("metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, ofBackups, _ := strings.Cut(string(more), "\n### Backups\n")
 	rows := map[string]string{}
-	for _, row := range metricRow.FindAllStringSubmatch(string(raw), -1) {
+	for _, row := range metricRow.FindAllStringSubmatch(string(raw)+ofBackups, -1) {
 		rows[row[1]] = row[2]
 	}
 	descriptions := make(chan *prometheus.Desc, 10_000)
@@ -64,7 +69,7 @@ func TestTheDocumentListsTheOperatorsMetricsWithTheirLabelsAndNoOthers(t *testin
 		}
 		row, listed := rows[m[1]]
 		if !listed {
-			t.Errorf("primary.md does not list %s", m[1])
+			t.Errorf("neither primary.md nor metrics.md lists %s", m[1])
 		}
 		for label := range strings.SplitSeq(m[2], ",") {
 			if label != "namespace" && label != "cluster" && !strings.Contains(row, "`"+label+"`") {
@@ -74,6 +79,6 @@ func TestTheDocumentListsTheOperatorsMetricsWithTheirLabelsAndNoOthers(t *testin
 		delete(rows, m[1])
 	}
 	for name := range rows {
-		t.Errorf("primary.md lists %s, which the operator does not have", name)
+		t.Errorf("the documents list %s, which the operator does not have", name)
 	}
 }

@@ -1,0 +1,143 @@
+package archive
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestConditionsFollowThePrimarysReport(t *testing.T) {
+	const ok, linear, available = "True/Archiving", "False/NotForked", "True/BackupAvailable"
+	denied := &protocol.Failure{Cause: protocol.CauseStoreAccessDenied, Message: "denied"}
+	for _, tc := range []struct {
+		name                           string
+		given                          func(*facts)
+		archiving, forked, recoverable string
+	}{
+		{"healthy", func(*facts) {}, ok, linear, available},
+		{"the store refuses", func(f *facts) { f.primary().Archive.Failure = denied }, "False/StoreAccessDenied", linear, available},
+		{"the takeover fails", func(f *facts) { f.primary().Archive = &protocol.Archive{Failure: denied} }, "False/StoreAccessDenied", linear, available},
+		{"a Secret is missing", func(f *facts) { f.storeProblem = &problem{"StoreMisconfigured", "gone"} }, "False/StoreMisconfigured", linear, available},
+		{"the volume store restarts", func(f *facts) { f.storeProblem = waiting("starting") }, ok, linear, available},
+		{"no base", func(f *facts) { f.state().Recoverable, f.state().Bases = false, 0 }, ok, linear, "False/NoBaseBackup"},
+		{"a gap", func(f *facts) { f.state().Recoverable = false }, ok, linear, "False/ArchiveGap"},
+		{"a fork", func(f *facts) { f.state().Forked = true }, ok, "True/TransactionsDisowned", available},
+		{"the primary is unreachable", func(f *facts) { clear(f.reports) }, ok, linear, available},
+		{"a new primary has not taken over yet", func(f *facts) { f.primary().Archive.State = nil }, ok, linear, available},
+		{"a manager has not seen the spec yet", func(f *facts) { f.primary().Archive = nil }, "Unknown/ArchiverStarting", linear, available},
+		{
+			"a manager is too old", func(f *facts) { f.primary().Archive = nil; f.step(0); f.step(archiverGrace) },
+			"False/RestartRequired", linear, available,
+		},
+		{
+			"hibernated", func(f *facts) {
+				f.set(&f.cluster.Status, api.ConditionHibernated, condition(metav1.ConditionTrue, api.ReasonHibernated, ""))
+			}, "Unknown/Hibernated", linear, available,
+		},
+		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving = nil }, "", "", "False/NoBaseBackup"},
+		{
+			"backups without archiving", func(f *facts) {
+				f.cluster.Spec.Backup.ContinuousArchiving = nil
+				f.add("b", api.BackupCompleted, noon)
+			}, "", "", available,
+		},
+		{"spec.backup is removed", func(f *facts) { f.cluster.Spec.Backup = nil }, "", "", ""},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			g, f := NewWithT(t), healthy()
+			tc.given(f)
+			s := f.step(time.Second)
+			g.Expect([]string{
+				shown(s, api.ConditionContinuousArchiving), shown(s, api.ConditionArchiveForked), shown(s, api.ConditionRecoverable),
+			}).To(Equal([]string{tc.archiving, tc.forked, tc.recoverable}))
+			g.Expect(f.step(time.Second)).To(Equal(s), "the same facts must cause no second write")
+		})
+	}
+}
+
+// A demoted primary must not decide what is disowned, and the set must outlast a primary for the next election.
+func TestOnlyTheCurrentPrimaryAndGenerationChangeWhatIsDisowned(t *testing.T) {
+	g, f := NewWithT(t), healthy()
+	f.state().Disowned = gtids("8-10")
+	g.Expect(f.disownedChanged()).To(BeTrue())
+	stored := f.step(0).ContinuousArchiving
+	g.Expect(stored.DisownedGTIDs).To(Equal(serverUUID + ":8-10"))
+
+	f.state().Disowned, f.state().Covered = gtids("99"), gtids("1-99")
+	f.cluster.Status.CurrentPrimaryGeneration = 2
+	g.Expect(f.disownedChanged()).To(BeFalse())
+	g.Expect(f.step(0).ContinuousArchiving).To(Equal(stored), "an earlier generation")
+	f.state().Generation, f.cluster.Status.CurrentPrimary = 2, "c1-2"
+	g.Expect(f.step(0).ContinuousArchiving).To(Equal(stored), "another instance")
+
+	f.cluster.Spec.Backup.ContinuousArchiving.Enabled = false
+	g.Expect(f.step(0).ContinuousArchiving).To(BeNil())
+}
+
+func TestOnlyRoutineChangesAreDelayed(t *testing.T) {
+	upload := func(f *facts) { f.state().Covered, f.state().LastUpload = gtids("1-11"), noon }
+	for _, tc := range []struct {
+		name   string
+		change func(*facts)
+		want   time.Duration
+	}{
+		{"an upload", upload, 20 * time.Second},
+		{"disowned", func(f *facts) { f.state().Disowned = gtids("10") }, 0},
+		{"missing", func(f *facts) { f.state().Missing = gtids("5") }, 0},
+		{"a failure", func(f *facts) { f.primary().Archive.Failure = &protocol.Failure{Cause: protocol.CauseStoreFull} }, 0},
+		{"a backup", func(f *facts) { f.add("b", api.BackupCompleted, noon) }, 0},
+	} {
+		f := healthy()
+		before := f.cluster.Status.DeepCopy()
+		tc.change(f)
+		if got := writeDelay(before, f.step(0), 10*time.Second); got != tc.want {
+			t.Errorf("%s waits %s, want %s", tc.name, got, tc.want)
+		}
+	}
+	f := healthy()
+	f.cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(noon))
+	before := f.cluster.Status.DeepCopy()
+	upload(f)
+	if writeDelay(before, f.step(0), time.Hour) == 0 {
+		t.Error("an upload is written during a failover")
+	}
+}
+
+func TestWindowsShowOnlyValidTargets(t *testing.T) {
+	g, f := NewWithT(t), healthy()
+	at := func(millis int) time.Time { return noon.Add(time.Duration(millis) * time.Millisecond) }
+	f.state().Windows = []protocol.Window{{From: at(100), To: at(900)}, {From: at(1500), To: at(3500)}, {From: at(5000), To: at(7900)}}
+	g.Expect(f.step(time.Minute).Backup.Recoverable).To(Equal([]api.RecoverableWindow{
+		{From: *seconds(at(2000)), To: seconds(at(3000))}, {From: *seconds(at(5000))},
+	}))
+	f.state().PendingSince = at(8000)
+	g.Expect(f.step(0).Backup.Recoverable[1].To).To(Equal(seconds(at(7000))), "archiving lags")
+}
+
+func TestTheLastBackupOutlastsItsObjectButNotItsStore(t *testing.T) {
+	g, f := NewWithT(t), healthy()
+	f.add("predecessor", api.BackupCompleted, noon).Status.ArchiveID = "another"
+	f.add("failed", api.BackupFailed, noon)
+	g.Expect(f.step(0).Backup.LastSuccessful).To(BeNil())
+	f.add("b", api.BackupCompleted, noon.Add(-time.Hour))
+	want, all := seconds(noon.Add(-time.Hour)), f.backups
+	g.Expect(f.step(0).Backup.LastSuccessful).To(Equal(want))
+	f.backups = nil
+	g.Expect(f.step(0).Backup.LastSuccessful).To(Equal(want))
+	f.backups, f.cluster.Spec.Backup.Store = all, bucket("other")
+	g.Expect(f.step(0).Backup.LastSuccessful).To(BeNil())
+}
+
+func TestALongErrorFitsIntoTheStatus(t *testing.T) {
+	f := healthy()
+	f.primary().Archive.Failure = &protocol.Failure{Cause: protocol.CauseOther, Message: strings.Repeat("é", 1<<16)}
+	for _, c := range f.step(0).Conditions {
+		NewWithT(t).Expect(len(c.Message)).To(BeNumerically("<=", maxMessage+len("…")))
+	}
+}
