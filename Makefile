@@ -136,6 +136,14 @@ bench-failover: build image bin/kubectl ## How long writes stand still, beside a
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(BENCH)
 
+.PHONY: bench-backup
+bench-backup: ## Backup, restore, replay and archiving beside the standard tools, on real mysqld and MinIO without Kubernetes (SIZE=2GiB; needs zstd)
+	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
+	@go build -o bin/bench-instance ./cmd/instance && go test -c -o bin/bench-backup ./instance/job
+	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
+	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE=$(CURDIR)/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
+	  bin/bench-backup -test.run '^TestBenchmark$$'
+
 fuzz: ## Everything that is tried with random input, for longer than in the tests (FUZZTIME=1m for each, CHECKS= draws of each property)
 	@grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u | while read -r package; do \
 	  sed -n 's/^func \(Fuzz[A-Za-z0-9]*\)(.*/\1/p' $$package/*_test.go | while read -r f; do echo "== $$package $$f"; go test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) $$package; done; done
