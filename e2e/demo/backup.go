@@ -73,6 +73,9 @@ func (d *demo) dropAndRecover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := d.findDrop(ctx, drop); err != nil {
+		return err
+	}
 	key := d.recovered()
 	return d.say.step(fmt.Sprintf("recovery: a new Cluster %s from the bucket, with targetBeforeGTID %s", key.Name, drop), func() error {
 		if err := d.deleteCluster(ctx, key); err != nil { // of an earlier run
@@ -119,4 +122,18 @@ func (d *demo) dropTable(ctx context.Context) (gtid.Set, error) {
 	}
 	after, err := d.db.Executed(ctx, host)
 	return after.Minus(before), err
+}
+
+// findDrop looks for the statement in the archive, as a user who does not know its GTID would.
+func (d *demo) findDrop(ctx context.Context, drop gtid.Set) error {
+	return d.say.step(`search: kubectl cnmsql backup find demo --match "drop table"`, func() error {
+		return framework.Await(ctx, "the statement in the archive", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
+			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--match", "drop table")
+			found := err == nil && strings.Contains(out, drop.String())
+			if found {
+				d.say.text(out)
+			}
+			return found, out, err
+		})
+	})
 }
