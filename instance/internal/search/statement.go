@@ -90,7 +90,7 @@ func (l *lexer) advance() {
 	if l.rest == "" {
 		return
 	}
-	if quote := l.rest[:1]; strings.Contains("`\"'", quote) {
+	if quote := l.rest[:1]; strings.ContainsAny(quote, "`\"'") {
 		var name strings.Builder
 		for {
 			var part string

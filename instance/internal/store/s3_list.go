@@ -37,7 +37,7 @@ type cursor struct{ token, marker string }
 func (s *s3) List(ctx context.Context, prefix string, depth Depth) iter.Seq2[Object, error] {
 	return listing(prefix, func(emit func(Object) bool) error {
 		var at cursor
-		var lastDirectory string
+		var previous string
 		for {
 			p, err := s.page(ctx, prefix, depth, at)
 			if err != nil {
@@ -45,15 +45,11 @@ func (s *s3) List(ctx context.Context, prefix string, depth Depth) iter.Seq2[Obj
 			}
 			objects, last := p.objects()
 			for _, o := range objects {
-				if strings.HasSuffix(o.Key, "/") {
-					if o.Key == lastDirectory { // some servers repeat one on the next page
-						continue
-					}
-					lastDirectory = o.Key
-				}
-				if !emit(o) {
+				// Some servers repeat a directory on the next page.
+				if o.Key != previous && !emit(o) {
 					return nil
 				}
+				previous = o.Key
 			}
 			if !p.IsTruncated {
 				return nil

@@ -65,7 +65,7 @@ func (m *Memory) Before(h Hook) { m.locked(func() { m.before = h }) }
 // After sets the hook that runs after each successful call. Its error is a lost response. Nil removes it.
 func (m *Memory) After(h Hook) { m.locked(func() { m.after = h }) }
 
-// SetConditional(false) makes Put ignore PutOptions.Immutable, as some S3 servers do.
+// SetConditional sets whether Put honors PutOptions.Immutable. Some S3 servers ignore it.
 func (m *Memory) SetConditional(on bool) { m.locked(func() { m.unconditional = !on }) }
 
 // SetReadOnly makes Put and Delete fail with protocol.CauseStoreAccessDenied.

@@ -26,7 +26,7 @@ const MinIOVariable = "CNMSQL_MINIO"
 // not use os/exec.
 func MinIO(t testing.TB) protocol.Store {
 	t.Helper()
-	binary := os.Getenv(MinIOVariable)
+	binary := os.Getenv(MinIOVariable) //nolint:forbidigo // test support, like mysqltest
 	if binary == "" {
 		t.Skipf("no real S3 server: %s does not name a minio binary", MinIOVariable)
 	}
