@@ -108,8 +108,10 @@ func mysqlCommand(o Options) *cobra.Command {
 
 // appDatabase is the client's argument for the application's database. A recovered Cluster does not name one.
 func appDatabase(c *api.Cluster) ([]string, error) {
-	if c.Recovery() != nil {
-		return nil, fmt.Errorf("%s was recovered from a backup, so its Pods have no application password: use --account root", c.Name)
+	if r := c.Recovery(); r != nil && r.Secret == nil {
+		return nil, fmt.Errorf("%s was recovered without bootstrap.recovery.secret, so its Pods have no application password: use --account root", c.Name)
+	} else if r != nil {
+		return nil, nil
 	}
 	c.Default()
 	return []string{"--database=" + c.Spec.Bootstrap.InitDB.Database}, nil
