@@ -37,7 +37,7 @@ func (m *manager) assembleArchiving(kube agent.API, peers *agent.Peers) {
 	}
 	m.purger = &purger{
 		archiving: m.archiving, execute: m.server.Execute, asker: peers, usage: volumeUsage,
-		configure: m.configurer.setArchiving, log: m.log.WithName("purge"),
+		readRetention: m.readRetention, configure: m.configurer.setArchiving, log: m.log.WithName("purge"),
 		serverSince: func() time.Time {
 			if !m.instance.Running() {
 				return time.Time{}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -33,6 +32,8 @@ type purger struct {
 	execute func(ctx context.Context, statement string) error
 	asker   agent.Asker
 	usage   func(dir string) (archiver.Usage, error)
+	// readRetention reads the running server's settings.
+	readRetention func(context.Context) (mycnf.BinlogRetention, error)
 	// serverSince is when the server began to run; zero while it does not, or has no complete data.
 	serverSince func() time.Time
 	// configure updates my.cnf, and reports whether archiving has ever been in it while this process ran.
@@ -103,10 +104,8 @@ func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Ti
 		return err
 	}
 	if touched {
-		for name, value := range map[string]uint64{"binlog_expire_logs_seconds": want.ExpireSeconds, "max_binlog_size": want.MaxSize} {
-			if err := p.execute(ctx, flavor.SetGlobal(name, strconv.FormatUint(value, 10))); err != nil {
-				return fmt.Errorf("setting %s: %w", name, err)
-			}
+		if done, err := p.applyRetention(ctx, want); !done {
+			return err
 		}
 	}
 	p.applied.server, p.applied.retention = since, want
@@ -178,7 +177,7 @@ func (p *purger) holdings(ctx context.Context, c *api.Cluster) []archiver.Peer {
 		}
 		// Executed, not received: a replica discards its relay log when it changes its source.
 		m := reports[at].MySQL
-		peers[i] = archiver.Peer{Held: m.Executed, Current: m.Writable() || m.Replication != nil && m.Replication.Connected}
+		peers[i] = archiver.Peer{Held: m.Executed, Current: settled(m)}
 	}
 	return peers
 }

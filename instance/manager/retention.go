@@ -1,0 +1,62 @@
+package manager
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// applyRetention sets the variables that differ in the running server, and reports whether none is left to set.
+//
+// mysqld deadlocks for good if SET GLOBAL max_binlog_size runs while START REPLICA starts its threads. So the size is
+// left alone after a start, where my.cnf has set it, and a change waits until the server has settled in its role.
+func (p *purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention) (done bool, err error) {
+	have, err := p.readRetention(ctx)
+	if err != nil {
+		return false, err
+	}
+	if have.ExpireSeconds != want.ExpireSeconds {
+		if err := p.setGlobal(ctx, "binlog_expire_logs_seconds", want.ExpireSeconds); err != nil {
+			return false, err
+		}
+	}
+	if have.MaxSize == want.MaxSize {
+		return true, nil
+	}
+	m, err := p.read(ctx)
+	if err != nil || !settled(m) {
+		return false, err
+	}
+	err = p.setGlobal(ctx, "max_binlog_size", want.MaxSize)
+	return err == nil, err
+}
+
+// settled reports whether the server is a writable primary or a connected replica: no START REPLICA is due then.
+func settled(m *protocol.MySQL) bool {
+	return m.Writable() || m.Replication != nil && m.Replication.Connected
+}
+
+func (p *purger) setGlobal(ctx context.Context, name string, value uint64) error {
+	if err := p.execute(ctx, flavor.SetGlobal(name, strconv.FormatUint(value, 10))); err != nil {
+		return fmt.Errorf("setting %s: %w", name, err)
+	}
+	return nil
+}
+
+func (m *manager) readRetention(ctx context.Context) (r mycnf.BinlogRetention, err error) {
+	var expireErr, sizeErr error
+	err = m.server.Ask(ctx, "SELECT @@GLOBAL.binlog_expire_logs_seconds, @@GLOBAL.max_binlog_size", func(_ []string, values []sql.RawBytes) {
+		r.ExpireSeconds, expireErr = strconv.ParseUint(string(values[0]), 10, 64)
+		r.MaxSize, sizeErr = strconv.ParseUint(string(values[1]), 10, 64)
+	})
+	if err := errors.Join(err, expireErr, sizeErr); err != nil {
+		return r, fmt.Errorf("reading the binary log settings: %w", err)
+	}
+	return r, nil
+}
