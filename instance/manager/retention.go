@@ -2,8 +2,6 @@ package manager
 
 import (
 	"context"
-	"database/sql"
-	"errors"
 	"fmt"
 	"strconv"
 
@@ -50,13 +48,6 @@ func (p *purger) setGlobal(ctx context.Context, name string, value uint64) error
 }
 
 func (m *manager) readRetention(ctx context.Context) (r mycnf.BinlogRetention, err error) {
-	var expireErr, sizeErr error
-	err = m.server.Ask(ctx, "SELECT @@GLOBAL.binlog_expire_logs_seconds, @@GLOBAL.max_binlog_size", func(_ []string, values []sql.RawBytes) {
-		r.ExpireSeconds, expireErr = strconv.ParseUint(string(values[0]), 10, 64)
-		r.MaxSize, sizeErr = strconv.ParseUint(string(values[1]), 10, 64)
-	})
-	if err := errors.Join(err, expireErr, sizeErr); err != nil {
-		return r, fmt.Errorf("reading the binary log settings: %w", err)
-	}
-	return r, nil
+	r.ExpireSeconds, r.MaxSize, err = m.server.BinlogSettings(ctx)
+	return r, err
 }

@@ -50,3 +50,14 @@ func withVariables[T any](n flavor.SemiSync, names []string, read func(statement
 	}
 	return result, err
 }
+
+// BinlogSettings reads binlog_expire_logs_seconds and max_binlog_size.
+func (s *Server) BinlogSettings(ctx context.Context) (expireSeconds, maxSize uint64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	row := s.db.QueryRowContext(ctx, "SELECT @@GLOBAL.binlog_expire_logs_seconds, @@GLOBAL.max_binlog_size")
+	if err := row.Scan(&expireSeconds, &maxSize); err != nil {
+		return 0, 0, fmt.Errorf("reading the binary log settings: %w", err)
+	}
+	return expireSeconds, maxSize, nil
+}
