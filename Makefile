@@ -80,22 +80,27 @@ lint: drift ## Check formatting, generated files, and the code's rules
 	  go tool -modfile=$(CURDIR)/go.tools.mod golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-all test-lab test-lab-end test-unit test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
-test: ## Lint, unit and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
-	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab test-lab-end
+.PHONY: test test-all test-lab test-lab-end test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
+test: ## Lint, unit, envtest and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
+	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab test-lab-end test-envtest
 
 test-all: ## make test with the slow tests and the whole e2e suite (FEATURE=backup: that feature's real-server and e2e tests only)
 	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers test-mysql e2e,$(MAKE) test)
 
 # In its first half the lab is often idle, though one test needs all of it. What needs no lab runs meanwhile.
-test-lab: bin/kubectl bin/envtest/etcd ## The layers on the lab, and test-unit beside them; a lab that is up is used, given three nodes, and left; else one is made and ended
+test-lab: bin/kubectl ## The layers on the lab, and test-unit beside them; a lab that is up is used, given three nodes, and left; else one is made and ended
 	@.ci/with-lab .ci/layers test-demo test-e2e -- $${BESIDE:-test-unit}
 
 test-lab-end: ## What a lab leaves on the machine when it is ended, or crashes: nothing (not while one is up)
 	@if $(LAB) status >/dev/null 2>&1; then echo "the lab that is up stays as it is"; else e2e/lab/check.sh leftovers; fi
 
-test-unit: $(if $(KUBEBUILDER_ASSETS),,bin/envtest/etcd) ## go test ./... in every module, with envtest on the lab's API server (or on KUBEBUILDER_ASSETS)
-	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h ./...); done
+test-unit: ## Tests that need no set-up (go test ./...)
+	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS= go test -short -timeout 1h ./...); done
+
+# Not beside the lab: an API server that only gets idle processor time fails its own requests.
+test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest/etcd) ## Reconcilers on envtest, with the lab's API server (or on KUBEBUILDER_ASSETS)
+	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h \
+	  $$(grep -rl --include='*_test.go' 'controllers/internal/apitest"' ./controllers | xargs -n1 dirname | sort -u)
 
 test-sim: ## A short run of make sim
 	@$(MAKE) sim SCHEDULES=500 DURATION=20s
