@@ -196,8 +196,11 @@ func (b *bench) cloneTarUpload(t *testing.T) time.Duration {
 			piece := make([]byte, 16<<20)
 			size, err := io.ReadFull(in, piece)
 			uploads.Go(func() error { return s.Put(t.Context(), fmt.Sprint("baseline/", n), piece[:size], store.PutOptions{}) })
-			if err != nil {
+			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 				return nil
+			}
+			if err != nil {
+				return err
 			}
 		}
 	})

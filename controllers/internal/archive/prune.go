@@ -76,7 +76,7 @@ func (p *pass) prune(ctx context.Context) error {
 }
 
 func (p *pass) startPrune(ctx context.Context, name string) error {
-	if p.storeProblem != nil {
+	if !p.storeUsable() {
 		return nil
 	}
 	retention, err := p.cluster.Spec.Backup.RetentionPolicy.Duration()
@@ -149,3 +149,6 @@ func (p *pass) deleteBackups(ctx context.Context, list []*api.Backup) (bool, err
 	}
 	return len(batch) == len(list), nil
 }
+
+// storeUsable reports whether the store's settings are complete. If not, a condition already says what is missing.
+func (p *pass) storeUsable() bool { return p.storeProblem == nil }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -44,11 +45,8 @@ func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
 	}
-	// In place where the body has room to spare, to keep one copy of it in memory.
-	object := append(body, header...)
-	copy(object[len(header):], object[:len(body)])
-	copy(object, header)
-	return Sealed{Chunk: c, object: object}, nil
+	// Insert works in place where the body has room to spare, which keeps one copy of it in memory.
+	return Sealed{Chunk: c, object: slices.Insert(body, 0, header...)}, nil
 }
 
 // PutChunk stores a chunk.
