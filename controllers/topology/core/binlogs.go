@@ -27,7 +27,7 @@ func (p *pass) outrun(i *Instance) (missing gtid.Set, is bool) {
 
 // whyBroken is what is wrong with a replica that is broken, with what to do about it.
 func (p *pass) whyBroken(i *Instance) string {
-	reinit := fmt.Sprintf("kubectl cnmsql reinit %s %s makes it anew", p.c.Name, i.Name)
+	reinit := fmt.Sprintf("kubectl cnmsql reinit %s %s makes it anew%s", p.c.Name, i.Name, p.ackNote(i.Name))
 	if missing, is := p.outrun(i); is {
 		what := "transactions that it needs"
 		if n := missing.Count(); n > 0 {

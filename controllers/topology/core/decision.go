@@ -27,10 +27,20 @@ type Decision struct {
 	Logs []Log
 	// Promoted is the promotion that this decision closes the books on; nil when it closes none.
 	Promoted *Promotion
+	// Risk is what the failover that this decision starts may lose; zero when it starts none.
+	Risk Risk
 	// Brake is how long failoverPolicy.minTimeBetweenFailovers would now hold a failover back.
 	Brake time.Duration
 	// Recheck is when to look again although nothing happened; zero for never.
 	Recheck time.Duration
+}
+
+// Risk is the possible data loss that the verdict of an election reports.
+type Risk struct {
+	// UnreadAckers is set when an acknowledged commit may exist only on instances that do not answer.
+	UnreadAckers bool
+	// Unacknowledged is set when the primary's last commits did not wait for an instance's acknowledgement.
+	Unacknowledged bool
 }
 
 // Soon is how long to wait before looking again when what was read turned out to be stale.

@@ -27,6 +27,8 @@ type candidate struct {
 	refused bool
 	backlog uint64
 	missing uint64
+	// lacks is what is reported as missing. It adds what only the best candidate is known to have received.
+	lacks uint64
 	// lag is how far behind it was when the primary failed; nil where nobody can say.
 	lag *time.Duration
 	// late reports whether it has so much to apply that it could open only long after all others.
@@ -48,6 +50,8 @@ type election struct {
 	candidates []candidate
 	winner     string
 	verdict    string
+	// risk is what promoting the winner may lose.
+	risk Risk
 	// reason is why nobody won, for the condition.
 	reason string
 	// waits reports whether nobody has won yet: an instance is expected back that may hold more.
@@ -83,6 +87,7 @@ func (p *pass) elect() election {
 		e.verdict = "no instance can be promoted: " + e.refusals()
 		return e
 	}
+	e.measure(known.Union(e.candidates[best].held))
 	for n := range e.candidates {
 		c := &e.candidates[n]
 		more := c.held.Minus(e.candidates[best].held)
@@ -105,6 +110,15 @@ func (p *pass) elect() election {
 	}
 	p.award(&e, best)
 	return e
+}
+
+// measure counts what each candidate lacks of a set. One that is refused for its loss keeps the number in that verdict.
+func (e election) measure(all gtid.Set) {
+	for n := range e.candidates {
+		if c := &e.candidates[n]; !c.behind {
+			c.lacks = all.Minus(c.held).Count()
+		}
+	}
 }
 
 // wayOn says what lets a failover go on that needs what an instance holds which cannot be promoted.
@@ -283,7 +297,7 @@ func (e election) record(now time.Time) *api.Election {
 			Instance: c.name, Eligible: e.winner != "" && c.unfit == "", Reason: cmp.Or(c.unfit, c.passed),
 		}
 		if !c.unread {
-			next.Missing = new(int64(min(c.missing, math.MaxInt64))) // #nosec G115 -- bounded
+			next.Missing = new(int64(min(max(c.missing, c.lacks), math.MaxInt64))) // #nosec G115 -- bounded
 		}
 		if c.lag != nil {
 			next.Lag = &metav1.Duration{Duration: *c.lag}

@@ -334,7 +334,7 @@ func (p *pass) primaryUnreachable() bool {
 		return false
 	}
 	i := p.primary()
-	if to := p.asked(); to != "" && p.s.Lease.HeldBy(i.Name) && p.unfit(to) == "" {
+	if to := p.asked(); to != "" && p.s.Lease.HeldBy(i.Name) && p.unfitTarget(to) == "" {
 		// It reads the Cluster, and can hand over.
 		return false
 	}

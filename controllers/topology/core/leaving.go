@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// scaleDown takes the newest instance that is not the primary out of the Cluster, one at a time. It may be the only one that
+// scaleDown takes replicas out of the Cluster, one at a time, in the order of removalRank. Each may be the only one that
 // holds what was acknowledged last. So it leaves only while others can stand in for it: it is told to receive nothing more,
 // which makes final what it holds, and goes when enough of the others hold that. Until then it belongs to the Cluster, like any
 // other when the primary fails.
@@ -24,6 +25,7 @@ func (p *pass) scaleDown() {
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(p.st.InstanceNames), func(name string) bool { return name == p.st.CurrentPrimary })
+	slices.SortStableFunc(others, func(a, b string) int { return p.removalRank(a, told) - p.removalRank(b, told) })
 	from := len(others) - 1
 	if p.c.Spec.Instances == 1 {
 		from = 0
@@ -52,6 +54,29 @@ func (p *pass) scaleDown() {
 	}
 }
 
+// removalRank is highest for the replica to remove first; among equals the newest goes. The one that is already leaving
+// stays first: it has stopped replicating, which can hide the fault that it was chosen for.
+func (p *pass) removalRank(name, leaving string) int {
+	i := p.s.instance(name)
+	_, problem := trouble(i)
+	switch {
+	case name == leaving:
+		return 4
+	case p.diverged(name):
+		return 3
+	case slices.Contains(p.st.ReplicationBrokenInstances, name):
+		return 2
+	case problem == api.ReasonServerDoesNotStart || p.cannotAcknowledge(i):
+		return 1
+	}
+	return 0
+}
+
+// cannotAcknowledge reports whether a server lacks the semi-sync plugin that the spec needs. A restart loads it.
+func (p *pass) cannotAcknowledge(i *Instance) bool {
+	return p.c.SemiSyncEnabled() && i.running() && i.Report.MySQL.SemiSync.ReplicaMissing
+}
+
 // standIns is how many of those who stay must be able to stand in for an instance that leaves: as many as acknowledge a commit,
 // and one where none need do that.
 func (p *pass) standIns(stay []string) int { return min(max(p.acknowledgements(), 1), len(stay)) }
@@ -61,9 +86,12 @@ func (p *pass) standIns(stay []string) int { return min(max(p.acknowledgements()
 func (p *pass) ready(name string, stay []string, need int, told bool) bool {
 	var cannot []string
 	for _, other := range stay {
-		if p.unfit(other) != "" {
+		switch {
+		case p.fenced(other):
+			cannot = append(cannot, fmt.Sprintf("%s is fenced (kubectl cnmsql fence off %s %s)", other, p.c.Name, other))
+		case p.unfit(other) != "":
 			cannot = append(cannot, fmt.Sprintf("%s could not take over (bring it back, or have it made anew: kubectl cnmsql reinit %s %s)", other, p.c.Name, other))
-		} else if !told && !p.closeBehind(other) {
+		case !told && !p.closeBehind(other):
 			cannot = append(cannot, other+" has still to receive what the primary had a while ago")
 		}
 	}

@@ -69,7 +69,6 @@ func TestWhoMayAloneHoldWhatWasAcknowledgedIsNotRemoved(t *testing.T) {
 		{"the other does not answer", func(w *world) { w.away(2, time.Hour) }, waits + "c1-2 could not take over (bring it back, or have it made anew: kubectl cnmsql reinit c1 c1-2)"},
 		{"it has no Pod", func(w *world) { w.lose(2) }, waits + "c1-2 could not take over"},
 		{"it is being cloned", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: protocol.StepCloning} }, waits + "c1-2 could not take over"},
-		{"it has diverged", func(w *world) { w.held(2, "1:1-100, 2:1", "") }, waits + "c1-2 could not take over"},
 		{"its receiver has stopped", func(w *world) { w.i(2).Report.MySQL.Replication.IORunning = false }, waits + "c1-2 could not take over"},
 		{"it is back, and has still to receive most of it", func(w *world) { w.held(2, "1:1-40", "1:41-60") }, waits + "c1-2 has still to receive what the primary had a while ago"},
 		{"nobody acknowledges, and the same holds", func(w *world) {

@@ -49,9 +49,9 @@ func (p *pass) scaleUp() {
 	}
 	for n, name := range p.st.InstanceNames {
 		// One that once was well and has failed since does not keep another from being made, unless it is the
-		// last: that a second would fail like it is too likely.
+		// last: that a second would fail like it is too likely. That does not apply to faults of its own data.
 		i := p.s.instance(name)
-		if last := n == len(p.st.InstanceNames)-1; last && !i.ready() {
+		if last := n == len(p.st.InstanceNames)-1; last && !i.ready() && !p.badData(name) {
 			return
 		}
 		if _, seen := p.st.GTIDExecutedByInstance[name]; !seen || i != nil && i.Report != nil && i.Report.Provision != nil {
@@ -60,6 +60,11 @@ func (p *pass) scaleUp() {
 	}
 	p.st.LatestGeneratedNode++
 	p.st.InstanceNames = append(slices.Clone(p.st.InstanceNames), p.c.InstanceName(p.st.LatestGeneratedNode))
+}
+
+// badData reports whether a replica has diverged or its replication has stopped, so that a fresh clone would do better.
+func (p *pass) badData(name string) bool {
+	return p.diverged(name) || slices.Contains(p.st.ReplicationBrokenInstances, name) && !p.unreached(p.s.instance(name))
 }
 
 func (p *pass) primaryWritable() bool {

@@ -114,7 +114,8 @@ func (p *pass) discardFirst(name string) {
 	} else if more := p.lastRecorded(name).Minus(p.lastSeen()); !i.running() && !more.IsEmpty() {
 		lost = fmt.Sprintf(", and with them what it was last seen to hold and the primary does not (%s)", more)
 	}
-	p.event(api.EventReinitialising, "%s is re-initialised as was asked for: its Pod and its volume claims are deleted%s; it is cloned anew from %s", name, lost, p.st.CurrentPrimary)
+	p.event(api.EventReinitialising, "%s is re-initialised as was asked for: its Pod and its volume claims are deleted%s; it is cloned anew from %s%s",
+		name, lost, p.st.CurrentPrimary, p.ackNote(name))
 	p.discard(i)
 }
 

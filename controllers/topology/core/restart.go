@@ -27,11 +27,12 @@ func (p *pass) toRestart(i *Instance) bool {
 func (p *pass) restartsLeft() []string {
 	left := slices.DeleteFunc(slices.Clone(p.st.InstanceNames), func(name string) bool { return !p.toRestart(p.s.instance(name)) })
 	turn := func(name string) int {
-		message, _ := trouble(p.s.instance(name))
+		i := p.s.instance(name)
+		message, _ := trouble(i)
 		switch {
 		case name == p.st.CurrentPrimary:
 			return 2
-		case message == "" && !p.unreached(p.s.instance(name)):
+		case message == "" && !p.unreached(i) && !p.cannotAcknowledge(i) && !p.heldBack(i):
 			return 1
 		}
 		return 0
@@ -60,10 +61,14 @@ func (p *pass) restartNext(i *Instance) string {
 	}
 	if p.handsOver(i) {
 		_, why := p.successor(ready)
+		if why != "" && p.bestReplica(ready) == "" {
+			// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.
+			why += " (repair a replica, or set spec.enableSwitchoverOnDrain to false to restart the primary in place, with downtime)"
+		}
 		return why
 	}
 	p.act(Action{Kind: DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "a person asked for a restart",
-		Done: done(api.EventRestarting, "the Pod %s is deleted and made again: a restart was asked for", i.Name)})
+		Done: done(api.EventRestarting, "the Pod %s is deleted and made again: a restart was asked for%s", i.Name, p.ackNote(i.Name))})
 	return ""
 }
 
@@ -88,14 +93,19 @@ func (p *pass) keptFromRestart(name string) string {
 // anotherIsNotReady keeps two from being away at once, and the primary from being without acknowledgements. One that no restart
 // mends is not waited for; one that does not start, or does not reach the primary, is: it may have been restarted into that.
 func anotherIsNotReady(p *pass, name string) string {
-	if p.unreached(p.s.instance(name)) {
+	this := p.s.instance(name)
+	problem, _ := trouble(this)
+	if p.unreached(this) || problem != "" && !this.running() {
+		// It serves nobody, and the others may be waiting for their own restart.
 		return ""
 	}
 	var away []string
 	for _, other := range p.st.InstanceNames {
 		i := p.s.instance(other)
-		well := p.serves(i) && i.Pod.Ready && (!p.c.SemiSyncEnabled() || i.Report.MySQL.SemiSync.ReplicaActive)
-		if other != name && other != p.st.CurrentPrimary && !well && (p.discards(other) || !p.unmended(other) || p.unreached(i)) {
+		if other == name || other == p.st.CurrentPrimary || p.covers(i, this) || p.awaitsNewSeries(i) {
+			continue
+		}
+		if p.discards(other) || !p.unmended(other) || p.unreached(i) {
 			away = append(away, other)
 		}
 	}
@@ -103,6 +113,21 @@ func anotherIsNotReady(p *pass, name string) string {
 		return ""
 	}
 	return strings.Join(away, ", ") + " is not back yet"
+}
+
+// covers reports whether a replica serves reads and acknowledges commits, as far as the restarted instance does.
+func (p *pass) covers(i, restarted *Instance) bool {
+	if !p.serves(i) {
+		return false
+	}
+	reads := i.Pod.Ready || p.heldBack(i) && p.heldBack(restarted)
+	acks := !p.c.SemiSyncEnabled() || i.Report.MySQL.SemiSync.ReplicaActive || p.cannotAcknowledge(i) && p.cannotAcknowledge(restarted)
+	return reads && acks
+}
+
+// awaitsNewSeries reports whether an instance cannot be cloned until the primary runs the MySQL series of the spec.
+func (p *pass) awaitsNewSeries(i *Instance) bool {
+	return i.dataGone() && otherSeries(p, "") != ""
 }
 
 // primaryRestarts moves the role away from a primary that is the last to be restarted.

@@ -32,12 +32,12 @@ var ReinitRules = []ReinitRule{
 	{"the primary is being changed", "It goes on by itself.", false, primaryChanges},
 	{"there is no primary, and none is about to come", "These may be the last data that there are. Bring a primary back, then ask again.", true, noSource},
 	{"the primary is not well", "It goes on by itself once the primary is writable and has room.", false, sourceNotWell},
-	{"the primary runs another series of MySQL than the image has", "Nothing can be cloned from it. Promote an instance that has been restarted with the new image, or set `imageName` back.", false, otherSeries},
+	{"the primary runs another series of MySQL than the image has", "Nothing can be cloned from it. Restart the Cluster so that the primary runs the new image, or set `imageName` back.", false, otherSeries},
 	{"it could not be made anew", "It goes on by itself once the specification, the credentials and the certificates are in order, and the API server would take its Pod.", false, notMakeable},
 	{"a Pod is being deleted in this very moment", "It goes on by itself: one thing at a time is taken away.", false, oneAtATime},
 	{"another has much to receive", "It goes on by itself. Until that one has what the primary had a while ago, this may be the only replica that holds it.", false, anotherCatchesUp},
 	{"it follows the primary, and another does not yet", "It goes on by itself once that one is back, so that not all are away at once. One that has diverged, is broken, fenced or in trouble is not waited for; and whoever does not follow the primary need not wait for others.", false, anotherIsAway},
-	{"commits need its acknowledgements", "Writes would stand still until it is back. Have another follow the primary first, for example by raising `spec.instances`, or lower `spec.minSyncReplicas`.", true, neededToAcknowledge},
+	{"commits need its acknowledgements", "Commits would block until it is back. First raise `spec.instances`, lower a `spec.minSyncReplicas` above 1, or disable `spec.mysql.semiSync`.", true, neededToAcknowledge},
 }
 
 func noSuchInstance(p *pass, name string) string {
@@ -134,8 +134,8 @@ func otherSeries(p *pass, _ string) string {
 	if unknown != nil || unread != nil || next.Version.ClonesFrom(now.Version) {
 		return ""
 	}
-	return fmt.Sprintf("MySQL %s of spec.imageName cannot be cloned from the primary %s, which runs %s: promote an instance that has been restarted with the new image, or set imageName back",
-		next.Version, p.st.CurrentPrimary, now.Version)
+	return fmt.Sprintf("MySQL %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or set imageName back",
+		next.Version, p.st.CurrentPrimary, now.Version, p.c.Name)
 }
 
 func notMakeable(p *pass, name string) string {
@@ -215,10 +215,11 @@ func neededToAcknowledge(p *pass, name string) string {
 			others++
 		}
 	}
-	if others >= p.acknowledgements() {
+	need := minAckers(p.c)
+	if others >= need {
 		return ""
 	}
-	return fmt.Sprintf("commits wait for %s, and without it %d instances are left to give them, so that writes would stand still: have another follow the primary first, for example by raising spec.instances", api.Acknowledgements(p.acknowledgements()), others)
+	return fmt.Sprintf("commits wait for %s, and without it %d instances are left to give them, so commits would block: first %s", api.Acknowledgements(need), others, ackRemedy(p.c))
 }
 
 // serves tells that an instance is a replica that follows the primary, however far behind, and is to go on with that.

@@ -233,9 +233,9 @@ func (p *pass) switchoverAsked() bool {
 	if to == "" || to == p.st.CurrentPrimary || p.pending() != nil {
 		return false
 	}
-	switch why := p.unfit(to); {
+	switch why := p.unfitTarget(to); {
 	case why == "":
-	case p.s.instance(to).settling(p.s.Now):
+	case p.s.instance(to).settling(p.s.Now) || p.awaitsProbe(to):
 		p.outcome(api.PhaseReady, api.ReasonHealthy, "%s is to be the primary, and more is known of it in a moment: %s", to, why)
 		p.recheck(time.Second)
 		return true

@@ -27,6 +27,7 @@ func (p *pass) award(e *election, best int) {
 			return
 		}
 	}
+	e.risk = Risk{UnreadAckers: p.unwitnessed(e, c), Unacknowledged: p.lapsed() && !p.isAuthor(c)}
 	e.winner, e.verdict, e.reason = c.name, p.merits(e, c), ""
 }
 
@@ -89,7 +90,7 @@ func (p *pass) merits(e *election, c *candidate) string {
 	if unread := p.unread(e); len(unread) > 0 {
 		text += "; not asked, because they do not answer: " + p.list(unread)
 	}
-	if p.lapsed() && !p.isAuthor(c) {
+	if e.risk.Unacknowledged {
 		text += fmt.Sprintf("; %s, so that what it answered in its last seconds may be lost", p.lapse())
 	}
 	switch {

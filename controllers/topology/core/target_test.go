@@ -1,0 +1,67 @@
+package core
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestASwitchoverTargetMustBeReady(t *testing.T) {
+	const refused, waits, starts = "refused", "waits", "starts"
+	for _, tc := range []struct {
+		name       string
+		change     func(*world)
+		want, says string
+	}{
+		{"behind maxReadyLag", func(w *world) { w.lag(2, time.Minute) }, refused, "c1-2 cannot become the primary: it is not Ready, because it is behind maxReadyLag (30s)"},
+		{"not Ready for another reason", func(w *world) { w.lag(2, time.Second) }, refused, "its Pod is not Ready"},
+		{"just started, and far behind", func(w *world) { w.lag(2, time.Hour).i(2).Report.Server.Since = now }, refused, "behind maxReadyLag"},
+		{"just started, and not probed yet", func(w *world) { w.lag(2, time.Second).i(2).Report.Server.Since = now }, waits, "its Pod is not Ready"},
+		{"the primary cannot write its heartbeat", func(w *world) {
+			w.lag(2, time.Minute).i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 60_000}
+		}, starts, "the primary moves"},
+		{"Ready", func(w *world) { w.lag(2, time.Second).i(2).Pod.Ready = true }, starts, "the primary moves"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			w := sound().readyWithin(30 * time.Second)
+			w.Cluster.Status.TargetPrimary, w.i(2).Pod.Ready = "c1-2", false
+			tc.change(w)
+			d := Decide(w.Snapshot)
+			got := waits
+			if d.Status.PrimaryTransition != nil {
+				got = starts
+			} else if d.Status.TargetPrimary == "c1-1" {
+				got = refused
+			}
+			told := slices.ContainsFunc(d.Events, func(e Event) bool { return e.Warning && e.Reason == api.EventSwitchoverRefused })
+			if got != tc.want || told != (got == refused) {
+				t.Errorf("it %s, want %s; events %q", got, tc.want, events(d))
+			}
+			if got != waits {
+				says(t, d, tc.says)
+			}
+		})
+	}
+}
+
+func TestAFailoverReportsItsRiskAsItsVerdictDoes(t *testing.T) {
+	semiSync := func() *world { return deadPrimary().acknowledged(1, api.DurabilityPreferred) }
+	for _, tc := range []struct {
+		world *world
+		risk  Risk
+		says  string
+	}{
+		{semiSync(), Risk{}, "it holds everything that is known of the primary"},
+		{semiSync().away(3, time.Hour), Risk{UnreadAckers: true}, "an acknowledged commit may exist only there"},
+		{semiSync().lapse(3, "1:1-100"), Risk{Unacknowledged: true}, "in its last seconds may be lost"},
+	} {
+		d := Decide(tc.world.Snapshot)
+		if d.Risk != tc.risk || d.Status.PrimaryTransition == nil {
+			t.Errorf("risk %+v, want %+v: %s", d.Risk, tc.risk, d.Status.PhaseReason)
+		}
+		says(t, d, tc.says)
+	}
+}
