@@ -33,13 +33,20 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 			return err
 		}
 	}
-	err := s.Execute(ctx, fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s REQUIRE SSL",
-		flavor.Quote(source.User), flavor.Quote(source.Host), source.Port, flavor.Quote(source.Password)))
+	statement := fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s REQUIRE SSL",
+		flavor.Quote(source.User), flavor.Quote(source.Host), source.Port, flavor.Quote(source.Password))
+	err := s.Execute(ctx, statement)
+	if number(err) == errCloneConfig {
+		if matchErr := s.matchCharsets(ctx, source); matchErr != nil {
+			return fmt.Errorf("cloning from %s: %w; %w", address, err, matchErr)
+		}
+		err = s.Execute(ctx, statement)
+	}
 	switch {
 	case err == nil, number(err) == errRestartFailed, ctx.Err() == nil && hungUp(err):
 		return nil
 	}
-	return fmt.Errorf("cloning from %s: %w", address, err)
+	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(err))
 }
 
 // hungUp tells whether the connection ended under the statement.

@@ -1,0 +1,67 @@
+package mysql
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"database/sql"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// errCloneConfig is ER_CLONE_CONFIG: a variable differs between donor and recipient. No data has been dropped yet.
+const errCloneConfig = 3868
+
+// matchCharsets gives this server the donor's values of the dynamic variables that CLONE requires to be equal. They
+// differ while a changed spec waits for the primary's restart, which in turn waits for this replica. They are only
+// defaults for new objects, and the restart that ends the clone restores the configured ones.
+func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
+	db, err := s.openDonor(donor)
+	if err != nil {
+		return fmt.Errorf("connecting to the donor: %w", err)
+	}
+	defer db.Close()
+	query, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	var collation, filesystem string
+	if err := db.QueryRowContext(query, "SELECT @@global.collation_server, @@global.character_set_filesystem").Scan(&collation, &filesystem); err != nil {
+		return fmt.Errorf("reading the donor's character sets: %w", err)
+	}
+	// The collation also sets character_set_server.
+	if err := s.short(ctx, "setting collation_server", flavor.SetGlobal("collation_server", flavor.Quote(collation))); err != nil {
+		return err
+	}
+	return s.short(ctx, "setting character_set_filesystem", flavor.SetGlobal("character_set_filesystem", flavor.Quote(filesystem)))
+}
+
+// openDonor connects as replication does: with the client certificate, and verifying the server's.
+func (s *Server) openDonor(donor Source) (*sql.DB, error) {
+	certificate, err := tls.LoadX509KeyPair(donor.Cert, donor.Key)
+	if err != nil {
+		return nil, err
+	}
+	ca, err := os.ReadFile(donor.CA)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(ca) {
+		return nil, fmt.Errorf("%s contains no certificate", donor.CA)
+	}
+	c := driver.NewConfig()
+	c.Net, c.Addr = "tcp", net.JoinHostPort(donor.Host, strconv.Itoa(int(donor.Port)))
+	c.User, c.Passwd = donor.User, donor.Password
+	c.Timeout, c.Logger = s.o.Timeout, &driver.NopLogger{}
+	c.TLS = &tls.Config{ServerName: donor.Host, RootCAs: roots, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
+	one, err := driver.NewConnector(c)
+	if err != nil {
+		return nil, err
+	}
+	return sql.OpenDB(one), nil
+}
