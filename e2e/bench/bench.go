@@ -93,7 +93,7 @@ func (b *bench) repeat(ctx context.Context, s *side, way string, table *table) e
 			return err
 		}
 		b.say("%-10s %-10s run %d: service %s, direct %s%s", way, s.name, n+1, serviceFigure(r), seconds(r.direct), lostFigure(r))
-		if r.direct > slowest.direct {
+		if max(r.direct, r.service) > max(slowest.direct, slowest.service) {
 			slowest = r
 		}
 	}

@@ -45,6 +45,12 @@ func (b *bench) deletePod(ctx context.Context, pod string) error {
 	return err
 }
 
+// forceDeletePod removes the Pod object at once. Its processes run on until the kubelet kills them.
+func (b *bench) forceDeletePod(ctx context.Context, pod string) error {
+	_, err := b.e.Kubectl(ctx, "-n", namespace, "delete", "pod", pod, "--force", "--grace-period=0", "--wait=false")
+	return err
+}
+
 // nodeOf is where a Pod runs.
 func (b *bench) nodeOf(ctx context.Context, pod string) (string, error) {
 	p := &corev1.Pod{}

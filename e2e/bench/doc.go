@@ -22,6 +22,7 @@
 //   - kill: SIGKILL to the primary's mysqld.
 //   - delete: of the primary's Pod, as kubectl does it. The script learns of it as
 //     of a kill, and its servers have no time to stop.
+//   - force: the same with --force --grace-period=0. Ours alone.
 //   - oom: the limit of the container's memory is lowered to what is in use, and
 //     more is asked for in it. The kernel then kills mysqld; where cgroup v2 is
 //     in use, everything in the container.
@@ -47,8 +48,8 @@
 //
 // With -results every result is added to a file, and the table has those of earlier
 // runs, too: so all can be measured a part at a time. With -trace it prints a
-// timeline of one run of each way on each side, the one in which no server wrote
-// for longest: what the API objects, the instance managers, the operator, the
+// timeline of one run of each way on each side, the one with the longest pause
+// by either figure: what the API objects, the instance managers, the operator, the
 // script and the writers showed, in milliseconds since the last write before the
 // pause. API changes have the time at which a watch told of them, log lines the
 // time in the line. To follow all that takes time of the machine, too: figures

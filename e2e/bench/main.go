@@ -29,7 +29,7 @@ type options struct {
 
 // What there is to choose from.
 var (
-	ways  = []string{"switchover", "kill", "delete", "oom", "container", "node", "cut"}
+	ways  = []string{"switchover", "kill", "delete", "force", "oom", "container", "node", "cut"}
 	sides = []string{product, "scripted", "gr", "gr-default"}
 )
 
@@ -38,7 +38,7 @@ func main() {
 	flag.StringVar(&o.archive, "archive", "bin/operator.tar", "the `file` with the operator's image")
 	flag.IntVar(&o.nodes, "nodes", 3, "how many nodes a lab gets that is made for this")
 	flag.IntVar(&o.runs, "runs", 10, "how often each way is measured")
-	flag.BoolVar(&o.trace, "trace", false, "print the timeline of the run of each way in which no server wrote for longest")
+	flag.BoolVar(&o.trace, "trace", false, "print the timeline of the run of each way with the longest write downtime")
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
 	chosenWays := flag.String("ways", strings.Join(ways, ","), "which `ways` to measure")
 	chosenSides := flag.String("sides", strings.Join(sides, ","), "which `sides` to measure")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
@@ -187,10 +188,18 @@ func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, 
 	return readOnly
 }
 
-// unrelieved tells that the role is moved to nobody: the Cluster is deleted, or hibernated.
+// unrelieved reports whether no switchover will come: the Cluster is deleted or hibernated, or a failover waits.
 func (s *Shutdown) unrelieved() bool {
 	c := s.o.Watcher.Cluster()
-	return s.o.Watcher.Deleted() || c != nil && c.Hibernated()
+	return s.o.Watcher.Deleted() || c != nil && (c.Hibernated() || failoverWaits(c))
+}
+
+// failoverWaits reports whether the operator has declared the primary failed and waits to replace it, as it does when
+// the Pod was force-deleted. It starts no switchover then, so a stopping primary that waited for one would keep its
+// lease until that expires.
+func failoverWaits(c *api.Cluster) bool {
+	ready := meta.FindStatusCondition(c.Status.Conditions, api.ConditionReady)
+	return c.Status.PrimaryFailingSince != nil && ready != nil && (ready.Reason == api.ReasonLeaseHeld || ready.Reason == api.ReasonPrimaryFailed)
 }
 
 // released tells that nobody has to wait for the lease of this Pod: it was given back, or it goes with its

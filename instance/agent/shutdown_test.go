@@ -488,3 +488,27 @@ func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
 		w.wantSteps("open writes", "demote", "stop")
 	})
 }
+
+// The Pod was force-deleted, and the operator never saw it terminating: it waits for the lease and starts no switchover.
+func TestAStoppingPrimaryReleasesTheLeaseThatAFailoverWaitsFor(t *testing.T) {
+	for _, reason := range []string{api.ReasonLeaseHeld, api.ReasonPrimaryFailed} {
+		bubble(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.primary()
+			w.start()
+			w.api.setPodStopping()
+			e := w.stop()
+			w.api.change(func(s *api.ClusterStatus) {
+				s.PrimaryFailingSince = new(metav1.NowMicro())
+				s.Conditions = []metav1.Condition{{Type: api.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}}
+			})
+			if d := e.took(); d > 500*time.Millisecond {
+				t.Errorf("%s: took %s, and the kubelet kills it after a second or two", reason, d)
+			}
+			w.wantSteps("open writes", "demote", "stop")
+			if a := w.api.annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.holder() != "" {
+				t.Errorf("%s: handoff %v, holder %q", reason, a, w.api.holder())
+			}
+		})
+	}
+}
