@@ -102,6 +102,15 @@ func peakMemory(pid int) float64 {
 	return kib / 1024
 }
 
+// processorTime is the CPU time that a process has used.
+func processorTime(t *testing.T, pid int) time.Duration {
+	t.Helper()
+	const wholeProcess = 2 // CPUCLOCK_SCHED, as clock_getcpuclockid uses it
+	var used unix.Timespec
+	check(t, unix.ClockGettime(int32(^pid<<3|wholeProcess), &used))
+	return time.Duration(used.Nano())
+}
+
 // child is what a backup or restore took. Memory is in MiB.
 type child struct {
 	total                time.Duration

@@ -26,6 +26,7 @@ import (
 const (
 	benchWriters = 16
 	benchRowSize = 1024
+	commitRounds = 6
 	benchAccount = "CREATE USER bench@localhost"
 	benchGrant   = "GRANT ALL ON *.* TO bench@localhost"
 )
@@ -52,7 +53,7 @@ func TestBenchmark(t *testing.T) {
 		t.Fatalf("SIZE must be at least 10MiB, such as 200MiB or 2GiB (%v)", err)
 	}
 	size := quantity.Value()
-	b := &bench{source: newSource(t, storetest.MinIO(t), benchParameters), table: tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0), transactions: 20_000, window: 20 * time.Second}
+	b := &bench{source: newSource(t, storetest.MinIO(t), benchParameters), table: tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0), transactions: 20_000, window: 5 * time.Second}
 	if size < 1<<30 {
 		b.transactions, b.window = 2000, 2*time.Second
 	}
@@ -200,22 +201,34 @@ func discard(t *testing.T, g *mysqltest.Server) {
 	check(t, os.RemoveAll(g.Layout.Data))
 }
 
-// compareCommitRate measures off, on, on, off, so that a drift of the machine cancels out.
+// compareCommitRate alternates windows in the order off, on, on, off. Single windows differ by more than the effect
+// that is measured, and the order cancels a drift of the machine.
 func (b *bench) compareCommitRate(t *testing.T) {
 	t.Helper()
 	measure := func(what string) float64 {
 		started := begin("commit rate %s archiving", what)
-		return b.transact(t, func(int64) bool { return time.Since(started) < b.window })
+		rate := b.transact(t, func(int64) bool { return time.Since(started) < b.window })
+		fmt.Fprintf(os.Stderr, "  %.0f tx/s\n", rate)
+		return rate
 	}
-	off := measure("without")
-	a := b.startArchiver(t)
-	a.awaitCovered(t)
-	on := measure("with") + measure("with")
-	a.awaitCovered(t)
-	memory := peakMemory(a.process.Pid())
-	a.stop(t)
-	off += measure("without")
-	b.row("commit rate", "tx/s", on/2, off/2, ">= 0.97", "archiving off")
+	measure("to warm up, without")
+	var off, on, memory float64
+	var busy time.Duration
+	for range commitRounds {
+		off += measure("without")
+		a := b.startArchiver(t)
+		a.awaitCovered(t)
+		before := processorTime(t, a.process.Pid())
+		on += measure("with") + measure("with")
+		busy += processorTime(t, a.process.Pid()) - before
+		a.awaitCovered(t)
+		memory = max(memory, peakMemory(a.process.Pid()))
+		a.stop(t)
+		off += measure("without")
+	}
+	const windows = 2 * commitRounds
+	b.row("commit rate", "tx/s", on/windows, off/windows, ">= 0.97", "archiving off")
+	b.row("  archiver CPU", "s", busy.Seconds(), windows*b.window.Seconds()*float64(runtime.NumCPU()), "", "all cores in that time")
 	b.row("archiver memory", "MiB", memory, 64, "<= 1", "its budget")
 }
 

@@ -3,7 +3,6 @@ package repository
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/store"
@@ -13,17 +12,13 @@ import (
 // maxStoredPart allows for incompressible data and the overhead of encryption.
 const maxStoredPart = archive.MaxPart + 1<<20
 
-// encoded recycles the buffers of parts that are being uploaded.
-var encoded = sync.Pool{New: func() any { return new([]byte) }}
-
 // PutPart compresses, encrypts and stores one part of a base backup. It replaces the part of an earlier attempt.
 func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain []byte) (archive.Part, error) {
 	if err := checkNames(backupID); err != nil {
 		return archive.Part{}, err
 	}
 	key := archive.PartKey(backupID, n)
-	buffer, _ := encoded.Get().(*[]byte)
-	stored, err := r.codec.Encode(*buffer, plain)
+	stored, err := r.codec.Encode(r.parts.get(), plain)
 	if err == nil {
 		err = r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true})
 	}
@@ -31,10 +26,8 @@ func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain 
 		// The buffer is not recycled: a failed request may still be reading it.
 		return archive.Part{}, fmt.Errorf("writing %s: %w", key, err)
 	}
-	part := describe(stored)
-	*buffer = stored
-	encoded.Put(buffer)
-	return part, nil
+	defer r.parts.put(stored)
+	return describe(stored), nil
 }
 
 // Part reads and verifies one part. The result reuses dst.
@@ -43,10 +36,11 @@ func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n in
 	if p.Size <= 0 || p.Size > maxStoredPart {
 		return nil, damaged(archive.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
 	}
-	stored, err := r.read(ctx, key, store.Range{Length: p.Size}, p.Size)
+	stored, err := r.read(ctx, r.parts.get(), key, store.Range{Length: p.Size}, p.Size)
 	if err != nil {
 		return nil, err
 	}
+	defer r.parts.put(stored)
 	return r.decode(dst, key, stored, p, archive.MaxPart)
 }
 

@@ -36,7 +36,7 @@ func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
 	if len(events) > archive.MaxChunk {
 		return Sealed{}, fmt.Errorf("a chunk holds at most %d bytes, not %d", archive.MaxChunk, len(events))
 	}
-	body, err := r.codec.Encode(nil, events)
+	body, err := r.codec.EncodeFast(nil, events)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk: %w", err)
 	}
@@ -70,7 +70,7 @@ func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) 
 func (r *Repository) header(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
 	key := archive.ChunkKey(w, n)
 	for _, limit := range []int64{usualHeader, maxHeader} {
-		start, err := r.read(ctx, key, store.Range{Length: limit}, limit)
+		start, err := r.read(ctx, nil, key, store.Range{Length: limit}, limit)
 		if err != nil {
 			return archive.Chunk{}, err
 		}

@@ -54,7 +54,7 @@ func unmarshal[D document](key string, line []byte) (D, error) {
 }
 
 func get[D document](ctx context.Context, r *Repository, key string) (D, error) {
-	line, err := r.read(ctx, key, store.Range{}, maxDocument)
+	line, err := r.read(ctx, nil, key, store.Range{}, maxDocument)
 	if err != nil {
 		var none D
 		return none, err

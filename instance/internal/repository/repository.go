@@ -19,6 +19,7 @@ type Repository struct {
 	store store.Store
 	codec *store.Codec
 	info  archive.Info
+	parts buffers
 }
 
 // Open returns the archive of a destination. It makes no request.
@@ -77,13 +78,13 @@ func (r *Repository) Init(ctx context.Context) error {
 func absent(err error) bool { return protocol.CauseOf(err) == protocol.CauseObjectMissing }
 
 // read returns at most limit bytes of an object, from its start.
-func (r *Repository) read(ctx context.Context, key string, part store.Range, limit int64) ([]byte, error) {
+func (r *Repository) read(ctx context.Context, dst []byte, key string, part store.Range, limit int64) ([]byte, error) {
 	body, err := r.store.Get(ctx, r.key(key), part)
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", key, err)
 	}
 	defer func() { _ = body.Close() }()
-	var data bytes.Buffer
+	data := bytes.NewBuffer(dst[:0])
 	data.Grow(int(part.Length) + bytes.MinRead)
 	if _, err := data.ReadFrom(io.LimitReader(body, limit)); err != nil {
 		return nil, fmt.Errorf("reading %s: %w", key, err)

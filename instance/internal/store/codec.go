@@ -25,9 +25,18 @@ const (
 )
 
 // Encoders and decoders work on the caller's goroutine, so a process holds only as many as it uses at once.
-var encoders, decoders sync.Pool
+var (
+	standard = compressor{level: zstd.SpeedDefault}
+	fast     = compressor{level: zstd.SpeedFastest}
+	decoders sync.Pool
+)
 
-// Codec compresses and encrypts objects. Its output is what "zstd -3 | age" writes, so those tools can read it. It is
+type compressor struct {
+	level    zstd.EncoderLevel
+	encoders sync.Pool
+}
+
+// Codec compresses and encrypts objects. Its output is what "zstd | age" writes, so those tools can read it. It is
 // safe for concurrent use.
 type Codec struct {
 	recipient  age.Recipient
@@ -71,25 +80,30 @@ func parseIdentity(line string) (age.Identity, age.Recipient) {
 }
 
 // Encode compresses, then encrypts. It appends to dst[:0], which must not overlap plain.
-func (c *Codec) Encode(dst, plain []byte) ([]byte, error) {
+func (c *Codec) Encode(dst, plain []byte) ([]byte, error) { return c.encode(&standard, dst, plain) }
+
+// EncodeFast is Encode at zstd's level 1, for a process that shares its processors with a primary.
+func (c *Codec) EncodeFast(dst, plain []byte) ([]byte, error) { return c.encode(&fast, dst, plain) }
+
+func (c *Codec) encode(z *compressor, dst, plain []byte) ([]byte, error) {
 	out := &output{data: slices.Grow(dst[:0], len(plain)/4), bound: len(plain) + len(plain)/1024 + 4096}
 	if c.recipient == nil {
-		err := compress(out, plain)
+		err := z.compress(out, plain)
 		return out.data, err
 	}
 	w, err := age.Encrypt(out, c.recipient)
 	if err != nil {
 		return nil, fmt.Errorf("encrypting: %w", err)
 	}
-	err = errors.Join(compress(w, plain), w.Close())
+	err = errors.Join(z.compress(w, plain), w.Close())
 	return out.data, err
 }
 
-func compress(w io.Writer, plain []byte) error {
-	e, ok := encoders.Get().(*zstd.Encoder)
+func (z *compressor) compress(w io.Writer, plain []byte) error {
+	e, ok := z.encoders.Get().(*zstd.Encoder)
 	if !ok {
 		var err error
-		e, err = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedDefault), zstd.WithEncoderConcurrency(1),
+		e, err = zstd.NewWriter(nil, zstd.WithEncoderLevel(z.level), zstd.WithEncoderConcurrency(1),
 			zstd.WithWindowSize(window), zstd.WithZeroFrames(true))
 		if err != nil {
 			return fmt.Errorf("compressing: %w", err)
@@ -101,7 +115,7 @@ func compress(w io.Writer, plain []byte) error {
 		return fmt.Errorf("compressing: %w", err)
 	}
 	e.Reset(nil) // or the pool would keep the output alive
-	encoders.Put(e)
+	z.encoders.Put(e)
 	return nil
 }
 
