@@ -18,7 +18,7 @@ import (
 // containerPaths are where the Pod mounts things.
 func containerPaths() manager.Paths {
 	return manager.Paths{
-		Data: "/var/lib/mysql", Binlog: "/var/lib/mysql-binlog", Run: "/run/cnmsql", Tmp: "/tmp",
+		Data: "/var/lib/mysql", Binlog: "/var/lib/mysql-binlog", Run: "/run/cnmsql",
 		ServerTLS: "/etc/cnmsql/server-tls", MySQLTLS: "/etc/cnmsql/mysql-tls", Replication: "/etc/cnmsql/replication-tls",
 		Trust: "/etc/cnmsql/trust", Credentials: "/etc/cnmsql/credentials", Store: protocol.StoreDir,
 	}

@@ -65,7 +65,7 @@ func mysqldIn(root string) func(args ...string) mysqld.Command {
 func jobOptions(dir string) job.Options {
 	return job.Options{
 		Mysqld: mysqldIn(os.Getenv(mysqltest.RootVariable)), Reaper: mysqltest.Reaper(), Address: "127.0.0.1:0",
-		JobFile: filepath.Join(dir, "job.json"), ResultFile: filepath.Join(dir, "result"), ScratchDir: dir, RunDir: dir, TmpDir: dir,
+		JobFile: filepath.Join(dir, "job.json"), ResultFile: filepath.Join(dir, "result"), ScratchDir: dir, RunDir: dir,
 	}
 }
 

@@ -37,7 +37,8 @@ type Options struct {
 	Reaper *mysqld.Reaper
 	// JobFile holds the protocol.Job, ResultFile takes the protocol.JobResult.
 	JobFile, ResultFile string
-	// ScratchDir takes the data, RunDir the socket and the option file, TmpDir the server's temporary files.
+	// ScratchDir takes the data, RunDir the socket and the option file, TmpDir the server's temporary files
+	// (default: a directory in ScratchDir).
 	ScratchDir, RunDir, TmpDir string
 	// Address is where progress is served.
 	Address string
@@ -87,7 +88,7 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 	}
 	scratch := isolated.Scratch{
 		Reaper: o.Reaper, Mysqld: o.Mysqld, Log: o.Log.WithName("mysqld"),
-		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: cmp.Or(o.TmpDir, "/tmp"),
+		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
 	}
 	if scratch.Reaper == nil {
 		scratch.Reaper = mysqld.NewReaper(o.Log)

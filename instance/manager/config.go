@@ -37,7 +37,7 @@ type Config struct {
 type Paths struct {
 	// Data is the data volume, Binlog the second one, which exists only where it is mounted.
 	Data, Binlog string
-	// Run is for the socket and my.cnf, Tmp for the server's temporary files.
+	// Run is for the socket and my.cnf. Tmp is the server's tmpdir; if empty, that is on the data volume.
 	Run, Tmp string
 	// ServerTLS holds the manager's tls.crt, tls.key and ca.crt, MySQLTLS the server's tls.crt and tls.key and Replication those
 	// by which it logs in as a replica; Trust holds authorities, Credentials a directory for each account.

@@ -66,6 +66,9 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 	if err := forgetSocket(c.Paths.socket()); err != nil {
 		return command, err
 	}
+	if err := c.Paths.resetTmpDir(); err != nil {
+		return command, err
+	}
 	before, err := os.ReadFile(c.file())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return command, fmt.Errorf("configuring the server: %w", err)
@@ -297,7 +300,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 		Server: server, InstanceName: c.Instance, ServerID: api.ServerID(ordinal),
 		ReportHost: cluster.InstanceHost(c.Instance), Port: api.PortMySQL,
 		DataDir: layout.Data, BinlogDir: layout.Binlog, SocketPath: c.Paths.socket(),
-		PidFile: filepath.Join(c.Paths.Run, "mysqld.pid"), TmpDir: c.Paths.Tmp,
+		PidFile: filepath.Join(c.Paths.Run, "mysqld.pid"), TmpDir: c.Paths.tmpDir(),
 		TLS: mycnf.TLS{
 			CA:   c.Paths.trusted(agent.TrustedClients),
 			Cert: filepath.Join(c.Paths.MySQLTLS, "tls.crt"),

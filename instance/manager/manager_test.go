@@ -111,11 +111,11 @@ func (c *cluster) start(n int) *member {
 	name, address := fmt.Sprintf("c-%d", n), address(c.number, n)
 	dir := filepath.Join(c.dir, name)
 	p := Paths{
-		Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "none"), Run: filepath.Join(dir, "run"), Tmp: filepath.Join(dir, "tmp"),
+		Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "none"), Run: filepath.Join(dir, "run"),
 		ServerTLS: filepath.Join(dir, "tls"), MySQLTLS: filepath.Join(dir, "tls"), Replication: filepath.Join(dir, "replication"),
 		Trust: filepath.Join(dir, "trust"), Credentials: filepath.Join(dir, "credentials"), Store: filepath.Join(c.dir, "secret"),
 	}
-	for _, d := range []string{p.Data, p.Run, p.Tmp} {
+	for _, d := range []string{p.Data, p.Run} {
 		c.must(os.MkdirAll(d, 0o755))
 	}
 	c.issue(p.ServerTLS, name, name, name+"."+c.namespace()+".svc", "localhost")

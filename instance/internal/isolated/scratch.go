@@ -1,6 +1,7 @@
 package isolated
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -35,7 +36,8 @@ type Scratch struct {
 	Reaper *mysqld.Reaper
 	// Mysqld is the server's program with these arguments.
 	Mysqld func(args ...string) mysqld.Command
-	// Dir is the scratch volume, RunDir takes the socket and the option file, TmpDir the server's temporary files.
+	// Dir is the scratch volume, RunDir takes the socket and the option file, TmpDir the server's temporary files
+	// (default: on the scratch volume, since replaying an ALTER TABLE may need as much space as the table).
 	Dir, RunDir, TmpDir string
 	Log                 logr.Logger
 }
@@ -61,14 +63,15 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	if err := os.RemoveAll(dir); err != nil {
 		return Workspace{}, fmt.Errorf("emptying the scratch volume: %w", err)
 	}
-	for _, d := range []string{w.DataDir, w.LogDir} {
+	tmp := cmp.Or(s.TmpDir, filepath.Join(dir, "tmp"))
+	for _, d := range []string{w.DataDir, w.LogDir, tmp} {
 		if err := os.MkdirAll(d, 0o750); err != nil {
 			return Workspace{}, fmt.Errorf("preparing the scratch volume: %w", err)
 		}
 	}
 	in := mycnf.Input{
 		Server: server, InstanceName: "a Job", ServerID: 1, ReportHost: "localhost", Port: 3306,
-		DataDir: w.DataDir, BinlogDir: w.LogDir, TmpDir: s.TmpDir,
+		DataDir: w.DataDir, BinlogDir: w.LogDir, TmpDir: tmp,
 		SocketPath: filepath.Join(s.RunDir, "mysql.sock"), PidFile: filepath.Join(s.RunDir, "mysqld.pid"),
 		SemiSync:   mycnf.SemiSync{TimeoutMillis: 1, WaitForReplicaCount: 1},
 		Parameters: settings.Parameters, AdditionalFiles: settings.AdditionalFiles,
