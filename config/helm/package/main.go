@@ -5,8 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"log"
 	"os"
 	"strings"
 
@@ -21,7 +19,6 @@ func main() {
 	image := flag.String("image", "", "`image` of the operator, with its tag")
 	out := flag.String("out", ".", "`folder` for the archive")
 	flag.Parse()
-	log.SetOutput(io.Discard) // Helm tells of each link from the chart into config
 	if err := run(flag.Arg(0), *version, *image, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "package:", err)
 		os.Exit(1)

@@ -1,1 +1,25 @@
-../../../rbac/cluster_editor_role.yaml
+# For people: whoever may edit a namespace may edit its Clusters, and ask for a switchover (which is a write to the status).
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-editor
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+- apiGroups: [mysql.cnmsql.co]
+  resources: [clusters]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [clusters/scale]
+  verbs: [get, patch, update]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [clusters/status]
+  verbs: [get, patch, update]
+# Whoever can create a Backup can copy a Cluster's data to a store of their choice.
+- apiGroups: [mysql.cnmsql.co]
+  resources: [backups, scheduledbackups]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [backups/status, scheduledbackups/status]
+  verbs: [get]

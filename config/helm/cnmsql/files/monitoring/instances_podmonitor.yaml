@@ -1,0 +1,22 @@
+# Every instance of every Cluster, in all namespaces. The labels namespace, cluster and instance are those that the
+# operator's metrics have, too: alerts and dashboard join by them.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: instances
+spec:
+  namespaceSelector:
+    any: true
+  selector:
+    matchExpressions:
+    - {key: mysql.cnmsql.co/cluster, operator: Exists}
+    - {key: mysql.cnmsql.co/instance, operator: Exists}
+  podMetricsEndpoints:
+  - port: metrics
+    path: /metrics
+    interval: 30s
+    scrapeTimeout: 10s
+    relabelings:
+    - {targetLabel: job, replacement: cnmsql-instance}
+    - {sourceLabels: [__meta_kubernetes_pod_label_mysql_cnmsql_co_cluster], targetLabel: cluster}
+    - {sourceLabels: [__meta_kubernetes_pod_label_mysql_cnmsql_co_instance], targetLabel: instance}
