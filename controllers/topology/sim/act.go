@@ -86,7 +86,7 @@ func (o *operator) commit(read *stored, d *core.Decision) {
 		if w.rules.CommitBlindly {
 			from = w.api.cluster
 		}
-		w.led.looked = looked
+		w.led.looked, w.led.writtenRisk = looked, d.Risk
 		_, stored = w.api.putCluster(from, &d.Status, "operator")
 		return true
 	}, func(ok bool) {

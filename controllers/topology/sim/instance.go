@@ -379,7 +379,7 @@ func (m *manager) shutdown() {
 		wait = min(wait, pace.Unannounced)
 	}
 	m.until(m.now()+wait, func() bool {
-		return m.srv().full || m.cluster != nil && m.cluster.c.Hibernated() || !m.mayWrite() && !m.keeper.state.Mine()
+		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.keeper.state.Mine()
 	}, func() {
 		m.stepDownDue = true
 		m.wake()

@@ -3,12 +3,10 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/instance/gtid"
 )
 
 // Violation is an invariant that did not hold, and where.
@@ -169,7 +167,7 @@ func (w *World) logged(n int, id txn) {
 func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
-		w.led.givenUp, w.led.decided = w.away(b), w.led.looked
+		w.led.givenUp, w.led.decided, w.led.risk = w.away(b), w.led.looked, w.led.writtenRisk
 	}
 	w.removed(a, b)
 	w.published(a, b)
@@ -300,215 +298,4 @@ func (w *World) podWritten(n int, before, after *podObject) {
 	case w.led.openedIn[n] != st.CurrentPrimaryGeneration:
 		w.violate("I5", "%s is given the primary's label and was never writable in generation %d", name(n), st.CurrentPrimaryGeneration)
 	}
-}
-
-// strikeOut takes out of the ledger what may be missing from an instance that was promoted, and the election said so.
-func (w *World) strikeOut(st *api.ClusterStatus, before int, held *content) {
-	// What the primary answered alone in its last seconds, nobody can have known of.
-	late := w.led.alone.minus(&w.led.acked)
-	late = late.minus(held)
-	w.led.alone = w.led.alone.minus(&late)
-	lost := content{}
-	if w.warned(st, "an acknowledged commit may exist only there") {
-		lost = w.forgiven(before, held)
-	}
-	if w.warned(st, "in its last seconds may be lost") {
-		lost = lost.plus(w.led.alone.minus(held))
-	}
-	w.letGo += lost.count()
-	w.led.acked, w.led.alone = w.led.acked.minus(&lost), w.led.alone.minus(&lost)
-}
-
-// warned tells that the election of the transition that has just been completed says that something may be lost.
-func (w *World) warned(st *api.ClusterStatus, how string) bool {
-	t := st.PrimaryTransition
-	return w.cfg.Preferred && t != nil && t.Kind == api.TransitionFailover && st.LastElection != nil && strings.Contains(st.LastElection.Verdict, how)
-}
-
-// expectedFor is for how long those are to be waited for who were lost with the primary: a little less than what is
-// documented, since clocks differ.
-const expectedFor = 40 * time.Second
-
-// away are the instances that need not be waited for: they have not been there for long, or will not come by themselves; all of
-// them once the election has waited.
-func (w *World) away(st *api.ClusterStatus) (all [MaxInstances]bool) {
-	e := st.LastElection
-	late := e != nil && e.WaitingSince != nil && w.date(w.op.p).Sub(e.WaitingSince.Time) >= expectedFor
-	for n := range w.inst {
-		all[n] = !w.member(n) || late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n)) || slices.Contains(st.DivergedInstances, name(n))
-	}
-	return all
-}
-
-// forgiven is what was acknowledged and may be missing from the next primary: nobody but the primary before it holds it, and
-// those that were rightly given up.
-func (w *World) forgiven(before int, held *content) content {
-	lost := w.led.acked.minus(held)
-	for n, i := range w.inst {
-		if n != before && !w.led.givenUp[n] {
-			theirs := i.srv.contents()
-			lost = lost.minus(&theirs)
-		}
-	}
-	return lost
-}
-
-func (c *content) list() []txn {
-	var all []txn
-	for t := range maxTxns {
-		if c.has(txn(t)) { // #nosec G115 -- below 256
-			all = append(all, txn(t)) // #nosec G115 -- below 256
-		}
-	}
-	return all
-}
-
-// lacks says what of progress is missing, after all faults have been repaired; empty when nothing is.
-//
-// I7: with everything in order again, a writable primary that clients are led to comes in bounded time, and
-// says so if it waits for a person.
-func (w *World) lacks() string {
-	st := &w.api.cluster.c.Status
-	n := ordinal(st.CurrentPrimary)
-	s := w.inst[n].srv
-	pod := w.api.pods[n]
-	switch {
-	case !s.accepting():
-		return name(n) + " is the current primary and not writable"
-	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
-		return name(n) + " is writable and its Pod does not carry the primary's label"
-	case w.net.podOnly[n] > 0 && !w.net.both(n, (n+1)%len(w.inst)):
-		return name(n) + " is writable and reaches nobody, nor does anybody reach it"
-	case !pod.ready:
-		return name(n) + " is writable and its Pod is not Ready, so that no client is led there"
-	case st.PrimaryTransition != nil && st.PrimaryTransition.Generation == st.CurrentPrimaryGeneration+1:
-		return "a transition is pending: " + transition(st)
-	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed():
-		return "no transaction was acknowledged although enough replicas could"
-	case w.undrained(n):
-		return name(n) + " has the role on a cordoned node, and another could take it"
-	case w.removable(n):
-		return fmt.Sprintf("%v are there although a person wants %d instances, and others can stand in for the last", st.InstanceNames, w.api.cluster.c.Spec.Instances)
-	}
-	for i, p := range w.api.pods {
-		if p != nil && i != n && p.role == api.RolePrimary {
-			return name(i) + " carries the primary's label"
-		}
-	}
-	return ""
-}
-
-// needed is how many replicas must be there so that commits go on.
-func (w *World) needed() int {
-	switch {
-	case ackTimeout(w.api.cluster.c) < patience/2:
-		return 0
-	case w.cfg.Preferred && w.net.both(w.net.operator, w.primaryNow()):
-		return min(w.cfg.SemiSync, 1)
-	}
-	return w.cfg.SemiSync
-}
-
-// undrained tells that the primary is on a node that takes no more Pods, and another instance could take the role.
-func (w *World) undrained(primary int) bool {
-	if !w.nodes[primary].cordoned || w.api.cluster.c.Status.Failback != nil {
-		return false
-	}
-	for n, p := range w.api.pods {
-		if n != primary && p != nil && p.ready && w.isClean(n) && !w.cutOff(n) && !w.refuses(n) && !w.nodes[n].cordoned {
-			return true
-		}
-	}
-	return false
-}
-
-// lost counts the machines that do not come back, and those of which a cut that lasts keeps what they hold from being known.
-func (w *World) lost() int {
-	n := 0
-	for i := range w.inst {
-		if (w.nodes[i].lost || w.unreadable(i)) && w.member(i) {
-			n++
-		}
-	}
-	return n
-}
-
-// clean counts the replicas that hold nothing errant and can know whom to follow.
-func (w *World) clean(primary int) int {
-	n := 0
-	for i := range w.inst {
-		if i != primary && w.isClean(i) {
-			n++
-		}
-	}
-	return n
-}
-
-func (w *World) isClean(i int) bool {
-	if w.replays != nil && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i)) {
-		// It had them of a replica, while they waited on the primary for acknowledgements. Nobody can know that of what another
-		// server is the author of, and it has to be made anew.
-		return false
-	}
-	held := w.inst[i].srv.contents()
-	errant := held.minus(&w.led.lineage)
-	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i)
-}
-
-// removable tells that there is an instance more than a person wants, and that enough of the others are well. While one is cut
-// off, nobody need leave: who cannot be read may hold the most.
-func (w *World) removable(primary int) bool {
-	if c := w.api.cluster.c; len(c.Status.InstanceNames) <= int(c.Spec.Instances) {
-		return false
-	}
-	for n := range w.inst {
-		if w.member(n) && w.cutOff(n) {
-			return false
-		}
-	}
-	newest := len(w.inst) - 1
-	for newest == primary || !w.member(newest) {
-		newest--
-	}
-	left := w.clean(primary)
-	if w.isClean(newest) {
-		left--
-	}
-	return left >= max(w.cfg.SemiSync, 1)
-}
-
-// excused tells that nobody may be promoted and nobody may resume, so that a person has to decide: every
-// instance that is left and reached lacks something that was acknowledged, or that one holds which is cut off or may not be
-// promoted, or holds something that no primary had; or the primary is lost together with as many others as acknowledge a commit,
-// and durability is required; or such an instance is waited for for ten minutes, since its machine may still boot.
-func (w *World) excused() bool {
-	if e := w.api.cluster.c.Status.LastElection; e != nil && e.Winner == "" && w.lost() > 1 && strings.Contains(e.Verdict, "whose machine is back") {
-		return true
-	}
-	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
-		return true
-	}
-	kept := w.keptBack()
-	for n, i := range w.inst {
-		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank {
-			continue
-		}
-		held := i.srv.contents()
-		lost, errant, behind := w.led.acked.minus(&held), held.minus(&w.led.lineage), kept.minus(&held)
-		if errant.empty() && behind.empty() && (lost.empty() || w.cfg.SemiSync == 0) && !w.lacksLapse(i.srv) {
-			return false
-		}
-	}
-	return true
-}
-
-// lacksLapse tells that a server lacks some of what the status has of a primary that went on without acknowledgements, where
-// nobody may be promoted who does.
-func (w *World) lacksLapse(s *server) bool {
-	st := &w.api.cluster.c.Status
-	if w.cfg.Preferred || !lapsed(st) {
-		return false
-	}
-	seen, err := gtid.Parse(st.SemiSync.Lapse.Executed)
-	return err != nil || st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || !w.sets.of(s.held()).Contains(seen)
 }

@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/core"
+)
 
 // ledger is what clients did and were told.
 type ledger struct {
@@ -26,6 +30,8 @@ type ledger struct {
 	// began to look for the status that it wrote last, decided when for the present transition.
 	strays          [maxTxns]time.Duration
 	looked, decided time.Duration
+	// writtenRisk is the risk of the decision that an operator wrote last, risk that of the present transition.
+	writtenRisk, risk core.Risk
 }
 
 func (l *ledger) init(*World) {

@@ -191,7 +191,8 @@ func leaveAtOnce(r *Rules) {
 		if newest > 0 && names[newest] == d.Status.CurrentPrimary {
 			newest--
 		}
-		if !d.Refresh && len(names) > int(s.Cluster.Spec.Instances) && d.Rule == "the primary is healthy" {
+		healthy := d.Status.PrimaryHealthySince != nil && d.Status.PrimaryFailingSince == nil && d.Status.PendingTransition() == nil
+		if !d.Refresh && len(names) > int(s.Cluster.Spec.Instances) && healthy {
 			d.Status.InstanceNames, d.Status.LeavingInstance = slices.Delete(slices.Clone(names), newest, newest+1), ""
 		}
 		return d

@@ -124,7 +124,7 @@ var vouchedAndLost = []Fault{
 var madeUnseen = []Fault{
 	{Kind: StaleInstance, A: 0, At: time.Second, For: 2 * time.Minute}, {Kind: StaleInstance, A: 1, At: time.Second, For: 2 * time.Minute},
 	{Kind: ScaleUp, At: 2 * time.Second},
-	{Kind: CutInstances, A: 0, B: 2, At: 14 * time.Second, For: 2 * time.Minute}, {Kind: KillServer, A: 2, At: 15 * time.Second},
+	{Kind: CutInstances, A: 0, B: 2, At: 14 * time.Second, For: 2 * time.Minute},
 	{Kind: HidePod, A: 0, At: 16 * time.Second, For: 2 * time.Minute}, {Kind: HidePod, A: 1, At: 16 * time.Second, For: 2 * time.Minute},
 	// This does nothing, and keeps the others from being repaired.
 	{Kind: CancelAsked, At: 90 * time.Second},

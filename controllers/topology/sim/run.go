@@ -108,17 +108,32 @@ func (w *World) repair(repairs map[int]func(), n int, f Fault) {
 
 // recover goes on until clients can write again, or long enough to know that they cannot, and tells whether they can.
 func (w *World) recover(end time.Duration) bool {
-	for at := end; w.violation == nil && at < end+patience; at += 500 * time.Millisecond {
-		for w.violation == nil && w.step(at) {
-		}
-		if w.violation != nil || w.lacks() == "" {
-			return w.violation == nil
+	limit := patience
+	if w.recoverBetween(end, end+limit) {
+		return true
+	}
+	if w.violation == nil && !w.excused() && w.mayAwaitBoot() {
+		limit += bootWait
+		if w.recoverBetween(end+patience, end+limit) {
+			return true
 		}
 	}
 	if w.violation != nil || w.excused() {
 		return false
 	}
-	w.violate("I7", "%s after everything was repaired: %s; status: %s: %s", patience, w.lacks(), w.api.cluster.c.Status.Phase, w.api.cluster.c.Status.PhaseReason)
+	w.violate("I7", "%s after everything was repaired: %s; status: %s: %s", limit, w.lacks(), w.api.cluster.c.Status.Phase, w.api.cluster.c.Status.PhaseReason)
+	return false
+}
+
+// recoverBetween runs the world over a span of its time, and reports whether clients could write again in it.
+func (w *World) recoverBetween(from, to time.Duration) bool {
+	for at := from; w.violation == nil && at < to; at += 500 * time.Millisecond {
+		for w.violation == nil && w.step(at) {
+		}
+		if w.violation == nil && w.lacks() == "" {
+			return true
+		}
+	}
 	return false
 }
 

@@ -228,7 +228,7 @@ func (s *server) boot(ready func()) {
 	s.io, s.sql, s.sourceOn, s.replicaOn = false, false, false, false
 	s.waitFor, s.timeout, s.lapsed = 1, time.Duration(api.DefaultSemiSyncTimeout)*time.Millisecond, false
 	s.bare = s.w.nodes[s.n].unplugged
-	s.ioErrno = 0
+	s.ioErrno, s.heard = 0, -1
 	s.acked, s.outsider, s.outside = [MaxInstances]int{}, false, 0
 	s.w.after(s.p, s.w.between(500*time.Millisecond, 2*time.Second), func() {
 		s.ready, s.readySince = true, s.w.date(s.p)

@@ -1,0 +1,73 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+)
+
+// strikeOut takes out of the ledger what may be missing from an instance that was promoted, and the election said so.
+func (w *World) strikeOut(st *api.ClusterStatus, before int, held *content) {
+	// What the primary answered alone in its last seconds, nobody can have known of.
+	late := w.led.alone.minus(&w.led.acked)
+	late = late.minus(held)
+	w.led.alone = w.led.alone.minus(&late)
+	lost := content{}
+	risk := w.reportedRisk(st)
+	if risk.UnreadAckers {
+		lost = w.forgiven(before, held)
+	}
+	if risk.Unacknowledged {
+		lost = lost.plus(w.led.alone.minus(held))
+	}
+	w.letGo += lost.count()
+	w.led.acked, w.led.alone = w.led.acked.minus(&lost), w.led.alone.minus(&lost)
+}
+
+// reportedRisk is the loss that the election of the transition just completed reported, where the spec allows any.
+func (w *World) reportedRisk(st *api.ClusterStatus) core.Risk {
+	if t := st.PrimaryTransition; !w.cfg.Preferred || t == nil || t.Kind != api.TransitionFailover {
+		return core.Risk{}
+	}
+	return w.led.risk
+}
+
+// expectedFor is for how long those are to be waited for who were lost with the primary: a little less than what is
+// documented, since clocks differ.
+const expectedFor = 40 * time.Second
+
+// away are the instances that need not be waited for: they have not been there for long, or will not come by themselves; all of
+// them once the election has waited.
+func (w *World) away(st *api.ClusterStatus) (all [MaxInstances]bool) {
+	e := st.LastElection
+	late := e != nil && e.WaitingSince != nil && w.date(w.op.p).Sub(e.WaitingSince.Time) >= expectedFor
+	for n := range w.inst {
+		all[n] = !w.member(n) || late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n)) || slices.Contains(st.DivergedInstances, name(n))
+	}
+	return all
+}
+
+// forgiven is what was acknowledged and may be missing from the next primary: nobody but the primary before it holds it, and
+// those that were rightly given up.
+func (w *World) forgiven(before int, held *content) content {
+	lost := w.led.acked.minus(held)
+	for n, i := range w.inst {
+		if n != before && !w.led.givenUp[n] {
+			theirs := i.srv.contents()
+			lost = lost.minus(&theirs)
+		}
+	}
+	return lost
+}
+
+func (c *content) list() []txn {
+	var all []txn
+	for t := range maxTxns {
+		if c.has(txn(t)) { // #nosec G115 -- below 256
+			all = append(all, txn(t)) // #nosec G115 -- below 256
+		}
+	}
+	return all
+}

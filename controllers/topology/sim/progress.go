@@ -1,0 +1,181 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// lacks says what of progress is missing, after all faults have been repaired; empty when nothing is.
+//
+// I7: with everything in order again, a writable primary that clients are led to comes in bounded time, and
+// says so if it waits for a person.
+func (w *World) lacks() string {
+	st := &w.api.cluster.c.Status
+	n := ordinal(st.CurrentPrimary)
+	s := w.inst[n].srv
+	pod := w.api.pods[n]
+	switch {
+	case !s.accepting():
+		return name(n) + " is the current primary and not writable"
+	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
+		return name(n) + " is writable and its Pod does not carry the primary's label"
+	case w.net.podOnly[n] > 0 && !w.net.both(n, (n+1)%len(w.inst)):
+		return name(n) + " is writable and reaches nobody, nor does anybody reach it"
+	case !pod.ready:
+		return name(n) + " is writable and its Pod is not Ready, so that no client is led there"
+	case st.PrimaryTransition != nil && st.PrimaryTransition.Generation == st.CurrentPrimaryGeneration+1:
+		return "a transition is pending: " + transition(st)
+	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed():
+		return "no transaction was acknowledged although enough replicas could"
+	case w.undrained(n):
+		return name(n) + " has the role on a cordoned node, and another could take it"
+	case w.removable(n):
+		return fmt.Sprintf("%v are there although a person wants %d instances, and others can stand in for the last", st.InstanceNames, w.api.cluster.c.Spec.Instances)
+	}
+	for i, p := range w.api.pods {
+		if p != nil && i != n && p.role == api.RolePrimary {
+			return name(i) + " carries the primary's label"
+		}
+	}
+	return ""
+}
+
+// needed is how many replicas must be there so that commits go on.
+func (w *World) needed() int {
+	switch {
+	case ackTimeout(w.api.cluster.c) < patience/2:
+		return 0
+	case w.cfg.Preferred && w.net.both(w.net.operator, w.primaryNow()):
+		return min(w.cfg.SemiSync, 1)
+	}
+	return w.cfg.SemiSync
+}
+
+// undrained tells that the primary is on a node that takes no more Pods, and another instance could take the role.
+func (w *World) undrained(primary int) bool {
+	if !w.nodes[primary].cordoned || w.api.cluster.c.Status.Failback != nil {
+		return false
+	}
+	for n, p := range w.api.pods {
+		if n != primary && p != nil && p.ready && w.isClean(n) && !w.cutOff(n) && !w.refuses(n) && !w.nodes[n].cordoned {
+			return true
+		}
+	}
+	return false
+}
+
+// lost counts the machines that do not come back, and those of which a cut that lasts keeps what they hold from being known.
+func (w *World) lost() int {
+	n := 0
+	for i := range w.inst {
+		if (w.nodes[i].lost || w.unreadable(i)) && w.member(i) {
+			n++
+		}
+	}
+	return n
+}
+
+// clean counts the replicas that hold nothing errant and can know whom to follow.
+func (w *World) clean(primary int) int {
+	n := 0
+	for i := range w.inst {
+		if i != primary && w.isClean(i) {
+			n++
+		}
+	}
+	return n
+}
+
+func (w *World) isClean(i int) bool {
+	if w.replays != nil && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i)) {
+		// It had them of a replica, while they waited on the primary for acknowledgements. Nobody can know that of what another
+		// server is the author of, and it has to be made anew.
+		return false
+	}
+	held := w.inst[i].srv.contents()
+	errant := held.minus(&w.led.lineage)
+	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i)
+}
+
+// removable tells that there is an instance more than a person wants, and that enough of the others are well. While one is cut
+// off, nobody need leave: who cannot be read may hold the most.
+func (w *World) removable(primary int) bool {
+	if c := w.api.cluster.c; len(c.Status.InstanceNames) <= int(c.Spec.Instances) {
+		return false
+	}
+	for n := range w.inst {
+		if w.member(n) && w.cutOff(n) {
+			return false
+		}
+	}
+	left := w.clean(primary)
+	if w.isClean(w.nextToLeave(primary)) {
+		left--
+	}
+	return left >= max(w.cfg.SemiSync, 1)
+}
+
+// nextToLeave is the replica that scaling down removes: the newest one that has diverged, or else the newest.
+func (w *World) nextToLeave(primary int) int {
+	if diverged := w.api.cluster.c.Status.DivergedInstances; len(diverged) > 0 {
+		if n := ordinal(diverged[len(diverged)-1]); n != primary && w.member(n) {
+			return n
+		}
+	}
+	newest := len(w.inst) - 1
+	for newest == primary || !w.member(newest) {
+		newest--
+	}
+	return newest
+}
+
+// excused tells that nobody may be promoted and nobody may resume, so that a person has to decide: every
+// instance that is left and reached lacks something that was acknowledged, or that one holds which is cut off or may not be
+// promoted, or holds something that no primary had; or the primary is lost together with as many others as acknowledge a commit,
+// and durability is required.
+func (w *World) excused() bool {
+	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
+		return true
+	}
+	kept := w.keptBack()
+	for n, i := range w.inst {
+		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank {
+			continue
+		}
+		held := i.srv.contents()
+		lost, errant, behind := w.led.acked.minus(&held), held.minus(&w.led.lineage), kept.minus(&held)
+		if errant.empty() && behind.empty() && (lost.empty() || w.cfg.SemiSync == 0) && !w.lacksLapse(i.srv) {
+			return false
+		}
+	}
+	return true
+}
+
+// bootWait is how long an election may wait for nodes that went down together with the primary.
+const bootWait = 10 * time.Minute
+
+// mayAwaitBoot reports whether the operator cannot tell lost nodes from ones that are still booting: several are lost,
+// and a surviving replica has not heard from a primary since its own server started.
+func (w *World) mayAwaitBoot() bool {
+	if !w.cfg.Preferred || w.lost() < 2 {
+		return false
+	}
+	return slices.ContainsFunc(w.inst, func(i *instance) bool {
+		return w.member(i.n) && !w.nodes[i.n].lost && i.srv.p.alive && i.srv.configured && i.srv.heard < 0
+	})
+}
+
+// lacksLapse tells that a server lacks some of what the status has of a primary that went on without acknowledgements, where
+// nobody may be promoted who does.
+func (w *World) lacksLapse(s *server) bool {
+	st := &w.api.cluster.c.Status
+	if w.cfg.Preferred || !lapsed(st) {
+		return false
+	}
+	seen, err := gtid.Parse(st.SemiSync.Lapse.Executed)
+	return err != nil || st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || !w.sets.of(s.held()).Contains(seen)
+}
