@@ -23,7 +23,7 @@ func aLossThatAPersonAcceptsIsFollowed(t *testing.T, e *framework.Environment, k
 	_, err := e.Plugin(t.Context(), key.Namespace, "accept-loss", key.Name, chosen, "--yes")
 	g.Expect(err).To(MatchError(ContainSubstring("the primary is writable")))
 
-	plugin(t, e, key, "fence", "on", key.Name, old, "--wait")
+	plugin(t, e, key, "fence", "on", key.Name, old, "--wait", "--yes")
 	g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseBlocked))
 	out := plugin(t, e, key, "accept-loss", key.Name, chosen, "--yes", "--wait")
 	t.Log(out)

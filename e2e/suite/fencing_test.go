@@ -107,7 +107,7 @@ func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key
 	}
 	whileWriting(t, e, key, func() {
 		fence := func(name string) (successor string) {
-			plugin(t, e, key, "fence", "on", key.Name, name, "--wait")
+			plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
 			successor, err := e.AwaitPrimary(t.Context(), key, name, readyWithin)
 			must(t, err)
 			return successor
@@ -117,7 +117,7 @@ func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key
 		written := func() string { return asked(t, e, key, middle, "SELECT COUNT(*) FROM "+tableName(t)) }
 		g.Eventually(written, "60s", "100ms").ShouldNot(Equal(written()), "%s takes writes", middle)
 		last := fence(middle)
-		plugin(t, e, key, "fence", "on", key.Name, last, "--wait")
+		plugin(t, e, key, "fence", "on", key.Name, last, "--wait", "--yes")
 		allFenced()
 
 		plugin(t, e, key, "fence", "off", key.Name, earliest)

@@ -125,7 +125,7 @@ func aDeadBranchIsNeitherRecoveredNorElected(t *testing.T) {
 		must(t, err)
 		dead = executed.Minus(common)
 		must(t, e.AwaitArchived(ctx, db, readyWithin))
-		plugin(t, e, key, "fence", "on", key.Name, old, "--wait")
+		plugin(t, e, key, "fence", "on", key.Name, old, "--wait", "--yes")
 		promoteDespiteLoss(t, e, key, lagging)
 	}()
 	on(lagging, "INSERT INTO app.history VALUES (3)")
@@ -137,7 +137,7 @@ func aDeadBranchIsNeitherRecoveredNorElected(t *testing.T) {
 	generation := status(t, e, key).Status.CurrentPrimaryGeneration
 	plugin(t, e, key, "fence", "off", key.Name, old)
 	g.Eventually(func() []string { return status(t, e, key).Status.DivergedInstances }, readyWithin, "200ms").Should(ConsistOf(old))
-	plugin(t, e, key, "fence", "on", key.Name, lagging, "--wait")
+	plugin(t, e, key, "fence", "on", key.Name, lagging, "--wait", "--yes")
 	g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseBlocked))
 
 	target := api.RecoveryTarget{TargetGTID: dead.String()}

@@ -75,7 +75,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 			continue
 		}
 		gap := whileWriting(t, e, key, func() {
-			plugin(t, e, key, "fence", "on", key.Name, name, "--wait")
+			plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
 			g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncStalled + ": "))
 			g.Consistently(effective, "3s", "100ms").Should(BeEquivalentTo(2), "%s is fenced", name)
 			plugin(t, e, key, "fence", "off", key.Name, name, "--wait")

@@ -8,6 +8,9 @@ import (
 	"io"
 	"strings"
 	"sync"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
 )
 
 // errNotConfirmed is the end of a verb that a person did not confirm: nothing was done.
@@ -36,6 +39,18 @@ func confirm(o Options, yes bool, question string) error {
 		return nil
 	}
 	return errNotConfirmed
+}
+
+// warnOfBlockedCommits prints a warning if commits will block while these instances are taken out of service, one at a
+// time. It reports whether it did.
+func (r *request) warnOfBlockedCommits(c *api.Cluster, instances []string) bool {
+	for _, name := range instances {
+		if warning := core.AckWarning(c, name); warning != "" {
+			r.say("Warning: %s.", warning)
+			return true
+		}
+	}
+	return false
 }
 
 // Typed is what comes from a terminal until ctx ends. A read by itself goes on until somebody presses Enter, whatever he has

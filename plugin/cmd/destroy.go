@@ -26,7 +26,7 @@ func destroyCommand(o Options) *cobra.Command {
 		Short: "Discard the data of an instance that was removed",
 		Long: "Discard the volume claims of an instance that the Cluster does not have any more: scaling down keeps them. With them go the\n" +
 			"volumes, unless their class retains these. An instance that the Cluster has is refused: reinit makes its data anew, and\n" +
-			"kubectl scale removes the newest. INSTANCE is a name (demo-3) or a number (3). CLUSTER may be left out when the namespace\n" +
+			"kubectl scale removes a replica. INSTANCE is a name (demo-3) or a number (3). CLUSTER may be left out when the namespace\n" +
 			"has only one. Backups are not affected.",
 		Example: "  kubectl cnmsql destroy demo 4",
 		Args:    arguments(1, 2),
@@ -95,7 +95,7 @@ func (d *destruction) run(ctx context.Context, key client.ObjectKey, asked strin
 func (d *destruction) claims(ctx context.Context, asked string) ([]corev1.PersistentVolumeClaim, error) {
 	if name, err := resolve(d.cluster, asked); err == nil {
 		return nil, fmt.Errorf("%s is an instance of %s, and would be cloned anew at once. To make its data anew: kubectl cnmsql reinit %s %s. To have one instance fewer: "+
-			"kubectl scale mysql %s --replicas=%d, which removes the newest that is not the primary and keeps its volume claims; then destroy that",
+			"kubectl scale mysql %s --replicas=%d, which removes a diverged or broken replica, or else the newest, and keeps its volume claims; then destroy that",
 			name, d.cluster.Name, d.cluster.Name, name, d.cluster.Name, max(d.cluster.Spec.Instances-1, 1))
 	}
 	of, err := d.left(ctx)

@@ -18,7 +18,8 @@ func fenceCommand(o Options) *cobra.Command {
 		fenceVerb(o, true, &cobra.Command{
 			Use: "on [CLUSTER] INSTANCE", Short: "Take an instance out of service",
 			Long: "Take an instance out of service: it leaves every Service, its server stops, and its Pod and data stay for inspection. " +
-				"A primary hands over what it has first; then a replica is promoted in its place. The fence stays until fence off, whatever becomes of the Pod.",
+				"A primary hands over what it has first; then a replica is promoted in its place. The fence stays until fence off, whatever becomes of the Pod. " +
+				"If commits would block without the instance's semi-sync acknowledgements, the command warns and asks for confirmation.",
 			Example: "  kubectl cnmsql fence on demo 2 --wait",
 		}, "its server has stopped"),
 		fenceVerb(o, false, &cobra.Command{
@@ -31,7 +32,7 @@ func fenceCommand(o Options) *cobra.Command {
 
 // fenceVerb makes a command of its texts. until is what it waits for.
 func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Command {
-	w := waiting{}
+	w, yes := waiting{}, false
 	cmd.Long += " " + namesInstance + " " + namesCluster
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 2), complete(o)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -40,6 +41,9 @@ func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Comm
 			return err
 		}
 		f := fence{request: request{o, c, cluster}, asked: instance, on: on}
+		if err := f.confirm(cmd.Context(), yes); err != nil {
+			return err
+		}
 		if err := f.ask(cmd.Context()); err != nil || !w.wait {
 			return err
 		}
@@ -50,6 +54,9 @@ func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Comm
 		return w.until(cmd.Context(), o.Out, fmt.Sprintf("kubectl cnmsql fence %s %s %s", other, f.cluster.Name, f.instance), f.look)
 	}
 	w.flags(cmd, until, 2*time.Minute)
+	if on {
+		cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	}
 	return cmd
 }
 
@@ -61,6 +68,25 @@ type fence struct {
 	on              bool
 	// primary tells that it was the primary when its fence was asked for, alone that there was no other instance.
 	primary, alone bool
+}
+
+// confirm asks before a new fence that would block commits.
+func (f *fence) confirm(ctx context.Context, yes bool) error {
+	if !f.on {
+		return nil
+	}
+	c, err := f.read(ctx)
+	if err != nil {
+		return err
+	}
+	name, err := resolve(c, f.asked)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), name) || !f.warnOfBlockedCommits(c, []string{name}) {
+		return nil
+	}
+	return confirm(f.o, yes, "Fence "+name+"?")
 }
 
 // ask writes the annotation, unless it says so already.
@@ -158,9 +184,9 @@ func (f *fence) look(ctx context.Context) (done bool, how string, err error) {
 	ready := objects.PodReady(pod)
 	switch recorded := slices.Contains(c.Status.FencedInstances, f.instance); {
 	case recorded != f.on && f.on:
-		return false, "the operator has not fenced " + f.instance + " yet", nil
+		return false, "waiting for the operator to fence " + f.instance, nil
 	case recorded != f.on:
-		return false, "the operator has not ended the fence of " + f.instance + " yet", nil
+		return false, "waiting for the operator to unfence " + f.instance, nil
 	case f.on && ready:
 		return false, f.instance + " is fenced and still ready: its server has not stopped", nil
 	case f.on && pod == nil:

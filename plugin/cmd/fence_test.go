@@ -120,12 +120,12 @@ func TestFenceWaitsUntilTheServerHasStopped(t *testing.T) {
 		says  string
 		fails bool
 	}{
-		{"on", newWorld(t, cluster("a", "c1"), pod(ready)), "the operator has not fenced c1-2 yet", true},
+		{"on", newWorld(t, cluster("a", "c1"), pod(ready)), "waiting for the operator to fence c1-2", true},
 		{"on", newWorld(t, recorded(), pod(ready)), "c1-2 is fenced and still ready: its server has not stopped", true},
 		{"on", newWorld(t, recorded(), pod()), "its server is being stopped", true},
 		{"on", newWorld(t, stopped(), pod()), "c1-2 is fenced: in no Service, and its server has stopped", false},
 		{"on", newWorld(t, recorded()), "c1-2 is fenced, and has no Pod", false},
-		{"off", newWorld(t, recorded(), pod()), "the operator has not ended the fence of c1-2 yet", true},
+		{"off", newWorld(t, recorded(), pod()), "waiting for the operator to unfence c1-2", true},
 		{"off", newWorld(t, cluster("a", "c1"), pod()), "c1-2 is not ready yet", true},
 		{"off", newWorld(t, cluster("a", "c1"), pod(ready)), "c1-2 is back in service", false},
 	} {

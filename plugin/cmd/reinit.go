@@ -91,6 +91,7 @@ func (r *reinit) ask(ctx context.Context, yes bool) error {
 		}
 		r.say("%s", loss(c, name))
 	}
+	r.warnOfBlockedCommits(c, r.instances)
 	if err := confirm(r.o, yes, "Discard "+strings.Join(r.instances, ", ")+"?"); err != nil {
 		return err
 	}

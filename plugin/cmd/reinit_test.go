@@ -177,7 +177,7 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 		says     string
 		fails    bool
 	}{
-		{"nothing has happened", func(*api.Cluster) {}, newPod("old", ready), "c1-2 is asked for, and the operator has not begun yet", true},
+		{"nothing has happened", func(*api.Cluster) {}, newPod("old", ready), "waiting for the operator to start re-cloning c1-2", true},
 		{"it waits", func(c *api.Cluster) {
 			condition(api.ReasonReinitWaits, "c1-2 waits to be re-initialised: the primary is being changed")(c)
 			c.Annotations = map[string]string{api.AnnotationReinit: "c1-2"}

@@ -46,7 +46,7 @@ func (r *reinit) progress(c *api.Cluster, name string, pod *corev1.Pod) (done bo
 		if told != nil && told.Reason == api.ReasonReinitWaits {
 			return false, told.Message, nil
 		}
-		return false, name + " is asked for, and the operator has not begun yet", nil
+		return false, "waiting for the operator to start re-cloning " + name, nil
 	case told != nil && told.Reason == api.ReasonReinitRefused && strings.Contains(told.Message, name+" is not"):
 		return false, "", fmt.Errorf("the operator refused it: %s", told.Message)
 	case !slices.Contains(st.InstanceNames, name):

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
@@ -89,6 +88,7 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 		}
 		r.say("%s is the primary: %s.", c.Status.CurrentPrimary, how)
 	}
+	r.warnOfBlockedCommits(c, slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return !r.order.Means(name) }))
 	if err := confirm(r.o, yes, "Restart "+which+"?"); err != nil {
 		return err
 	}
@@ -139,13 +139,13 @@ func (r *restart) look(ctx context.Context) (done bool, how string, err error) {
 
 // left are the instances that an order means and that have no Pod yet which was made after it and will do.
 func (r *restart) left(ctx context.Context, c *api.Cluster, order api.RestartOrder, will func(*corev1.Pod) bool) (left []string, err error) {
-	pods := &corev1.PodList{}
-	if err := r.c.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name}); err != nil {
+	pods, err := instancePods(ctx, r.c, c)
+	if err != nil {
 		return nil, fmt.Errorf("listing the Pods of %s: %w", c.Name, err)
 	}
 	done := map[string]bool{}
-	for n := range pods.Items {
-		pod := &pods.Items[n]
+	for n := range pods {
+		pod := &pods[n]
 		done[pod.Name] = pod.Annotations[api.AnnotationRestart] == order.Value && will(pod)
 	}
 	for _, name := range c.Status.InstanceNames {
