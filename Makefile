@@ -8,6 +8,10 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 IMG     ?= cnmsql/operator:dev
 NODES   ?= 1
 RUNS    ?= 10
+# Of make demo, on the command line only: a context of your kubeconfig to use instead of the lab, and, unless it is kind's, a
+# command that imports an image archive into its nodes.
+CONTEXT :=
+LOAD    :=
 # Of make build-installer: which folder of config, and which of config/components (high-availability network-policy).
 OVERLAY    ?= default
 COMPONENTS ?=
@@ -27,6 +31,8 @@ CHECKS    ?= 20000
 
 LAB     := e2e/lab/lab
 TOOL    := go tool -modfile=go.tools.mod
+# The compiler trades memory for time.
+GO_BUILD := env GOGC=$(or $(GOGC),400) go build
 TELL    := $(CURDIR)/.ci/tell
 KUBECTL ?= $(if $(shell command -v kubectl),kubectl,bin/kubectl)
 LDFLAGS := -s -w -X cnmsql.co/operator/cmd/internal/program.version=$(VERSION)
@@ -42,14 +48,29 @@ help: ## Show this list
 	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@echo
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES) (of the demo; three for e2e, chaos and bench-failover)"
+	@echo "  Of the lab: KUBERNETES_VERSION=1.33 (or 1.34, 1.36) CNMSQL_LAB_DNS_TTL=30"
 
 ##@ See it
-.PHONY: demo demo-down
-demo: build image bin/kubectl ## Everything on a real Kubernetes made here: install, replicate, move and kill the primary, recover a dropped table
-	@cd e2e && $(TELL) "compiling the demonstration" go build -o ../bin/demo ./demo
-	@bin/demo -image $(IMG) -archive bin/operator.tar -nodes $(NODES) $(if $(CNMSQL_OWN_LAB),-delete)
+.PHONY: demo demo-down demo-program demo-programs demo-downloads
+demo: ## Install, replicate, move and kill the primary, recover a dropped table: on a Kubernetes started here, or on yours (CONTEXT=kind-kind)
+	@$(LAB) launcher >/dev/null
+	@$(MAKE) -j2 demo-programs demo-downloads
+	@$(if $(CONTEXT),$(if $(filter bin/kubectl,$(KUBECTL)),$(MAKE) bin/kubectl),$(MAKE) bin/kubectl)
+	@bin/demo -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
 
-demo-down: lab-down ## End the demo and leave nothing behind
+demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT, delete what the demo created there
+	@$(if $(CONTEXT),bin/demo -down -context '$(CONTEXT)')
+
+demo-program:
+	@cd e2e && $(TELL) "compiling the demonstration" $(GO_BUILD) -ldflags '-s -w' -o ../bin/demo ./demo
+
+# These two run side by side. The lab compiles after them, when Go's build cache has most of what it needs.
+demo-programs: image
+	@$(MAKE) demo-program
+
+demo-downloads:
+	@$(if $(CONTEXT),,$(LAB) build --download-only)
+	@if command -v micromamba >/dev/null; then e2e/s3/server.sh >/dev/null; fi
 
 ##@ Change it
 .PHONY: generate manifests drift fmt lint
@@ -76,13 +97,12 @@ fmt: ## Format the Go code
 lint: drift ## Check formatting, generated files, and the code's rules
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
 	@for m in $(MODULES); do (cd $$m && $(TELL) "go vet in $$m; the first time it compiles for some minutes" go vet ./...); done
-	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m; the first time it is compiled itself, for some minutes" \
-	  go tool -modfile=$(CURDIR)/go.tools.mod golangci-lint run); done
+	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-all test-lab test-lab-end test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
 test: ## Lint, unit, envtest and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
-	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab test-lab-end test-envtest
+	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end) test-envtest
 
 test-all: ## make test with the slow tests and the whole e2e suite (FEATURE=backup: that feature's real-server and e2e tests only)
 	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers test-mysql e2e,$(MAKE) test)
@@ -94,11 +114,14 @@ test-lab: bin/kubectl ## The layers on the lab, and test-unit beside them; a lab
 test-lab-end: ## What a lab leaves on the machine when it is ended, or crashes: nothing (not while one is up)
 	@if $(LAB) status >/dev/null 2>&1; then echo "the lab that is up stays as it is"; else e2e/lab/check.sh leftovers; fi
 
+test-cgroup2: ## One lab node and one Pod on Debian's kernel with cgroup v2 only, under qemu (in neither tier)
+	@e2e/lab/vm/run.sh
+
 test-unit: ## Tests that need no set-up (go test ./...)
 	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS= go test -short -timeout 1h ./...); done
 
 # Not beside the lab: an API server that only gets idle processor time fails its own requests.
-test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest/etcd) ## Reconcilers on envtest, with the lab's API server (or on KUBEBUILDER_ASSETS)
+test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Reconcilers on envtest, with the lab's API server (or on KUBEBUILDER_ASSETS)
 	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h \
 	  $$(grep -rl --include='*_test.go' 'controllers/internal/apitest"' ./controllers | xargs -n1 dirname | sort -u)
 
@@ -161,7 +184,8 @@ bench: ## Go benchmarks
 .PHONY: build image build-installer helm krew
 build: ## The programs, into bin/
 	@mkdir -p bin
-	@for p in operator instance kubectl-cnmsql; do $(TELL) "compiling $$p; the first time for some minutes" go build -ldflags '$(LDFLAGS)' -o bin/$$p ./cmd/$$p; done
+	@$(TELL) "compiling the programs; the first time for some minutes" \
+	  $(GO_BUILD) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/operator ./cmd/instance ./cmd/kubectl-cnmsql
 
 image: build ## The operator's image as an archive, bin/operator.tar (with Docker: docker build .)
 	@$(LAB) image --user 65532:65532 --label org.opencontainers.image.version=$(VERSION) \
@@ -208,14 +232,11 @@ uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Take the CRDs out again, unless t
 	  [ -z "$$left" ] || { echo "there are still $$kind; reclaimPolicy Delete would delete their data. Set Retain, then: kubectl delete $$kind --all -A"; exit 1; }; done
 	@$(KUBECTL) delete --ignore-not-found -k config/crd
 
-# kubectl as the lab has it, for machines without one.
+# Links to the lab's programs, which follow KUBERNETES_VERSION: kubectl for machines without one, and what envtest runs.
+.PHONY: bin/kubectl bin/envtest
+link = mkdir -p bin && to=$$($(LAB) programs)$(1) && { [ "$$(readlink $@)" = "$$to" ] || { rm -rf $@ && ln -s "$$to" $@; }; }
 bin/kubectl:
-	@mkdir -p bin
-	@$(LAB) build
-	@ln -sf "$$($(LAB) build | sed -n 's/.*programs in //p')/k8s" $@
+	@$(call link,/kubectl)
 
-# What envtest runs: the lab's own etcd and API server, which are one program with kubectl.
-bin/envtest/etcd: | bin/kubectl
-	@mkdir -p $(@D)
-	@ln -sf ../kubectl $(@D)/kube-apiserver
-	@ln -sf ../kubectl $@
+bin/envtest:
+	@$(call link)

@@ -25,23 +25,28 @@ func flags(name string) *flag.FlagSet {
 }
 
 func (l lab) buildOptions(say func(string, ...any)) build.Options {
-	return build.Options{Source: l.source, Cache: l.cache, Say: say}
+	return build.Options{Source: l.source, Cache: l.cache, Kubernetes: l.settings.Kubernetes, Say: say}
 }
 
 func buildCommand(ctx context.Context, l lab, args []string) error {
 	fs := flags("build")
 	refresh := fs.Bool("refresh-mysql", false, "take a newer MySQL if Debian has one")
 	prune := fs.Bool("prune", false, "then remove from the cache what this checkout does not use")
+	fetch := fs.Bool("download-only", false, "download packages and Go modules, and compile nothing")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
 	say := reporter()
 	o := l.buildOptions(say)
 	o.RefreshMySQL, o.Prune = *refresh, *prune
+	if *fetch {
+		return build.Fetch(ctx, o)
+	}
 	r, err := build.Run(ctx, o)
 	if err != nil {
 		return err
 	}
+	say("Kubernetes %s", r.Kubernetes)
 	say("programs in %s", r.Bin)
 	say("images in   %s", r.Images)
 	say("MySQL %s in %s", r.MySQLVersion, r.MySQLRoot)
@@ -54,6 +59,15 @@ func (l lab) quietly() build.Options {
 	return l.buildOptions(func(format string, args ...any) {
 		fmt.Fprintf(os.Stderr, "%7.1f s  %s\n", time.Since(t).Seconds(), fmt.Sprintf(format, args...))
 	})
+}
+
+func programs(ctx context.Context, l lab, _ []string) error {
+	r, err := build.Run(ctx, l.quietly())
+	if err != nil {
+		return err
+	}
+	fmt.Println(r.Bin)
+	return nil
 }
 
 func mysqlRoot(ctx context.Context, l lab, _ []string) error {

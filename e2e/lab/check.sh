@@ -64,7 +64,7 @@ loaded_image_runs() {
   ./lab image --user 1000 --label a=b "$tmp/extra.tar" lab.local/extra:7 "/testapp serve" "/testapp=$(readlink -f "$dir/bin/testapp")" && ./lab load "$tmp/extra.tar" &&
     k run extra --image=lab.local/extra:7 --image-pull-policy=Never && k wait --for=condition=Ready pod/extra --timeout=30s
 }
-plain_client() { KUBECONFIG=$(./lab kubeconfig) "$dir/bin/k8s" kubectl get nodes; }
+plain_client() { KUBECONFIG=$(./lab kubeconfig) "$dir/bin/kubectl" get nodes; }
 
 cluster() {
   ok "up with one node" ./lab up

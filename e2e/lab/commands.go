@@ -8,8 +8,8 @@ import (
 // commands are all subcommands in the order in which help lists them.
 func commands() []command {
 	return []command{
-		{"build", "[--refresh-mysql] [--prune]", "build what the lab runs, into the cache", 0, 2, buildCommand},
-		{"up", "[--nodes N] [--without-cert-manager] [--volumes MIB] [--in-memory] [--restart-delay TIME] [--proxy-sync TIME]", "bring the cluster up, or give one that is up the nodes that it lacks", 0, -1, up},
+		{"build", "[--refresh-mysql] [--prune] [--download-only]", "download or compile what the lab runs, into the cache", 0, 3, buildCommand},
+		{"up", "[--nodes N] [--without-cert-manager] [--volumes MIB] [--in-memory] [--restart-delay TIME] [--proxy-sync TIME] [--without-addons] [--built DIR]", "bring the cluster up, or give one that is up the nodes that it lacks", 0, -1, up},
 		{"down", "[--logs DIR]", "end it and leave nothing behind, also after a crash", 0, 2, down},
 		{"status", "", "say what runs", 0, 0, status},
 		{"kubeconfig", "", "print the path of a kubeconfig for any client on this machine", 0, 0, kubeconfig},
@@ -22,6 +22,7 @@ func commands() []command {
 		{"forward", "LISTEN TARGET", "lead a port of this machine to HOST:PORT in the lab, until interrupted", 2, 2, forward},
 		{"load", "IMAGE.tar...", "import docker archives into every node", 1, -1, load},
 		{"image", "[--user U[:G]] [--label K=V]... OUT.tar TAG ENTRYPOINT DEST=SRC|DEST->TARGET...", "write a docker archive", 3, -1, imageCommand},
+		{"programs", "", "print the directory of kubectl, etcd and the other programs; builds what is missing", 0, 0, programs},
 		{"mysql-root", "", "print the path of MySQL's root filesystem", 0, 0, mysqlRoot},
 		{"percona-toolkit", "", "print the path of an unpacked percona-toolkit", 0, 0, perconaToolkit},
 	}
@@ -44,6 +45,8 @@ func printHelp(args []string) error {
 A machine has one lab at most. LAB_DIR names its state directory (default
 /var/tmp/cnmsql-lab), CNMSQL_CACHE that of everything built (default
 ~/.cache/cnmsql). Both up and build do nothing that is done already.
+KUBERNETES_VERSION selects 1.33, 1.34 or 1.36. CNMSQL_LAB_DNS_TTL is how many
+seconds the cluster's DNS caches an answer (default 5).
 `)
 	return nil
 }

@@ -110,6 +110,9 @@ func status(ctx context.Context, l lab, _ []string) error {
 		return err
 	}
 	fmt.Printf("root       pid %d, state in %s\n", pid, l.dir)
+	if running, err := l.runningSettings(); err == nil {
+		fmt.Printf("settings   %s\n", running)
+	}
 	if id, err := proc.ReadIdentity(l.dir.ForwarderID()); err == nil && id.Alive() {
 		fmt.Printf("forwarder  pid %d, kubeconfig %s\n", id.PID, l.dir.Kubeconfig())
 	} else {
@@ -187,7 +190,7 @@ func kubectl(_ context.Context, l lab, args []string) error {
 }
 
 func (l lab) kubectl() []string {
-	return []string{filepath.Join(l.dir.BinLink(), "k8s"), "kubectl", "--kubeconfig=" + l.dir.Kubeconfig()}
+	return []string{filepath.Join(l.dir.BinLink(), "kubectl"), "--kubeconfig=" + l.dir.Kubeconfig()}
 }
 
 func kubeconfig(_ context.Context, l lab, _ []string) error {

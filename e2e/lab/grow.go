@@ -13,6 +13,9 @@ func (l lab) grow(ctx context.Context, o upOptions, say func(string, ...any)) er
 	if o != (upOptions{nodes: o.nodes, certManager: true}) {
 		return errors.New("a lab is up already: it can be given more nodes, and nothing else; lab down ends it")
 	}
+	if err := l.checkSettings(); err != nil {
+		return err
+	}
 	s, err := l.status(ctx)
 	if err != nil {
 		return err

@@ -22,6 +22,7 @@ type lab struct {
 	dir state.Dir
 	// source is the directory of the lab's sources, cache that of what is built.
 	source, cache string
+	settings      settings
 }
 
 // command is one subcommand. min and max limit its arguments; max < 0 is none.
@@ -77,7 +78,7 @@ func dispatch(ctx context.Context, args []string) error {
 // mayRun says early what would fail late and in other words.
 func mayRun(name string, user int) error {
 	switch name {
-	case "build", "up", "down":
+	case "build", "programs", "up", "down":
 		if user != 0 {
 			return fmt.Errorf("lab %s makes network namespaces, mounts and control groups and installs Debian packages: run it as root", name)
 		}
@@ -102,6 +103,9 @@ func open() (lab, error) {
 	l := lab{dir: d, source: os.Getenv("LAB_SOURCE"), cache: os.Getenv("CNMSQL_CACHE")}
 	if l.source == "" || l.cache == "" {
 		return lab{}, errors.New("call the script e2e/lab/lab: it says where sources and cache are")
+	}
+	if l.settings, err = parseSettings(os.Getenv); err != nil {
+		return lab{}, err
 	}
 	if l.cache, err = filepath.Abs(l.cache); err != nil {
 		return lab{}, fmt.Errorf("find the cache: %w", err)

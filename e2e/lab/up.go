@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -34,6 +35,10 @@ type upOptions struct {
 	restartDelay time.Duration
 	// proxySync is the least time between two changes of a kube-proxy; 0 is Kubernetes' own.
 	proxySync time.Duration
+	// withoutAddons leaves out DNS, volumes and cert-manager.
+	withoutAddons bool
+	// built is a directory with bin and images to use instead of the cache.
+	built string
 }
 
 func parseUp(args []string) (upOptions, error) {
@@ -44,6 +49,8 @@ func parseUp(args []string) (upOptions, error) {
 	inMemory := fs.Bool("in-memory", false, "keep everything that the lab writes in memory: about 1 GiB for each node, and what the servers have in their volumes")
 	delay := fs.Duration("restart-delay", 0, "the longest `time` before a container that keeps ending is started again, from 1s to 300s; 0 is Kubernetes' own")
 	sync := fs.Duration("proxy-sync", 0, "the least `time` between two changes that a kube-proxy makes, up to 10s; 0 is Kubernetes' own second")
+	bare := fs.Bool("without-addons", false, "leave out DNS, volumes and cert-manager")
+	built := fs.String("built", "", "build nothing: use bin and images in this `directory`")
 	if err := fs.Parse(args); err != nil {
 		return upOptions{}, err
 	}
@@ -59,7 +66,10 @@ func parseUp(args []string) (upOptions, error) {
 	if *nodes < 1 || *nodes > config.MaxNodes {
 		return upOptions{}, fmt.Errorf("%w: --nodes is 1 to %d", errUsage, config.MaxNodes)
 	}
-	return upOptions{nodes: *nodes, certManager: !*without, volumes: *volumes, inMemory: *inMemory, restartDelay: *delay, proxySync: *sync}, nil
+	return upOptions{
+		nodes: *nodes, certManager: !*without, volumes: *volumes, inMemory: *inMemory, restartDelay: *delay, proxySync: *sync,
+		withoutAddons: *bare, built: *built,
+	}, nil
 }
 
 func up(ctx context.Context, l lab, args []string) error {
@@ -74,8 +84,11 @@ func up(ctx context.Context, l lab, args []string) error {
 	if err := l.makeRoom(say); err != nil {
 		return err
 	}
-	built, err := build.Run(ctx, l.buildOptions(say))
+	built, err := l.build(ctx, o, say)
 	if err != nil {
+		return err
+	}
+	if err := host.FilterBridges(ctx); err != nil {
 		return err
 	}
 	ln, err := listenLocal(ctx, "127.0.0.1:0")
@@ -96,6 +109,21 @@ func up(ctx context.Context, l lab, args []string) error {
 	}
 	say("ready: export KUBECONFIG=%s", l.dir.Kubeconfig())
 	return nil
+}
+
+func (l lab) build(ctx context.Context, o upOptions, say func(string, ...any)) (build.Result, error) {
+	if o.built == "" {
+		return build.Run(ctx, l.buildOptions(say))
+	}
+	dir, err := filepath.Abs(o.built)
+	r := build.Result{Bin: filepath.Join(dir, "bin"), Images: filepath.Join(dir, "images"), Kubernetes: l.settings.Kubernetes}
+	if err == nil {
+		_, err = os.Stat(filepath.Join(r.Bin, "kubelet"))
+	}
+	if err != nil {
+		return r, fmt.Errorf("--built: %w", err)
+	}
+	return r, nil
 }
 
 // makeRoom refuses a lab beside another one and clears what a crashed one left.
@@ -121,7 +149,7 @@ func (l lab) prepare(o upOptions, built build.Result, outside net.Addr) error {
 			return fmt.Errorf("keep %s in memory: %w", l.dir, err)
 		}
 	}
-	if err := host.SaveSysctls(l.dir.Sysctls()); err != nil {
+	if err := errors.Join(host.SaveSysctls(l.dir.Sysctls()), l.saveSettings(built.Kubernetes)); err != nil {
 		return err
 	}
 	for link, to := range map[string]string{l.dir.BinLink(): built.Bin, l.dir.ImagesLink(): built.Images} {
@@ -213,6 +241,9 @@ func (l lab) settle(ctx context.Context, o upOptions, ln *net.TCPListener, say f
 	if err := w.until(ctx, "apiserver ready", 3*time.Minute, a.ready); err != nil {
 		return err
 	}
+	if o.withoutAddons {
+		return w.all(ctx, l.nodeConditions(a, o.nodes))
+	}
 	if err := l.applyAddons(ctx, o.certManager); err != nil {
 		return err
 	}
@@ -221,15 +252,21 @@ func (l lab) settle(ctx context.Context, o upOptions, ln *net.TCPListener, say f
 }
 
 func (l lab) applyAddons(ctx context.Context, certManager bool) error {
-	argv := append(l.kubectl(), "apply", "--server-side", "--validate=ignore")
-	names := []string{"coredns.yaml", "local-path.yaml"}
+	dns, err := os.ReadFile(filepath.Join(l.source, "manifests", "coredns.yaml"))
+	if err != nil {
+		return fmt.Errorf("apply the addons: %w", err)
+	}
+	argv := append(l.kubectl(), "apply", "--server-side", "--validate=ignore", "-f", "-")
+	names := []string{"local-path.yaml"}
 	if certManager {
 		names = append(names, "cert-manager.yaml")
 	}
 	for _, n := range names {
 		argv = append(argv, "-f", filepath.Join(l.source, "manifests", n))
 	}
-	if out, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput(); err != nil {
+	c := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	c.Stdin = strings.NewReader(l.settings.fill(string(dns)))
+	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("apply the addons: %w\n%s", err, out)
 	}
 	return nil

@@ -1,4 +1,5 @@
 # CoreDNS for the lab. It has no upstream: a name outside the cluster does not exist.
+# lab up fills in the TTL.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: coredns, namespace: kube-system}
@@ -29,9 +30,9 @@ data:
         ready :8181
         kubernetes cluster.local in-addr.arpa ip6.arpa {
             pods insecure
-            ttl 5
+            ttl @DNSTTL@
         }
-        cache 5
+        cache @DNSTTL@
         loadbalance
     }
     # A block of its own: in the one above, template would stand before kubernetes.

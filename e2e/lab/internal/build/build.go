@@ -2,13 +2,13 @@ package build
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -21,6 +21,8 @@ type Options struct {
 	Source string
 	// Cache is the directory of all results.
 	Cache string
+	// Kubernetes is the version to use, such as 1.33. Empty is the default.
+	Kubernetes string
 	// RefreshMySQL asks Debian for a newer MySQL than the one in the cache.
 	RefreshMySQL bool
 	// Prune removes results that this build did not use.
@@ -35,6 +37,8 @@ type Result struct {
 	Bin, Images string
 	// MySQLRoot is the unpacked root filesystem; MySQLVersion is such as 9.7.4-2.
 	MySQLRoot, MySQLVersion string
+	// Kubernetes is the full version.
+	Kubernetes string
 }
 
 type builder struct {
@@ -43,35 +47,103 @@ type builder struct {
 	goVer string
 }
 
-// Run brings the cache up to date and says where everything is. When nothing
-// has changed it only hashes the sources.
+// output is a directory in the cache. files maps the name of each program in the lab to a file in it.
+type output struct {
+	dir   string
+	files map[string]string
+}
+
+// Run brings the cache up to date and says where everything is. It downloads while it compiles. When nothing has changed
+// it only hashes the sources.
 func Run(ctx context.Context, o Options) (Result, error) {
 	b, unlock, err := open(ctx, o)
 	if err != nil {
 		return Result{}, err
 	}
 	defer unlock()
-	if err := install(ctx, o.Say, runtimePackages...); err != nil {
-		return Result{}, err
-	}
-	res, err := b.mysql(ctx)
+	p, err := b.plan(ctx)
 	if err != nil {
 		return Result{}, err
 	}
-	texts := []string{imagesText(res.MySQLVersion)}
-	var dirs []string
-	for _, p := range parts {
-		dir, err := b.part(ctx, p)
-		if err != nil {
-			return Result{}, fmt.Errorf("build %s: %w", p.name, err)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var compiled []output
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		var err error
+		if compiled, err = b.compileAll(ctx, p.parts); err != nil {
+			cancel(err)
 		}
-		dirs, texts = append(dirs, dir), append(texts, filepath.Base(dir))
+	})
+	res, downloaded, err := b.fetch(ctx, p)
+	if err != nil {
+		cancel(err)
 	}
-	res, err = b.assemble(res, dirs, texts)
-	if err == nil && o.Prune {
-		err = b.cache.prune(append(dirs, filepath.Dir(res.MySQLRoot), filepath.Dir(res.Bin)), o.Say)
+	wg.Wait()
+	if err := context.Cause(ctx); err != nil {
+		return Result{}, err
 	}
-	return res, err
+	outputs := slices.Concat(downloaded, compiled)
+	if res, err = b.assemble(res, outputs); err != nil || !o.Prune {
+		return res, err
+	}
+	keep := []string{filepath.Dir(res.MySQLRoot), filepath.Dir(res.Bin)}
+	for _, out := range outputs {
+		keep = append(keep, out.dir)
+	}
+	return res, b.cache.prune(keep, o.Say)
+}
+
+// Fetch downloads what Run needs, Go modules included, and compiles nothing.
+func Fetch(ctx context.Context, o Options) error {
+	b, unlock, err := open(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	p, err := b.plan(ctx)
+	if err != nil {
+		return err
+	}
+	if _, _, err := b.fetch(ctx, p); err != nil {
+		return err
+	}
+	for _, part := range p.parts {
+		kind, k, err := b.partPlace(part)
+		if err != nil {
+			return err
+		}
+		if b.cache.has(kind, k) {
+			continue
+		}
+		args := []string{"list", "-deps"} // downloads only the modules that are imported
+		for _, g := range part.programs {
+			args = append(args, g.pkg)
+		}
+		if err := b.goIn(ctx, part, args); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// plan chooses the sources of the programs, and installs what the machine lacks to run them.
+func (b *builder) plan(ctx context.Context) (plan, error) {
+	p, err := choose(b.Kubernetes, b.available)
+	if err != nil {
+		return plan{}, err
+	}
+	return p, install(ctx, b.Say, runtimePackages...)
+}
+
+func (b *builder) fetch(ctx context.Context, p plan) (Result, []output, error) {
+	res, err := b.mysql(ctx)
+	if err != nil {
+		return Result{}, nil, err
+	}
+	res.Kubernetes = p.kubernetes
+	outputs, err := b.downloadAll(ctx, p.downloads)
+	return res, outputs, err
 }
 
 // MySQL brings only the MySQL root filesystem up to date.
@@ -108,38 +180,48 @@ func (b *builder) timed(what string, step func() error) error {
 	return nil
 }
 
-// part builds the programs of a module unless the cache has them.
-func (b *builder) part(ctx context.Context, p part) (string, error) {
-	src := filepath.Join(b.Source, "components", p.name)
-	k, err := key(os.DirFS(src), b.goVer, p.text())
-	if err != nil {
-		return "", err
-	}
-	kind := "parts/" + p.name
-	if b.cache.has(kind, k) {
-		return b.cache.path(kind, k), nil
-	}
-	if err := install(ctx, b.Say, p.packages...); err != nil {
-		return "", err
-	}
-	err = b.cache.put(kind, k, func(dir string) error {
-		for _, g := range p.programs {
-			if err := b.timed(g.what(p.name), func() error { return b.compile(ctx, src, p, g, dir) }); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return b.cache.path(kind, k), err
+// partPlace is the kind and key of a part in the cache.
+func (b *builder) partPlace(p part) (kind, k string, err error) {
+	k, err = key(os.DirFS(filepath.Join(b.Source, "components", p.name)), b.goVer, p.text())
+	return "parts/" + p.name, k, err
 }
 
-func (b *builder) compile(ctx context.Context, src string, p part, g program, dir string) error {
-	c := exec.CommandContext(ctx, "go", g.args(dir)...)
-	c.Dir = src
-	c.Env = append(os.Environ(), p.env()...)
+// compileAll builds the parts that the cache lacks.
+func (b *builder) compileAll(ctx context.Context, parts []part) ([]output, error) {
+	var outputs []output
+	for _, p := range parts {
+		kind, k, err := b.partPlace(p)
+		if err == nil && !b.cache.has(kind, k) {
+			err = b.cache.put(kind, k, func(dir string) error { return b.compile(ctx, p, dir) })
+		}
+		if err != nil {
+			return nil, fmt.Errorf("build %s: %w", p.name, err)
+		}
+		outputs = append(outputs, output{dir: b.cache.path(kind, k), files: p.files()})
+	}
+	return outputs, nil
+}
+
+func (b *builder) compile(ctx context.Context, p part, dir string) error {
+	if p.packaged && !hasMicromamba() {
+		b.Say("compiling %s, which takes minutes; with micromamba on the PATH, it is installed from conda-forge in seconds", p.name)
+	}
+	for _, g := range p.programs {
+		if err := b.timed(g.what(p.name), func() error { return b.goIn(ctx, p, g.args(dir)) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// goIn runs go in the module of a part.
+func (b *builder) goIn(ctx context.Context, p part, args []string) error {
+	c := exec.CommandContext(ctx, "go", args...)
+	c.Dir = filepath.Join(b.Source, "components", p.name)
+	c.Env = slices.Concat([]string{"GOGC=400"}, os.Environ(), goEnv) // the compiler trades memory for time
 	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not write after the cache has a new owner
 	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build %s: %w\n%s", g.pkg, err, out)
+		return fmt.Errorf("go %s %s: %w\n%s", args[0], args[len(args)-1], err, out)
 	}
 	return nil
 }
@@ -177,7 +259,11 @@ func (b *builder) mysql(ctx context.Context) (Result, error) {
 
 // assemble makes the one directory that a lab runs from: all programs, linked,
 // and the images made from them.
-func (b *builder) assemble(res Result, dirs, texts []string) (Result, error) {
+func (b *builder) assemble(res Result, outputs []output) (Result, error) {
+	texts := []string{imagesText(res.MySQLVersion)}
+	for _, o := range outputs {
+		texts = append(texts, fmt.Sprint(filepath.Base(o.dir), o.files))
+	}
 	k, err := key(os.DirFS(filepath.Join(b.Source, "mysql")), texts...)
 	if err != nil {
 		return Result{}, err
@@ -189,13 +275,13 @@ func (b *builder) assemble(res Result, dirs, texts []string) (Result, error) {
 	}
 	return res, b.cache.put("lab", k, func(dir string) error {
 		bin, imgs := filepath.Join(dir, "bin"), filepath.Join(dir, "images")
-		if err := errors.Join(os.MkdirAll(filepath.Join(bin, "cni"), 0o755), os.Mkdir(imgs, 0o755)); err != nil {
+		if err := os.Mkdir(imgs, 0o755); err != nil {
 			return fmt.Errorf("make the lab's directory: %w", err)
 		}
-		for i, p := range parts {
-			for _, g := range p.programs {
-				if err := os.Link(filepath.Join(dirs[i], g.out), filepath.Join(bin, g.out)); err != nil {
-					return fmt.Errorf("link %s: %w", g.out, err)
+		for _, o := range outputs {
+			for name, file := range o.files {
+				if err := link(filepath.Join(o.dir, file), filepath.Join(bin, name)); err != nil {
+					return fmt.Errorf("link %s: %w", name, err)
 				}
 			}
 		}

@@ -146,9 +146,7 @@ esac
 func TestStampedVersionsAreThoseOfTheModules(t *testing.T) {
 	for file, lines := range map[string][]string{
 		"kubernetes":  {`k8s\.io/kubernetes v` + kubernetesVersion, `k8s\.io/client-go v0\.` + strings.TrimPrefix(kubernetesVersion, "1.")},
-		"runtime":     {`github\.com/containerd/containerd/v2 v` + containerdVersion},
-		"runc":        {`github\.com/opencontainers/runc v` + runcVersion},
-		"certmanager": {`github\.com/cert-manager/cert-manager v` + certManagerVersion, `k8s\.io/client-go v0\.` + strings.TrimPrefix(kubernetesVersion, "1.")},
+		"certmanager": {`github\.com/cert-manager/cert-manager v` + certManagerVersion},
 	} {
 		b, err := os.ReadFile("../../components/" + file + "/go.mod")
 		if err != nil {
@@ -157,22 +155,6 @@ func TestStampedVersionsAreThoseOfTheModules(t *testing.T) {
 		for _, l := range lines {
 			if !regexp.MustCompile(`(?m)^\s*(require )?` + l + `\b`).Match(b) {
 				t.Errorf("components/%s/go.mod has no %s", file, l)
-			}
-		}
-	}
-}
-
-func TestEveryProgramInAnImageIsBuilt(t *testing.T) {
-	built := map[string]bool{}
-	for _, p := range parts {
-		for _, g := range p.programs {
-			built["/bin/"+g.out] = true
-		}
-	}
-	for name, s := range images(sources{bin: "/bin", mysqlRoot: "/root", mysqlVersion: "9.7.4-2"}) {
-		for _, f := range s.Files {
-			if strings.HasPrefix(f.Source, "/bin/") && !built[f.Source] {
-				t.Errorf("%s wants %s, which no recipe makes", name, f.Source)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package build makes everything a lab runs: programs from Go modules, the
-// MySQL root filesystem from Debian packages, and image archives from both.
+// Package build makes everything a lab runs: programs from packages of Debian
+// and conda-forge or else from Go modules, the MySQL root filesystem, and images.
 //
 // All of it goes to a cache, in directories named by a key over what they are
 // made from: sources, go.mod, go.sum, the recipe and the Go version. A

@@ -10,7 +10,7 @@ import (
 )
 
 // runtimePackages are the Debian packages whose programs a running lab calls.
-var runtimePackages = []string{"iproute2", "nftables", "util-linux"}
+var runtimePackages = []string{"iproute2", "nftables", "util-linux", "kmod", "libseccomp2"}
 
 // mysqlPackages are needed to make the MySQL root filesystem.
 var mysqlPackages = []string{"mmdebstrap", "debian-archive-keyring"}

@@ -107,11 +107,11 @@ func (w *worker) run() error {
 	if err := waitFor("apiserver", 5*time.Minute, func() bool { return healthy("https://" + config.APIServer + "/readyz") }); err != nil {
 		return err
 	}
-	w.start("kubelet", w.bin("k8s"), "kubelet", "--config="+w.path("kubelet.yaml"), "--kubeconfig="+w.path("kubelet.kubeconfig"),
+	w.start("kubelet", w.bin("kubelet"), "--config="+w.path("kubelet.yaml"), "--kubeconfig="+w.path("kubelet.kubeconfig"),
 		"--hostname-override="+w.node.Name(), "--node-ip="+w.node.IP(), "--root-dir=/var/lib/kubelet", "--v=2",
 		// How much memory Pods take decides nothing here.
 		"--housekeeping-interval=10m", "--global-housekeeping-interval=10m")
-	w.start("kube-proxy", w.bin("k8s"), "kube-proxy", "--config="+w.path("proxy.yaml"))
+	w.start("kube-proxy", w.bin("kube-proxy"), "--config="+w.path("proxy.yaml"))
 	if err := w.importAll(late); err != nil {
 		return err
 	}

@@ -102,7 +102,7 @@ func (c *root) controlPlane() error {
 			return err
 		}
 	}
-	if err := waitFor("etcd", time.Minute, func() bool { return healthy("http://" + etcd + "/readyz") }); err != nil {
+	if err := waitFor("etcd", time.Minute, func() bool { return healthy("http://" + etcd + "/health") }); err != nil {
 		return err
 	}
 	c.start("kube-apiserver", apiserverFlags(c.dir)...)
@@ -116,7 +116,7 @@ func (c *root) controlPlane() error {
 }
 
 func (c *root) start(name string, flags ...string) {
-	argv := append([]string{filepath.Join(c.dir.BinLink(), "k8s"), name}, flags...)
+	argv := append([]string{filepath.Join(c.dir.BinLink(), name)}, flags...)
 	u := &proc.Unit{Name: name, Argv: argv, LogFile: c.dir.Log(name)}
 	c.mu.Lock()
 	c.units = append(c.units, u)

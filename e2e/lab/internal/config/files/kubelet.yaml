@@ -24,6 +24,7 @@ evictionHard: {nodefs.available: "0%", nodefs.inodesFree: "0%", imagefs.availabl
 nodeStatusUpdateFrequency: 4s
 nodeStatusReportFrequency: 1m
 nodeLeaseDurationSeconds: 8
+featureGates: {KubeletCrashLoopBackOffMax: true} # off by default before 1.35
 crashLoopBackOff: {maxContainerRestartPeriod: @RESTARTDELAY@}
 syncFrequency: 30s
 volumePluginDir: /var/lib/kubelet/volume-plugins

@@ -1,17 +1,6 @@
-module cnmsql.co/operator/e2e/lab/components/runtime
+module cnmsql.co/operator/e2e/lab/components/coredns
 
 go 1.26.8
-
-tool (
-	github.com/containerd/containerd/v2/cmd/containerd
-	github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2
-	github.com/containerd/containerd/v2/cmd/ctr
-	github.com/containernetworking/plugins/plugins/ipam/host-local
-	github.com/containernetworking/plugins/plugins/main/bridge
-	github.com/containernetworking/plugins/plugins/main/loopback
-	github.com/containernetworking/plugins/plugins/meta/portmap
-	github.com/rancher/local-path-provisioner
-)
 
 require github.com/coredns/coredns v1.14.7
 
