@@ -78,7 +78,7 @@ const steady = 35 * time.Second
 // A Cluster to which nothing happens causes no writes, whoever looks at it. The file's name lets this come before the tests that
 // restart the operator.
 func TestASteadyCluster(t *testing.T) {
-	quick(featureCluster).require(t)
+	extended(featureCluster).require(t)
 	e, key := shared(t)
 	for name, test := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey){
 		"writes nothing":                        writesNothing,

@@ -44,7 +44,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 		})
 	}
 	// The longest first, so that none is left alone at the end.
-	aside("a deleted namespace is recovered from the bucket", quick(featureBackup).of(aDeletedNamespaceIsRecoveredFromTheBucket))
+	aside("a deleted namespace is recovered from the bucket", extended(featureBackup).of(aDeletedNamespaceIsRecoveredFromTheBucket))
 	aside("one after the other on the second Cluster", onTheSecondCluster)
 	aside("one after the other on the shared Cluster", onTheSharedCluster)
 	aside("one after the other on a Cluster of two", onAClusterOfTwo)
@@ -54,7 +54,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("the quick start runs as it stands", extended(featureOperator).of(quickStartRunsAsItStands))
 	aside("certificates change under writes", extended(featureSecurity).of(certificatesChangeUnderWrites))
 	aside("a storage class that nobody serves is named", extended(featureCluster).of(storageClassThatNobodyServesIsNamed))
-	aside("the webhooks' certificate is renewed unnoticed", quick(featureSecurity).of(theWebhooksCertificateIsRenewedUnnoticed))
+	aside("the webhooks' certificate is renewed unnoticed", extended(featureSecurity).of(theWebhooksCertificateIsRenewedUnnoticed))
 	aside("a Cluster that is deleted and made again at once is a new one", extended(featureCluster).of(aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne))
 }
 
@@ -84,13 +84,13 @@ func onTheSharedCluster(t *testing.T) {
 
 func onTheSecondCluster(t *testing.T) {
 	inTurn(t, second, []disturbance{
-		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites, quick(featureCluster)},
+		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites, extended(featureCluster)},
 		{"a restart waits for a specification that servers start with", aRestartWaitsForASpecificationThatServersStartWith, extended(featureMaintenance)},
 		{"a fenced replica is out of service until the fence ends", aFencedReplicaIsOutOfServiceUntilTheFenceEnds, extended(featureMaintenance)},
 		{"a replica behind the bound is not read from until it has caught up", aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp, extended(featureCluster)},
 		{"commits wait for as many replicas as there are", commitsWaitForAsManyReplicasAsThereAre, extended(featureFailover)},
 		{"with required durability commits wait for all", withRequiredDurabilityCommitsWaitForAll, extended(featureFailover)},
-		{"a diverged replica is made anew when a person asks for it", aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt, quick(featureMaintenance)},
+		{"a diverged replica is made anew when a person asks for it", aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt, extended(featureMaintenance)},
 		{"a Pod of the primary that is deleted at once loses nothing", podOfThePrimaryDeletedAtOnceLosesNothing, extended(featureFailover)},
 		{"a primary that loses its volume is replaced and comes back as a replica", primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica, extended(featureFailover)},
 	})
