@@ -18,7 +18,7 @@ import (
 
 // backUp gives the Cluster a bucket, takes a backup while the application writes, and turns archiving on.
 func (d *demo) backUp(ctx context.Context) error {
-	err := d.say.step("store: an S3 server in the lab, with TLS, and a bucket in spec.backup", func() error {
+	err := d.say.step("store: an S3 server in a Pod, with TLS, and a bucket in spec.backup", func() error {
 		s3, err := d.env.S3(ctx)
 		if err != nil {
 			return err

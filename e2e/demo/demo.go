@@ -30,6 +30,10 @@ type demo struct {
 	delete         bool // the Cluster at the end
 	lab            framework.Lab
 	cluster        client.ObjectKey
+	// context is the existing cluster to use instead of the lab, and load the command that imports an image into it.
+	context, load string
+	temp          string // a private directory
+	changed       bool   // the demo has created something on the existing cluster
 
 	env    *framework.Environment
 	db     *framework.Database
@@ -53,15 +57,24 @@ func (d *demo) run(ctx context.Context) error {
 		}
 	}
 	d.sum()
-	if d.delete {
+	switch {
+	case d.delete && d.context != "":
+		return d.cleanUp(ctx)
+	case d.delete:
 		return d.end(ctx)
+	case d.context != "":
+		d.nextStepsOnExisting()
+	default:
+		d.goOn()
 	}
-	d.goOn()
 	return nil
 }
 
 func (d *demo) install(ctx context.Context) error {
-	err := d.say.step("lab: a Kubernetes cluster on this machine (the first time it is built, in 20 to 40 minutes)", func() error {
+	if d.context != "" {
+		return d.installOnExisting(ctx)
+	}
+	err := d.say.step("lab: a Kubernetes cluster on this machine", func() error {
 		// A container that keeps ending, as those of people who try things do, is not waited for for minutes.
 		_, err := d.lab.Up(ctx, d.nodes, &details{say: d.say}, "--restart-delay", "10s")
 		return err

@@ -1,4 +1,4 @@
-// Command demo shows the product at work on a lab: it installs the operator, creates a Cluster of three, backs it up,
+// Command demo shows the product at work on the lab, or on an existing cluster: it installs the operator, creates a Cluster of three, backs it up,
 // and takes its primary away in three ways while an application writes. Then it drops the application's table and
 // recovers a new Cluster to the moment before. It ends with a non-zero exit code at the first
 // thing that is not as promised. Run it with `make demo`, from the root of the checkout.
@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -19,22 +20,34 @@ import (
 )
 
 func main() {
-	image := flag.String("image", "cnmsql/operator:dev", "the operator's `image`")
-	archive := flag.String("archive", "bin/operator.tar", "the `file` that holds it")
-	nodes := flag.Int("nodes", 1, "how many nodes the lab gets")
-	remove := flag.Bool("delete", false, "delete the Cluster at the end")
+	d := &demo{}
+	flag.StringVar(&d.image, "image", "cnmsql/operator:dev", "the operator's `image`")
+	flag.StringVar(&d.archive, "archive", "bin/operator.tar", "the `file` that holds it")
+	flag.IntVar(&d.nodes, "nodes", 1, "how many nodes the lab gets")
+	flag.BoolVar(&d.delete, "delete", false, "delete the Cluster at the end")
+	flag.StringVar(&d.context, "context", "", "use this `context` of the kubeconfig instead of the lab")
+	flag.StringVar(&d.load, "load", "", "the `command` that imports an image archive into the nodes of -context; not needed for kind")
+	down := flag.Bool("down", false, "only delete what an earlier demo created on -context")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := start(ctx, demo{image: *image, archive: *archive, nodes: *nodes, delete: *remove})
+	err := d.start(ctx, *down)
 	stop()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
-		fmt.Fprintln(os.Stderr, "The lab is left as it is, if it is up. make demo-down ends it.")
-		os.Exit(1)
+	if err == nil {
+		return
 	}
+	fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
+	if d.context == "" {
+		fmt.Fprintln(os.Stderr, "The lab is left as it is, if it is up. make demo-down ends it.")
+	} else if d.changed {
+		fmt.Fprintf(os.Stderr, "make demo-down CONTEXT=%s deletes what the demo created.\n", d.context)
+	}
+	os.Exit(1)
 }
 
-func start(ctx context.Context, d demo) error {
+func (d *demo) start(ctx context.Context, down bool) error {
+	if d.context == "" && (down || d.load != "") {
+		return errors.New("-down and -load (LOAD) need -context (CONTEXT)")
+	}
 	root, err := os.Getwd()
 	if err != nil {
 		return fmt.Errorf("finding the checkout: %w", err)
@@ -42,8 +55,18 @@ func start(ctx context.Context, d demo) error {
 	if _, err := os.Stat(filepath.Join(root, "config/default")); err != nil {
 		return fmt.Errorf("run this from the root of the checkout: %w", err)
 	}
+	if d.temp, err = os.MkdirTemp("", "cnmsql-demo"); err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(d.temp) }()
 	d.say, d.root, d.archive = newSay(os.Stdout), root, filepath.Join(root, d.archive)
 	d.lab = framework.Lab{Script: filepath.Join(root, "e2e/lab/lab")}
 	d.cluster = client.ObjectKey{Namespace: "default", Name: "demo"}
+	if d.context != "" {
+		d.cluster.Namespace = demoNamespace
+	}
+	if down {
+		return d.cleanUp(ctx)
+	}
 	return d.run(ctx)
 }

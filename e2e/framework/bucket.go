@@ -70,7 +70,7 @@ func (b *Bucket) Grant(ctx context.Context, namespace string) error {
 func (b *Bucket) Store() api.Store {
 	key := func(name string) *api.SecretKeySelector { return &api.SecretKeySelector{Name: b.Name, Key: name} }
 	return api.Store{ObjectStore: &api.ObjectStore{
-		Bucket: b.Name, Endpoint: "https://" + s3Address,
+		Bucket: b.Name, Endpoint: "https://" + b.s3.e.s3Address(),
 		Credentials:   api.ObjectStoreCredentials{AccessKeyID: key(KeyAccessKeyID), SecretAccessKey: key(KeySecretAccessKey)},
 		TLS:           &api.ObjectStoreTLS{CABundleSecret: key(KeyCA)},
 		EncryptionKey: key(KeyEncryption),

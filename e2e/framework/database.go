@@ -34,7 +34,7 @@ type Database struct {
 	// Patience is how long an answer is waited for; 0 is 5 seconds.
 	Patience time.Duration
 
-	lab      Lab
+	dial     func(ctx context.Context, node, address string) (net.Conn, error)
 	cluster  client.ObjectKey
 	user     string
 	password string
@@ -61,7 +61,7 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 		return nil, err
 	}
 	return &Database{
-		lab: e.Lab, cluster: cluster, name: "app", verify: known.verify,
+		dial: e.dialFrom, cluster: cluster, name: "app", verify: known.verify,
 		user: string(account["username"]), password: string(account["password"]),
 	}, nil
 }
@@ -122,7 +122,7 @@ func (e *Environment) secret(ctx context.Context, namespace, name string) (map[s
 // PlainDatabase is one in a namespace that no Cluster stands behind. Its servers made their certificates
 // themselves, so these are not verified.
 func (e *Environment) PlainDatabase(namespace, name, user, password string) *Database {
-	return &Database{lab: e.Lab, cluster: client.ObjectKey{Namespace: namespace}, name: name, user: user, password: password}
+	return &Database{dial: e.dialFrom, cluster: client.ObjectKey{Namespace: namespace}, name: name, user: user, password: password}
 }
 
 // Open returns a pool of connections to a host: a Service (demo-rw) or an instance (demo-2). It verifies the
@@ -161,7 +161,7 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 		if d.From != nil {
 			node = d.From(host)
 		}
-		return d.lab.dial().DialFrom(ctx, node, address)
+		return d.dial(ctx, node, address)
 	}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {
@@ -184,7 +184,7 @@ func (e *Environment) SQL(ctx context.Context, pod client.ObjectKey, cluster, st
 	return err
 }
 
-// Dial opens a connection to an address inside the lab.
-func (e *Environment) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return e.Lab.dial().DialContext(ctx, network, address)
+// Dial opens a connection to an address inside the cluster.
+func (e *Environment) Dial(ctx context.Context, _, address string) (net.Conn, error) {
+	return e.dialFrom(ctx, "", address)
 }

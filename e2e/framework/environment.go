@@ -39,6 +39,8 @@ type Environment struct {
 	Kubeconfig string
 	// Bin is the folder with kubectl and kubectl-cnmsql.
 	Bin string
+
+	existing *Existing // nil on the lab
 }
 
 // Open connects to a lab that is up. bin is the folder with kubectl and the plugin.
@@ -47,6 +49,10 @@ func Open(ctx context.Context, lab Lab, bin string) (*Environment, error) {
 	if err != nil {
 		return nil, err
 	}
+	return connect(lab, kubeconfig, bin)
+}
+
+func connect(lab Lab, kubeconfig, bin string) (*Environment, error) {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", kubeconfig, err)
@@ -59,14 +65,14 @@ func Open(ctx context.Context, lab Lab, bin string) (*Environment, error) {
 	}
 	c, err := client.NewWithWatch(config, client.Options{Scheme: scheme})
 	if err != nil {
-		return nil, fmt.Errorf("connecting to the lab: %w", err)
+		return nil, fmt.Errorf("connecting to the cluster: %w", err)
 	}
 	return &Environment{Lab: lab, Client: c, Config: config, Kubeconfig: kubeconfig, Bin: bin}, nil
 }
 
 // Kubectl runs kubectl, which finds the plugin.
 func (e *Environment) Kubectl(ctx context.Context, args ...string) (string, error) {
-	return run(ctx, e.environ(e.Kubeconfig), filepath.Join(e.Bin, "kubectl"), args...)
+	return run(ctx, e.environ(e.Kubeconfig), e.kubectl(), args...)
 }
 
 // environ is what kubectl and what it starts need.

@@ -23,10 +23,9 @@ import (
 
 // The lab's S3 server; see e2e/s3/server.yaml.
 const (
-	s3Namespace = "lab-s3"
-	s3Address   = "s3." + s3Namespace + ".svc:9000"
-	s3Image     = "lab.local/s3:1"
-	s3Within    = 3 * time.Minute
+	labS3Namespace = "lab-s3"
+	s3Image        = "lab.local/s3:1"
+	s3Within       = 3 * time.Minute
 )
 
 // s3Arguments are the command lines of the servers that e2e/s3/server.sh installs, in YAML.
@@ -45,7 +44,7 @@ type S3 struct {
 
 // S3 installs the server unless the lab has it, and waits until it answers.
 func (e *Environment) S3(ctx context.Context) (*S3, error) {
-	err := e.Client.Get(ctx, client.ObjectKey{Namespace: s3Namespace, Name: "s3"}, &appsv1.Deployment{})
+	err := e.Client.Get(ctx, client.ObjectKey{Namespace: e.s3Namespace(), Name: "s3"}, &appsv1.Deployment{})
 	if apierrors.IsNotFound(err) {
 		err = e.installS3(ctx)
 	}
@@ -53,19 +52,19 @@ func (e *Environment) S3(ctx context.Context) (*S3, error) {
 		return nil, fmt.Errorf("installing the S3 server: %w", err)
 	}
 	s := &S3{e: e}
-	if s.access, err = e.secret(ctx, s3Namespace, "credentials"); err != nil {
+	if s.access, err = e.secret(ctx, e.s3Namespace(), "credentials"); err != nil {
 		return nil, err
 	}
 	roots := x509.NewCertPool()
 	err = Await(ctx, "the S3 server's certificate", s3Within, func(ctx context.Context) (bool, string, error) {
-		issued, err := e.secret(ctx, s3Namespace, "server")
+		issued, err := e.secret(ctx, e.s3Namespace(), "server")
 		s.access[KeyCA] = issued["ca.crt"]
 		return roots.AppendCertsFromPEM(issued["ca.crt"]), "no CA", err
 	})
 	if err != nil {
 		return nil, err
 	}
-	s.client, err = minio.New(s3Address, &minio.Options{
+	s.client, err = minio.New(e.s3Address(), &minio.Options{
 		Creds:  credentials.NewStaticV4(string(s.access[KeyAccessKeyID]), string(s.access[KeySecretAccessKey]), ""),
 		Secure: true, Region: "us-east-1", BucketLookup: minio.BucketLookupPath,
 		Transport: &http.Transport{
@@ -94,13 +93,13 @@ func (e *Environment) installS3(ctx context.Context) error {
 	if _, err := run(ctx, nil, e.Lab.Script, "image", archive, s3Image, "/server", "/server="+program); err != nil {
 		return err
 	}
-	if err := e.Lab.Load(ctx, archive); err != nil {
+	if err := e.LoadImage(ctx, archive); err != nil {
 		return err
 	}
 	for _, object := range []client.Object{
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s3Namespace}},
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: e.s3Namespace()}},
 		&corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: s3Namespace, Name: "credentials"},
+			ObjectMeta: metav1.ObjectMeta{Namespace: e.s3Namespace(), Name: "credentials"},
 			StringData: map[string]string{KeyAccessKeyID: rand.Text()[:20], KeySecretAccessKey: rand.Text()},
 		},
 	} {
@@ -112,17 +111,17 @@ func (e *Environment) installS3(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	filled := strings.Replace(string(text), "args: ARGUMENTS", "args: "+s3Arguments[filepath.Base(program)], 1)
+	filled := strings.NewReplacer("ARGUMENTS", s3Arguments[filepath.Base(program)], "NAMESPACE", e.s3Namespace()).Replace(string(text))
 	if err := os.WriteFile(manifest, []byte(filled), 0o600); err != nil {
 		return err
 	}
-	_, err = e.Kubectl(ctx, "-n", s3Namespace, "apply", "-f", manifest)
+	_, err = e.Kubectl(ctx, "-n", e.s3Namespace(), "apply", "-f", manifest)
 	return err
 }
 
 // Start runs the server, also after Stop, and waits until it answers.
 func (s *S3) Start(ctx context.Context) error {
-	if _, err := s.e.Kubectl(ctx, "-n", s3Namespace, "scale", "deployment/s3", "--replicas=1"); err != nil {
+	if _, err := s.e.Kubectl(ctx, "-n", s.e.s3Namespace(), "scale", "deployment/s3", "--replicas=1"); err != nil {
 		return err
 	}
 	return Await(ctx, "the S3 server to answer", s3Within, func(ctx context.Context) (bool, string, error) {
@@ -135,12 +134,12 @@ func (s *S3) Start(ctx context.Context) error {
 
 // Stop takes the server down for all of its users. Its data stays.
 func (s *S3) Stop(ctx context.Context) error {
-	if _, err := s.e.Kubectl(ctx, "-n", s3Namespace, "scale", "deployment/s3", "--replicas=0"); err != nil {
+	if _, err := s.e.Kubectl(ctx, "-n", s.e.s3Namespace(), "scale", "deployment/s3", "--replicas=0"); err != nil {
 		return err
 	}
 	return Await(ctx, "the S3 server to stop", s3Within, func(ctx context.Context) (bool, string, error) {
 		pods := &corev1.PodList{}
-		err := s.e.Client.List(ctx, pods, client.InNamespace(s3Namespace))
+		err := s.e.Client.List(ctx, pods, client.InNamespace(s.e.s3Namespace()))
 		return len(pods.Items) == 0, fmt.Sprintf("%d Pods", len(pods.Items)), err
 	})
 }

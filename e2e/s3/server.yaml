@@ -1,5 +1,5 @@
 # An S3 server for the lab, with TLS from a private CA. Package framework creates the namespace, the image and the Secret
-# "credentials", and applies this file with the server's arguments in place of ARGUMENTS.
+# "credentials", and applies this file with the server's arguments and the namespace filled in.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: {name: self-signed}
@@ -24,7 +24,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: {name: server}
 spec:
-  dnsNames: [s3.lab-s3.svc]
+  dnsNames: [s3.NAMESPACE.svc]
   secretName: server
   privateKey: {algorithm: ECDSA}
   issuerRef: {name: ca}
@@ -56,7 +56,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 2
-      securityContext: {runAsUser: 65532, runAsGroup: 65532}
+      securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
       containers:
       - name: s3
         image: lab.local/s3:1
