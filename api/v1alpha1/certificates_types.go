@@ -5,7 +5,8 @@ import corev1 "k8s.io/api/core/v1"
 // CertificatesConfiguration is how the servers and their replicas prove who they are. By default cert-manager issues all
 // certificates from a certificate authority of the Cluster's own. What is set here concerns connections to the servers; the
 // managers' control API always keeps to that authority. Another Secret reaches a server when its Pod is made anew
-// (kubectl cnmsql restart), another content of a Secret within about a minute by itself.
+// (kubectl cnmsql restart), another content of a Secret within about a minute by itself. A Secret may be written as a plain
+// name, which is stored as {name: ...}; server-side apply needs the stored form.
 // +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || has(self.serverCASecret)",message="serverTLSSecret needs serverCASecret, the authority by which replicas know the servers"
 // +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || !has(self.issuerRef)",message="serverTLSSecret and issuerRef exclude each other: either the certificate is yours or it is issued"
 // +kubebuilder:validation:XValidation:rule="!has(self.replicationTLSSecret) || has(self.clientCASecret)",message="replicationTLSSecret needs clientCASecret, the authority by which servers know the replicas"

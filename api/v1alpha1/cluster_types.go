@@ -270,8 +270,9 @@ type ClusterSpec struct {
 	// +optional
 	FailoverPolicy *FailoverPolicy `json:"failoverPolicy,omitempty"`
 
-	// LogLevel is how much the instance managers log. Default: info.
-	// +kubebuilder:validation:Enum=error;info;debug
+	// LogLevel is how much the instance managers log. warning is the same as error, and trace the same as debug.
+	// Default: info.
+	// +kubebuilder:validation:Enum=error;warning;info;debug;trace
 	// +optional
 	LogLevel LogLevel `json:"logLevel,omitempty"`
 }
@@ -353,7 +354,23 @@ const (
 	LogLevelError LogLevel = "error"
 	LogLevelInfo  LogLevel = "info"
 	LogLevelDebug LogLevel = "debug"
+
+	// LogLevelWarning and LogLevelTrace are aliases; see Canonical.
+	LogLevelWarning LogLevel = "warning"
+	LogLevelTrace   LogLevel = "trace"
 )
+
+// Canonical resolves an alias to one of the three levels that processes log at.
+func (l LogLevel) Canonical() LogLevel {
+	switch l {
+	case LogLevelWarning:
+		return LogLevelError
+	case LogLevelTrace:
+		return LogLevelDebug
+	default:
+		return l
+	}
+}
 
 // EmbeddedMetadata is labels and annotations for an object that something else names.
 type EmbeddedMetadata struct {

@@ -54,7 +54,8 @@ type InitDBConfiguration struct {
 	// +optional
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 
-	// PostInitSQL are statements run once as root after the server is initialised, each in order. They are
+	// PostInitSQL are scripts that root runs once, in order, after the server is initialized. An item may hold several
+	// statements and DELIMITER blocks, as in the mysql client. They are
 	// replicated. A statement that fails makes the initialisation fail and be done again. At most 128, of
 	// 65536 characters each.
 	// +kubebuilder:validation:MaxItems=128

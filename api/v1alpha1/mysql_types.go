@@ -6,7 +6,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type MySQLConfiguration struct {
 	// Parameters go to the [mysqld] section of my.cnf. What the operator manages (replication, paths, TLS,
 	// read-only) is refused in every spelling. A changed parameter takes effect when an instance is
-	// restarted (kubectl cnmsql restart).
+	// restarted (kubectl cnmsql restart). Values are strings. Unquoted numbers and booleans are stored as strings,
+	// except with server-side apply, which needs the quotes.
 	// +kubebuilder:validation:MaxProperties=512
 	// +optional
 	Parameters map[string]string `json:"parameters,omitempty"`
@@ -22,6 +23,22 @@ type MySQLConfiguration struct {
 	// +kubebuilder:validation:MaxProperties=16
 	// +optional
 	AdditionalConfigFiles map[string]string `json:"additionalConfigFiles,omitempty"`
+
+	// Plugins are plugin libraries of the image that every instance loads, such as auth_socket. A change takes effect
+	// when an instance is restarted.
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=64
+	// +listType=set
+	// +optional
+	Plugins []string `json:"plugins,omitempty"`
+
+	// Components are components of the image that every instance installs when it starts, such as
+	// component_validate_password. Removing one from the list does not uninstall it.
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=64
+	// +listType=set
+	// +optional
+	Components []string `json:"components,omitempty"`
 
 	// SemiSync is semi-synchronous replication.
 	// +optional

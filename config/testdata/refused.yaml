@@ -1,5 +1,5 @@
 # A Cluster that works, and changes to it after each of which it is to be refused: with the field in the message, and what to do.
-# The unit tests hold schema and webhook to it, the suite an API server.
+# The unit tests hold schema and webhook to it, controllers/internal/admission an API server.
 works:
   apiVersion: mysql.cnmsql.co/v1alpha1
   kind: Cluster
@@ -50,7 +50,7 @@ changes:
 - {name: disabled, change: {spec: {mysql: {parameters: {disable_log_bin: ""}}}}, says: ["spec.mysql.parameters[disable_log_bin]"]}
 - {name: where the data are, change: {spec: {mysql: {parameters: {datadir: /tmp}}}}, says: ["spec.mysql.parameters[datadir]"]}
 - {name: where the relay logs are, change: {spec: {mysql: {parameters: {relay_log: x}}}}, says: ["spec.mysql.parameters[relay_log]"]}
-- {name: what keeps a relay log after a crash, change: {spec: {mysql: {parameters: {relay_log_recovery: "OFF"}}}}, says: ["spec.mysql.parameters[relay_log_recovery]"]}
+- {name: what keeps a relay log after a crash, change: {spec: {mysql: {parameters: {relay_log_recovery: "ON"}}}}, says: ["spec.mysql.parameters[relay_log_recovery]"]}
 - {name: whom replicas are, change: {spec: {mysql: {parameters: {report_host: x}}}}, says: ["spec.mysql.parameters[report_host]"]}
 - {name: what semi-sync waits for, change: {spec: {mysql: {parameters: {rpl_semi_sync_source_wait_for_replica_count: "0"}}}}, says: ["spec.mysql.parameters[rpl_semi_sync_source_wait_for_replica_count]"]}
 - {name: its former name, change: {spec: {mysql: {parameters: {rpl_semi_sync_master_enabled: "OFF"}}}}, says: ["spec.mysql.parameters[rpl_semi_sync_master_enabled]"]}
@@ -68,7 +68,12 @@ changes:
 - {name: a line within a name, change: {spec: {mysql: {parameters: {"max_connections=1\nserver_id": "7"}}}}, says: [spec.mysql.parameters]}
 - {name: a section as a name, change: {spec: {mysql: {parameters: {"[client]": ""}}}}, says: [spec.mysql.parameters]}
 - {name: a parameter without a name, change: {spec: {mysql: {parameters: {"": "1"}}}}, says: [spec.mysql.parameters]}
-- {name: a number as a value, change: {spec: {mysql: {parameters: {max_connections: 100}}}}, says: [spec.mysql.parameters.max_connections, string]}
+- {name: a list as a value, change: {spec: {mysql: {parameters: {sql_mode: [ANSI]}}}}, says: [spec.mysql.parameters, sql_mode]}
+- {name: a plugin as a parameter, change: {spec: {mysql: {parameters: {plugin_load_add: auth_socket.so}}}}, says: [spec.mysql.plugins]}
+- {name: a plugin with a path, change: {spec: {mysql: {plugins: [/tmp/x.so]}}}, says: ["spec.mysql.plugins[0]", without a path]}
+- {name: two plugins in one item, change: {spec: {mysql: {plugins: ["a.so;b.so"]}}}, says: ["spec.mysql.plugins[0]", one library per item]}
+- {name: a component as a plugin, change: {spec: {mysql: {plugins: [component_validate_password]}}}, says: [spec.mysql.components]}
+- {name: a component with a quote, change: {spec: {mysql: {components: ["component_x'"]}}}, says: ["spec.mysql.components[0]"]}
 - {name: one parameter in two spellings, change: {spec: {mysql: {parameters: {max_connections: "1", max-connections: "2"}}}}, says: [spec.mysql.parameters]}
 - {name: a binary log of statements in small letters, change: {spec: {mysql: {binlogFormat: row}}}, says: [spec.mysql.binlogFormat, ROW]}
 - {name: a file of another ending, change: {spec: {mysql: {additionalConfigFiles: {a.txt: ""}}}}, says: ["spec.mysql.additionalConfigFiles[a.txt]", .cnf]}

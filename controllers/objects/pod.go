@@ -195,7 +195,7 @@ func env(c *api.Cluster, instance string) []corev1.EnvVar {
 		{Name: "CNMSQL_CLUSTER_UID", Value: string(c.UID)},
 		{Name: "CNMSQL_NAMESPACE", Value: c.Namespace},
 		{Name: "CNMSQL_INSTANCE", Value: instance},
-		{Name: "CNMSQL_LOG_LEVEL", Value: string(c.Spec.LogLevel)},
+		{Name: "CNMSQL_LOG_LEVEL", Value: string(c.Spec.LogLevel.Canonical())},
 		// What the kubelet gives this very Pod, whatever the Cluster says later.
 		{Name: "CNMSQL_GRACE_SECONDS", Value: strconv.Itoa(int(c.Spec.MaxStopDelay))},
 		downward("CNMSQL_POD_UID", "metadata.uid"),

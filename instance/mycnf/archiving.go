@@ -51,6 +51,16 @@ func CheckArchiving(parameters, files map[string]string) []Problem {
 	return slices.Compact(problems)
 }
 
+// Conflicts is CheckArchiving for one configuration: it accepts the max_binlog_size that archiving sets itself.
+func (a Archiving) Conflicts(parameters, files map[string]string) []Problem {
+	all := settings(parameters, files)
+	return slices.DeleteFunc(CheckArchiving(parameters, files), func(p Problem) bool {
+		return strings.TrimPrefix(plainName(p.Key), "loose_") == "max_binlog_size" && !slices.ContainsFunc(all, func(s setting) bool {
+			return s.key == p.Key && bytes(s.value) != strconv.FormatInt(a.MaxBinlogSize, 10)
+		})
+	})
+}
+
 // FixedOptions returns the options that cannot change after initialization, by their standard names. Defaults are
 // filled in and sizes are in bytes.
 func FixedOptions(parameters, files map[string]string) map[string]string {

@@ -30,6 +30,8 @@ type Target struct {
 	Server flavor.Server
 	// SemiSync says that semi-synchronous replication is on.
 	SemiSync bool
+	// BinlogFormat is the Cluster's; empty means ROW.
+	BinlogFormat string
 }
 
 // Check returns the problems of user parameters, for whatever server, in order of their keys.
@@ -62,7 +64,7 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 	if len(key) > maxKey {
 		return Problem{shown, "no option has such a long name", "remove it"}, true
 	}
-	if r, found := ruleFor(key, t.SemiSync); found && !r.allows(key, value) {
+	if r, found := ruleFor(key, t.SemiSync); found && !r.allows(key, value) && !t.redundant(key, value) {
 		return Problem{shown, r.reason, r.remedy}, true
 	}
 	switch {

@@ -26,7 +26,7 @@ func TestManagedOptionsAreRefusedInEverySpelling(t *testing.T) {
 		"loose-group_replication_start_on_boot", "innodb_force_recovery", "innodb_read_only", "transaction-read-only", "transaction_read_only", "skip-innodb", "chroot", "initialize", "initialize-insecure",
 		"initialize_ins", "help", "defaults_file", "defaults-extra-file", "clone", "plugin_clone", "terminology_use_previous", "performance_schema", "skip-performance-schema", "tc_heuristic_recover",
 	} {
-		problems := mycnf.Check(map[string]string{key: "1"})
+		problems := mycnf.Check(map[string]string{key: "2"})
 		if len(problems) != 1 {
 			t.Errorf("%s: %d problems", key, len(problems))
 			continue
@@ -122,7 +122,7 @@ func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
 
 func TestDurabilityIsNotForTheUserWithSemiSync(t *testing.T) {
 	for _, key := range []string{"sync_binlog", "sync-binlog", "loose_sync_binlog", "innodb_flush_log_at_trx_commit", "innodb-flush-log-at-trx-comm"} {
-		if problems := (mycnf.Target{SemiSync: true}).Check(map[string]string{key: "1"}); len(problems) != 1 {
+		if problems := (mycnf.Target{SemiSync: true}).Check(map[string]string{key: "2"}); len(problems) != 1 {
 			t.Errorf("%s with semi-sync: %v", key, problems)
 		}
 		if problems := mycnf.Check(map[string]string{key: "1"}); len(problems) != 0 {

@@ -27,7 +27,9 @@
 // [Check] refuses settings that are managed here or that would undo the promises above. The server accepts an option in
 // many spellings: dashes for underscores, behind loose-, skip-, enable-, disable-, maximum- and plugin-, under its former
 // name (slave, master). All are the same option to Check, and so are capitals and unambiguous abbreviations, which some
-// versions accept. A setting is refused rather than dropped: who writes it expects an effect. Only a server that has data and
+// versions accept. A managed option is accepted with the value that it always has, such as gtid_mode = ON.
+//
+// A setting is refused rather than dropped: who writes it expects an effect. Only a server that has data and
 // would otherwise stay away starts without it: see [Input.Fit].
 //
 // Values are quoted so that the server reads exactly what was given. Text with line breaks or control characters cannot

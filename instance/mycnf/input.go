@@ -39,6 +39,8 @@ type Input struct {
 	// AdditionalFiles are further option files of the user, content by name. They follow the parameters, in order of
 	// their names.
 	AdditionalFiles map[string]string
+	// Plugins and Components are the declared extensions. Those that CheckPlugin or CheckComponent refuse are left out.
+	Plugins, Components []string
 }
 
 // TLS names the files of the server's certificate.

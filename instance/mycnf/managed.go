@@ -18,7 +18,7 @@ const (
 	useStatus       = "remove it; kubectl cnmsql promote changes who accepts writes"
 	useCertificates = "remove it; spec.certificates takes your own"
 	useSemiSync     = "use spec.mysql.semiSync and minSyncReplicas"
-	oneAtATime      = "remove it, and set it by hand on the one instance that needs it"
+	usePlugins      = "remove it and list the libraries in spec.mysql.plugins, which every instance loads"
 	whoIsPrimary    = "the operator alone decides which instance accepts writes"
 	identityOf      = "it identifies the instance in replication and is different on each"
 	sameData        = "replicas would silently hold other data than the primary"
@@ -45,7 +45,7 @@ var managed = []rule{
 	{name: "log_bin_index", reason: positions, remedy: leaveOut},
 	{name: "log_replica_updates", reason: positions, remedy: leaveOut},
 	{name: "binlog_error_action", reason: "after an error on the binary log the server has to stop: it would go on, and no replica would have what it commits", remedy: leaveOut, harmless: "ABORT_SERVER"},
-	{name: "binlog_format", reason: "it has a field of its own", remedy: "use spec.mysql.binlogFormat"},
+	{name: "binlog_format", reason: "it has a field of its own", remedy: "remove it and use spec.mysql.binlogFormat"},
 	{name: "replica_preserve_commit_order", reason: "a replica would show a state that the primary never had", remedy: leaveOut},
 	{name: "replica_parallel_type", reason: "a replica would show a state that the primary never had", remedy: leaveOut},
 	{name: "rpl_stop_replica_timeout", reason: "the instance manager is not to be held up by it", remedy: leaveOut},
@@ -55,7 +55,7 @@ var managed = []rule{
 	{name: "replica_skip_errors", reason: sameData, remedy: leaveOut},
 	{name: "replica_exec_mode", reason: sameData, remedy: leaveOut},
 	{name: "init_replica", reason: sameData, remedy: leaveOut},
-	{name: "init_file", reason: "its statements would run on replicas, too", remedy: "use bootstrap.initdb.postInitSQL"},
+	{name: "init_file", reason: "its statements would run on replicas, too", remedy: "remove it and run them once on the primary; a new Cluster takes them in spec.bootstrap.initdb.postInitSQL"},
 
 	{name: "read_only", reason: whoIsPrimary, remedy: useStatus},
 	{name: "super_read_only", reason: whoIsPrimary, remedy: useStatus},
@@ -63,16 +63,16 @@ var managed = []rule{
 	{name: "transaction_read_only", reason: "it keeps everybody from writing, also the instance manager", remedy: leaveOut, harmless: "OFF,FALSE,0"},
 	{name: "offline_mode", reason: whoIsPrimary, remedy: useStatus},
 	{name: "skip_replica_start", reason: "the instance manager starts replication when it is safe", remedy: leaveOut},
-	{name: "persisted_globals_load", reason: "persisted variables could make a restarted instance writable", remedy: "use spec.mysql.parameters instead of SET PERSIST"},
+	{name: "persisted_globals_load", reason: "persisted variables could make a restarted instance writable", remedy: "remove it and use spec.mysql.parameters instead of SET PERSIST"},
 	{name: "group_replication*", reason: "group replication is not set up by parameters", remedy: leaveOut},
 
 	{name: "relay_log*", reason: received, remedy: leaveOut},
 	{name: "rpl_semi_sync_*", reason: "semi-synchronous replication is managed", remedy: useSemiSync},
 	{name: "rpl_semi_sync", reason: "semi-synchronous replication is managed", remedy: useSemiSync},
-	{name: "sync_binlog", reason: "with semi-sync an acknowledged commit must be on disk", remedy: leaveOut, semiSync: true},
-	{name: "innodb_flush_log_at_trx_commit", reason: "with semi-sync an acknowledged commit must be on disk", remedy: leaveOut, semiSync: true},
+	{name: "sync_binlog", reason: "with semi-sync an acknowledged commit must be on disk", remedy: "remove it or set it to 1", semiSync: true},
+	{name: "innodb_flush_log_at_trx_commit", reason: "with semi-sync an acknowledged commit must be on disk", remedy: "remove it or set it to 1", semiSync: true},
 	{name: "innodb_force_recovery", reason: "it hides damage and would be applied to all instances", remedy: "remove it; kubectl cnmsql reinit makes the damaged instance anew from the primary"},
-	{name: "tc_heuristic_recover", reason: "it decides about prepared transactions on all instances", remedy: oneAtATime},
+	{name: "tc_heuristic_recover", reason: "it decides about prepared transactions on all instances", remedy: "remove it; resolve prepared transactions with XA RECOVER on the primary, or re-clone a replica with kubectl cnmsql reinit"},
 
 	{name: "datadir", reason: where, remedy: leaveOut},
 	{name: "basedir", reason: where, remedy: leaveOut},
@@ -108,8 +108,8 @@ var managed = []rule{
 	{name: "ssl_crl", reason: certificates, remedy: useCertificates},
 	{name: "ssl_crlpath", reason: certificates, remedy: useCertificates},
 
-	{name: "plugin_load", reason: plugins, remedy: "use INSTALL PLUGIN or INSTALL COMPONENT on the primary"},
-	{name: "plugin_load_add", reason: plugins, remedy: "use INSTALL PLUGIN or INSTALL COMPONENT on the primary"},
+	{name: "plugin_load", reason: plugins, remedy: usePlugins},
+	{name: "plugin_load_add", reason: plugins, remedy: usePlugins},
 	{name: "clone", reason: "new instances are made with the clone plugin", remedy: leaveOut},
 	{name: "performance_schema", reason: "without it nobody could tell whether a clone of a new instance is complete", remedy: "remove it; to save memory set the performance_schema_* sizes"},
 	{name: "innodb", reason: "the operator relies on InnoDB", remedy: leaveOut},

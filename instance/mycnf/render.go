@@ -46,15 +46,16 @@ func Render(in Input) (string, error) {
 	fmt.Fprintf(&b, "# Options of %s for MySQL %s. Written by the instance manager before each start: changes here are lost.\n", in.InstanceName, in.Server.Version)
 	b.WriteString("\n[mysqld]\n")
 	write(&b, section{"Defaults. Parameters override them.", in.defaults()})
-	write(&b, section{"Parameters of the Cluster.", settings(in.Parameters, nil)})
+	write(&b, section{parametersComment, settings(in.Parameters, nil)})
 	for _, name := range slices.Sorted(maps.Keys(in.AdditionalFiles)) {
 		// Each file starts in the server's section, whatever the one before ended with.
-		fmt.Fprintf(&b, "\n# Additional file %s.\n[mysqld]\n%s\n", strings.TrimSpace(name), strings.TrimSpace(in.AdditionalFiles[name]))
+		fmt.Fprintf(&b, fileHeading+"%s.\n[mysqld]\n%s\n", strings.TrimSpace(name), strings.TrimSpace(in.AdditionalFiles[name]))
 	}
-	b.WriteString("\n# From here on all is managed, and wins over what stands above.\n[mysqld]\n")
+	b.WriteString(managedHeading + "[mysqld]\n")
 	for _, s := range in.managed() {
 		write(&b, s)
 	}
+	b.WriteString(in.components())
 	return b.String(), nil
 }
 
@@ -81,7 +82,9 @@ func (in Input) Fit() Input {
 	return in
 }
 
-func (in Input) target() Target { return Target{Server: in.Server, SemiSync: in.SemiSync.Enabled} }
+func (in Input) target() Target {
+	return Target{Server: in.Server, SemiSync: in.SemiSync.Enabled, BinlogFormat: in.BinlogFormat}
+}
 
 func (in Input) check() []Problem {
 	t := in.target()
@@ -128,6 +131,10 @@ func (in Input) defaults() []setting {
 	add("replica_net_timeout", defaultNetTimeout)
 	if in.SemiSync.Enabled {
 		add("sync_relay_log", 1)
+	}
+	// Without this only SUPER may create triggers and functions. The restriction protects statement-based replication.
+	if in.binlogFormat() == "ROW" {
+		say("log_bin_trust_function_creators", "ON")
 	}
 	say("skip_name_resolve", "ON")
 	say(refusedEngines, defaultRefusedEngines)
@@ -229,8 +236,4 @@ func (in Input) files() []setting {
 		out = append(out, setting{"log_error", in.ErrorLog})
 	}
 	return out
-}
-
-func (in Input) plugins() []setting {
-	return []setting{{"plugin_load_add", in.Server.ClonePlugin}}
 }

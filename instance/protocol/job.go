@@ -30,6 +30,7 @@ type Job struct {
 type ServerSettings struct {
 	Parameters      map[string]string `json:"parameters,omitempty"`
 	AdditionalFiles map[string]string `json:"additionalFiles,omitempty"`
+	Plugins         []string          `json:"plugins,omitempty"`
 }
 
 // BackupJob takes a base backup.

@@ -86,6 +86,10 @@ type Report struct {
 	Archive *Archive `json:"archive,omitempty"`
 	// Recovered is present on the instance whose data came from a backup.
 	Recovered *Recovered `json:"recovered,omitempty"`
+	// Accounts is the state of the internal accounts, unless the manager is too old to check them.
+	Accounts *Accounts `json:"accounts,omitempty"`
+	// Settings is absent until the running server has been read, and if the manager is too old to read them.
+	Settings *Settings `json:"settings,omitempty"`
 }
 
 // Certificates are fingerprints (pki.Fingerprint) of the certificates that a manager and its server use: those that they have

@@ -20,7 +20,7 @@ const (
 
 func backupValidation(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithValidator(scheme, checks[*api.Backup]{"Backup", validate.Backup, validate.BackupChange, validate.BackupAdvice})
-	w.Handler = readable[api.Backup]{Handler: w.Handler, afterSchema: true}
+	w.Handler = readable[api.Backup]{Handler: w.Handler}
 	return w.WithRecoverPanic(true)
 }
 
@@ -28,7 +28,7 @@ func scheduledBackupValidation(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithValidator(scheme, checks[*api.ScheduledBackup]{
 		"ScheduledBackup", validate.ScheduledBackup, validate.ScheduledBackupChange, validate.ScheduledBackupAdvice,
 	})
-	w.Handler = readable[api.ScheduledBackup]{Handler: w.Handler, afterSchema: true}
+	w.Handler = readable[api.ScheduledBackup]{Handler: w.Handler}
 	return w.WithRecoverPanic(true)
 }
 

@@ -2,8 +2,6 @@ package v1alpha1
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -30,53 +28,16 @@ func SetupWithManager(mgr manager.Manager) {
 }
 
 func register(server webhook.Server, scheme *runtime.Scheme) {
-	server.Register(PathDefault, oneRequestEach(defaults(scheme)))
+	server.Register(PathDefault, oneRequestEach(defaults()))
 	server.Register(PathValidate, oneRequestEach(validation(scheme)))
 	server.Register(PathValidateBackup, oneRequestEach(backupValidation(scheme)))
 	server.Register(PathValidateScheduledBackup, oneRequestEach(scheduledBackupValidation(scheme)))
 }
 
-func defaults(scheme *runtime.Scheme) *admission.Webhook {
-	w := admission.WithDefaulter[*api.Cluster](scheme, defaulter{})
-	w.Handler = readable[api.Cluster]{Handler: w.Handler}
-	return w.WithRecoverPanic(true)
-}
-
 func validation(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithValidator[*api.Cluster](scheme, validator{})
-	w.Handler = readable[api.Cluster]{Handler: w.Handler, afterSchema: true}
+	w.Handler = readable[api.Cluster]{Handler: w.Handler}
 	return w.WithRecoverPanic(true)
-}
-
-// defaulter fills in what a stored Cluster keeps.
-type defaulter struct{}
-
-// Default implements admission.Defaulter.
-func (defaulter) Default(ctx context.Context, c *api.Cluster) error {
-	before, err := stored(ctx)
-	if err != nil {
-		return err
-	}
-	if c.DeletionTimestamp == nil {
-		c.DefaultStored(before)
-	}
-	return nil
-}
-
-// stored is the Cluster that is to be replaced; nil when a new one is made.
-func stored(ctx context.Context) (*api.Cluster, error) {
-	request, err := admission.RequestFromContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("reading the request: %w", err)
-	}
-	if len(request.OldObject.Raw) == 0 {
-		return nil, nil
-	}
-	before := &api.Cluster{}
-	if err := json.Unmarshal(request.OldObject.Raw, before); err != nil {
-		return nil, fmt.Errorf("reading the Cluster as it is stored: %w", err)
-	}
-	return before, nil
 }
 
 // validator refuses what cannot be carried out.

@@ -120,7 +120,7 @@ func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
 		{name: "root is to be let in later", before: cluster(established), after: cluster(established, rootEverywhere), warning: "CREATE USER root@'%'"},
 		{
 			name: "another password of root's later", before: cluster(established),
-			after: cluster(established, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }), warning: "ALTER USER root@localhost",
+			after: cluster(established, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }), warning: "root@localhost IDENTIFIED BY '…', root@'%'",
 		},
 		{name: "one that is being deleted", before: cluster(), after: cluster(managed, func(c *api.Cluster) { c.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} })},
 	} {
@@ -142,7 +142,7 @@ func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
 }
 
 func TestDefaultsAreStoredOnceAndChangeNothingThatIsStored(t *testing.T) {
-	webhook := defaults(scheme(t))
+	webhook := defaults()
 	made := cluster()
 	made.DefaultStored(nil)
 	earlier := made.DeepCopy() // of a version with another default
@@ -176,7 +176,7 @@ func TestDefaultsAreNeverNull(t *testing.T) {
 		t.Fatal(err)
 	}
 	cloned := bytes.Replace(raw, []byte(`"storage":{`), []byte(`"storage":{"pvcTemplate":{"dataSource":{"kind":"PersistentVolumeClaim","name":"a"}},`), 1)
-	if r := askRaw(t, defaults(scheme(t)), nil, cloned); !r.Allowed || len(r.Patch) == 0 || bytes.Contains(r.Patch, []byte("null")) {
+	if r := askRaw(t, defaults(), nil, cloned); !r.Allowed || len(r.Patch) == 0 || bytes.Contains(r.Patch, []byte("null")) {
 		t.Errorf("patch %s", r.Patch)
 	}
 }
@@ -188,7 +188,7 @@ func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
 		t.Fatal(err)
 	}
 	spoilt := bytes.Replace(raw, []byte(`"instances":3`), []byte(`"instances":99999999999`), 1)
-	if r := askRaw(t, defaults(scheme(t)), nil, spoilt); !r.Allowed || len(r.Patch) > 0 {
+	if r := askRaw(t, defaults(), nil, spoilt); !r.Allowed || len(r.Patch) > 0 {
 		t.Errorf("before the schema: %+v", r)
 	}
 	for _, before := range [][]byte{nil, raw, spoilt} {
@@ -200,7 +200,7 @@ func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
 	if r := askRaw(t, validation(scheme(t)), spoilt, raw); !r.Allowed {
 		t.Errorf("it is mended, and refused: %+v", r.Result)
 	}
-	if r := askRaw(t, defaults(scheme(t)), spoilt, raw); !r.Allowed {
+	if r := askRaw(t, defaults(), spoilt, raw); !r.Allowed {
 		t.Errorf("it is mended, and refused: %+v", r.Result)
 	}
 }

@@ -25,6 +25,8 @@ var advice = []func(*api.Cluster) string{
 	smallPackets,
 	smallVolume,
 	unknownOptions,
+	unwritablePaths,
+	overriddenVolumeSize,
 	openMaintenance,
 	nobodyToRunAs,
 	backupWithoutStore,
@@ -147,7 +149,7 @@ func unknownOptions(c *api.Cluster) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "spec.mysql: MySQL 9.7 has no " + strings.Join(names, ", no ") + ". A server does not start with an option that it does not know; one of a plugin needs loose_ before its name"
+	return "spec.mysql: MySQL 9.7 has no " + strings.Join(names, ", no ") + ". A server does not start with an option that it does not know; one of a plugin or component needs loose_ before its name"
 }
 
 // nobodyToRunAs: the container must not run as root, which mysqld refuses as well, and an image that names no user, or a user by name,
@@ -157,8 +159,8 @@ func nobodyToRunAs(c *api.Cluster) string {
 	if pod == nil || pod.RunAsUser != nil || container != nil && container.RunAsUser != nil {
 		return ""
 	}
-	return "spec.podSecurityContext: has no runAsUser, and replaces the whole of what the operator sets: the Pods do not start unless the image has a number for its user, " +
-		"or your platform chooses one. Set runAsUser, for the images of MySQL 999"
+	return "spec.podSecurityContext: has no runAsUser and replaces the operator's default. That is correct if your platform assigns the user, as OpenShift does. " +
+		"Otherwise the Pods may not start: set runAsUser and fsGroup to any non-root ID, or remove spec.podSecurityContext"
 }
 
 func openMaintenance(c *api.Cluster) string {

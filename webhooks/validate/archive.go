@@ -45,10 +45,11 @@ func archiving(c *api.Cluster) field.ErrorList {
 		errs = append(errs, field.Invalid(path.Child("binlogFormat"), m.BinlogFormat,
 			"continuous archiving needs ROW: set it to ROW, or disable spec.backup.continuousArchiving"))
 	}
-	for _, p := range mycnf.CheckArchiving(m.Parameters, nil) {
+	own := mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(c.Archiving().MaxBinlogSizeMB) << 20}
+	for _, p := range own.Conflicts(m.Parameters, nil) {
 		errs = append(errs, field.Invalid(path.Child("parameters").Key(p.Key), m.Parameters[p.Key], p.Reason+": "+p.Remedy))
 	}
-	for _, p := range mycnf.CheckArchiving(nil, m.AdditionalConfigFiles) {
+	for _, p := range own.Conflicts(nil, m.AdditionalConfigFiles) {
 		errs = append(errs, field.Invalid(path.Child("additionalConfigFiles"), p.Key, p.Reason+": "+p.Remedy))
 	}
 	return errs

@@ -118,7 +118,7 @@ func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
 	}
-	all := repeatedRecovery(before, after)
+	all := append(repeatedRecovery(before, after), removedExtensions(before, after)...)
 	switch now := after.Spec.EnableSuperuserAccess; {
 	case now == before.Spec.EnableSuperuserAccess:
 	case now:
@@ -128,7 +128,8 @@ func Unfollowed(before, after *api.Cluster) []string {
 		all = append(all, "spec.enableSuperuserAccess: removes no account once there are data: root can still log in over the network. To end that say on the primary: DROP USER root@'%'")
 	}
 	if before.RootSecretName() != after.RootSecretName() {
-		all = append(all, "spec.rootPasswordSecret: changes no password once there are data. Unless the Secret holds the present one, say on the primary: ALTER USER root@localhost IDENTIFIED BY '…'")
+		all = append(all, "spec.rootPasswordSecret: changes no password once there are data. Unless the Secret holds the present one, run on the primary: "+
+			"ALTER USER IF EXISTS root@localhost IDENTIFIED BY '…', root@'%' IDENTIFIED BY '…'")
 	}
 	return all
 }

@@ -30,6 +30,7 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	image,
 	parameters,
 	configFiles,
+	extensions,
 	storage,
 	bootstrap,
 	secrets,

@@ -68,7 +68,7 @@ func target(c *api.Cluster) mycnf.Target {
 	if err != nil {
 		server = flavor.Server{}
 	}
-	return mycnf.Target{Server: server, SemiSync: c.SemiSyncEnabled()}
+	return mycnf.Target{Server: server, SemiSync: c.SemiSyncEnabled(), BinlogFormat: c.Spec.MySQL.BinlogFormat}
 }
 
 // image refuses what is no name of one, and what its name says is no server that can be run.

@@ -2666,7 +2666,8 @@ spec:
                             && !self.lowerAscii().startsWith('cnmsql_')
                       postInitSQL:
                         description: |-
-                          PostInitSQL are statements run once as root after the server is initialised, each in order. They are
+                          PostInitSQL are scripts that root runs once, in order, after the server is initialized. An item may hold several
+                          statements and DELIMITER blocks, as in the mysql client. They are
                           replicated. A statement that fails makes the initialisation fail and be done again. At most 128, of
                           65536 characters each.
                         items:
@@ -3460,12 +3461,15 @@ spec:
                 minimum: 1
                 type: integer
               logLevel:
-                description: 'LogLevel is how much the instance managers log. Default:
-                  info.'
+                description: |-
+                  LogLevel is how much the instance managers log. warning is the same as error, and trace the same as debug.
+                  Default: info.
                 enum:
                 - error
+                - warning
                 - info
                 - debug
+                - trace
                 type: string
               managed:
                 description: Managed is what the operator keeps besides the instances.
@@ -3604,6 +3608,15 @@ spec:
                         maxItems: 2
                         type: array
                         x-kubernetes-list-type: set
+                      instanceServices:
+                        description: |-
+                          InstanceServices is the kind of each instance's own Service, through which replicas reach the primary. Headless
+                          resolves to the Pod's address. ClusterIP keeps one address when the Pod is recreated, so a DNS cache cannot delay
+                          replication. Changing it recreates these Services. Default: Headless.
+                        enum:
+                        - Headless
+                        - ClusterIP
+                        type: string
                       template:
                         description: Template is laid over the default Services. It
                           has no healthCheckNodePort, which one Service alone can
@@ -3746,15 +3759,36 @@ spec:
                     - MIXED
                     - STATEMENT
                     type: string
+                  components:
+                    description: |-
+                      Components are components of the image that every instance installs when it starts, such as
+                      component_validate_password. Removing one from the list does not uninstall it.
+                    items:
+                      maxLength: 64
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   parameters:
                     additionalProperties:
                       type: string
                     description: |-
                       Parameters go to the [mysqld] section of my.cnf. What the operator manages (replication, paths, TLS,
                       read-only) is refused in every spelling. A changed parameter takes effect when an instance is
-                      restarted (kubectl cnmsql restart).
+                      restarted (kubectl cnmsql restart). Values are strings. Unquoted numbers and booleans are stored as strings,
+                      except with server-side apply, which needs the quotes.
                     maxProperties: 512
                     type: object
+                  plugins:
+                    description: |-
+                      Plugins are plugin libraries of the image that every instance loads, such as auth_socket. A change takes effect
+                      when an instance is restarted.
+                    items:
+                      maxLength: 64
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   semiSync:
                     description: SemiSync is semi-synchronous replication.
                     properties:

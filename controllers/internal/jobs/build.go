@@ -100,7 +100,7 @@ func Merge(base, override *api.JobTemplate) *api.JobTemplate {
 
 // ServerSettings are the settings of c for the server that a backup or verify Job runs.
 func ServerSettings(c *api.Cluster) protocol.ServerSettings {
-	return protocol.ServerSettings{Parameters: c.Spec.MySQL.Parameters, AdditionalFiles: c.Spec.MySQL.AdditionalConfigFiles}
+	return protocol.ServerSettings{Parameters: c.Spec.MySQL.Parameters, AdditionalFiles: c.Spec.MySQL.AdditionalConfigFiles, Plugins: c.Spec.MySQL.Plugins}
 }
 
 func overlay(layers ...map[string]string) map[string]string {

@@ -70,7 +70,7 @@ func (b builder) container() corev1.Container {
 
 // env includes the Cluster's variables, so that a proxy or time zone applies to Jobs as it does to instances.
 func (b builder) env() []corev1.EnvVar {
-	vars := []corev1.EnvVar{{Name: "CNMSQL_LOG_LEVEL", Value: string(b.cluster.Spec.LogLevel)}}
+	vars := []corev1.EnvVar{{Name: "CNMSQL_LOG_LEVEL", Value: string(b.cluster.Spec.LogLevel.Canonical())}}
 	if _, limited := b.template.Resources.Limits[corev1.ResourceMemory]; limited {
 		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_MEMORY_LIMIT", ValueFrom: &corev1.EnvVarSource{
 			ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.memory"},

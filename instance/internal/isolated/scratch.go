@@ -74,7 +74,7 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 		DataDir: w.DataDir, BinlogDir: w.LogDir, TmpDir: tmp,
 		SocketPath: filepath.Join(s.RunDir, "mysql.sock"), PidFile: filepath.Join(s.RunDir, "mysqld.pid"),
 		SemiSync:   mycnf.SemiSync{TimeoutMillis: 1, WaitForReplicaCount: 1},
-		Parameters: settings.Parameters, AdditionalFiles: settings.AdditionalFiles,
+		Parameters: settings.Parameters, AdditionalFiles: settings.AdditionalFiles, Plugins: settings.Plugins,
 	}.Fit()
 	text, err := mycnf.Render(in)
 	if err != nil {

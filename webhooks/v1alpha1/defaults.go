@@ -1,0 +1,62 @@
+package v1alpha1
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func defaults() *admission.Webhook {
+	return (&admission.Webhook{Handler: admission.HandlerFunc(mutate)}).WithRecoverPanic(true)
+}
+
+// mutate converts shorthand to its stored form and adds the defaults that a stored Cluster keeps.
+func mutate(_ context.Context, request admission.Request) admission.Response {
+	raw, errs := expandShorthand(request.Object.Raw)
+	if len(errs) > 0 {
+		return admission.Denied(errs.ToAggregate().Error())
+	}
+	// The schema has the better message for an object that does not decode.
+	if c := decode(raw); c != nil && c.DeletionTimestamp == nil {
+		var err error
+		if raw, err = addDefaults(raw, c, decode(request.OldObject.Raw)); err != nil {
+			return admission.Errored(http.StatusInternalServerError, field.InternalError(spec, err))
+		}
+	}
+	return admission.PatchResponseFromRaw(request.Object.Raw, raw)
+}
+
+// decode returns nil if raw is not a Cluster.
+func decode(raw []byte) *api.Cluster {
+	c := &api.Cluster{}
+	if json.Unmarshal(raw, c) != nil {
+		return nil
+	}
+	return c
+}
+
+// addDefaults applies to raw only what defaulting changes in c. Encoding c instead would rewrite the user's durations
+// and quantities, 1000ms as 1s and 1024Mi as 1Gi, which GitOps tools show as drift.
+func addDefaults(raw []byte, c, stored *api.Cluster) ([]byte, error) {
+	before, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("encoding the Cluster: %w", err)
+	}
+	c.DefaultStored(stored)
+	after, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("encoding the defaults: %w", err)
+	}
+	patch, err := jsonpatch.CreateMergePatch(before, after)
+	if err != nil {
+		return nil, fmt.Errorf("comparing the defaults: %w", err)
+	}
+	return jsonpatch.MergePatch(raw, patch)
+}

@@ -1,0 +1,89 @@
+package v1alpha1
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+)
+
+// object is a JSON object. Reading a nil one is safe.
+type object = map[string]any
+
+// expandShorthand rewrites the forms that manifests may use but the Go types cannot hold. They must never be stored:
+// released instance managers could not decode the Cluster. The schema refuses them if this webhook is skipped.
+func expandShorthand(raw []byte) ([]byte, field.ErrorList) {
+	var cluster object
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.UseNumber()
+	if err := decoder.Decode(&cluster); err != nil {
+		return nil, field.ErrorList{field.InternalError(spec, err)}
+	}
+	if errs := quoteParameters(child(cluster, "spec", "mysql", "parameters")); len(errs) > 0 {
+		return nil, errs
+	}
+	certificates := child(cluster, "spec", "certificates")
+	for _, key := range []string{"serverCASecret", "serverTLSSecret", "clientCASecret", "replicationTLSSecret"} {
+		switch name, isString := certificates[key].(string); {
+		case name != "":
+			certificates[key] = object{"name": name}
+		case isString: // what a template renders for an unset value
+			delete(certificates, key)
+		}
+	}
+	for _, key := range []string{"storage", "binlogStorage"} {
+		volume := child(cluster, "spec", key)
+		if size := child(volume, "pvcTemplate", "resources", "requests")["storage"]; size != nil && volume["size"] == nil {
+			volume["size"] = size
+		}
+	}
+	expanded, err := json.Marshal(cluster)
+	if err != nil {
+		return nil, field.ErrorList{field.InternalError(spec, err)}
+	}
+	return expanded, nil
+}
+
+// quoteParameters turns numbers and booleans into strings. YAML reads an unquoted ON or OFF as a boolean.
+func quoteParameters(parameters object) field.ErrorList {
+	var errs field.ErrorList
+	for _, key := range slices.Sorted(maps.Keys(parameters)) {
+		path := spec.Child("mysql", "parameters").Key(key)
+		switch value := parameters[key].(type) {
+		case string, nil:
+		case bool:
+			parameters[key] = map[bool]string{true: "ON", false: "OFF"}[value]
+		case json.Number:
+			text, exact := decimal(value)
+			if !exact {
+				errs = append(errs, field.Invalid(path, value, "a number this large loses digits unless it is quoted: put it in quotes"))
+			}
+			parameters[key] = text
+		default:
+			errs = append(errs, field.Invalid(path, value, "must be a single value: put it in quotes, with commas between the items of a list"))
+		}
+	}
+	return errs
+}
+
+// decimal writes a number without an exponent, which mysqld would misread. Clients and the API server keep anything
+// but an int64 as a float64.
+func decimal(n json.Number) (text string, exact bool) {
+	if i, err := n.Int64(); err == nil {
+		return strconv.FormatInt(i, 10), true
+	}
+	f, err := n.Float64()
+	return strconv.FormatFloat(f, 'f', -1, 64), err == nil && math.Abs(f) < 1<<53
+}
+
+// child returns the object at a path, or nil.
+func child(o object, path ...string) object {
+	for _, key := range path {
+		o, _ = o[key].(object)
+	}
+	return o
+}
