@@ -2,13 +2,10 @@ package suite
 
 import (
 	"context"
-	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
-	jsonpatch "github.com/evanphx/json-patch/v5"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -17,10 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	k8stypes "k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
@@ -259,65 +253,4 @@ func contain(words []string) (list []types.GomegaMatcher) {
 		list = append(list, ContainSubstring(w))
 	}
 	return list
-}
-
-// What can be told from a Cluster alone is refused before it is stored: the names of fields are in the answer. The CRD's
-// own rules come first; what they cannot say the operator is asked for. The table is that of the unit tests.
-func TestTheAPIServerRefusesWhatCannotWork(t *testing.T) {
-	quick(featureCluster).require(t)
-	e, key := shared(t)
-	raw, err := os.ReadFile("../../config/testdata/refused.yaml")
-	must(t, err)
-	type refusal struct {
-		Name   string          `json:"name"`
-		Change json.RawMessage `json:"change"`
-		Says   []string        `json:"says"`
-	}
-	var table struct {
-		Works       json.RawMessage `json:"works"`
-		Changes     []refusal       `json:"changes"`
-		Established json.RawMessage `json:"established"` // as the shared Cluster is
-		Later       []refusal       `json:"later"`
-		Allowed     []refusal       `json:"allowed"`
-	}
-	must(t, yaml.UnmarshalStrict(raw, &table))
-	create := func(manifest []byte) error {
-		object := &unstructured.Unstructured{}
-		must(t, json.Unmarshal(manifest, object))
-		object.SetNamespace(namespace)
-		return e.Client.Create(t.Context(), object, client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
-	}
-	must(t, create(table.Works))
-	for _, c := range table.Changes {
-		changed, err := jsonpatch.MergePatch(table.Works, c.Change)
-		must(t, err)
-		t.Run(c.Name, func(t *testing.T) { NewWithT(t).Expect(create(changed)).To(MatchError(And(contain(c.Says)...))) })
-	}
-	change := func(c refusal) error {
-		return e.Client.Patch(t.Context(), status(t, e, key), client.RawPatch(k8stypes.MergePatchType, c.Change), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
-	}
-	for _, c := range table.Later {
-		t.Run(c.Name, func(t *testing.T) { NewWithT(t).Expect(change(c)).To(MatchError(And(contain(c.Says)...))) })
-	}
-	for _, c := range table.Allowed {
-		t.Run(c.Name, func(t *testing.T) { NewWithT(t).Expect(change(c)).To(Succeed()) })
-	}
-	longest := newCluster(strings.Repeat("x", 46), 1)
-	must(t, e.Client.Create(t.Context(), longest, client.DryRunAll))
-}
-
-// The generation of the primary cannot be set to anything by anybody.
-func TestTheStatusKeepsItsRules(t *testing.T) {
-	quick(featureCluster).require(t)
-	e, key := shared(t)
-	for name, content := range map[string]string{
-		"two generations at once":         `{"status":{"currentPrimaryGeneration":99}}`,
-		"a primary without a generation":  `{"status":{"currentPrimary":"c1-9"}}`,
-		"a generation that is taken back": `{"status":{"currentPrimaryGeneration":null}}`,
-	} {
-		_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "patch", "mysql", key.Name, "--subresource=status", "--type=merge", "-p", content)
-		if err == nil || !strings.Contains(err.Error(), "currentPrimary") {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package suite
+package admission
 
 import (
 	"context"
@@ -7,66 +7,52 @@ import (
 	"testing"
 	"time"
 
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/config/admission/admissiontest"
-	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/controllers/internal/apitest"
 )
 
 // forgery is a Cluster that nobody runs, on which everybody has every right, so that the policies alone stand between
 // an identity and what it writes.
 type forgery struct {
-	*framework.Environment
+	*apitest.Server
 	clients map[string]client.Client
 }
 
-// What instances may write, and what they may not, is judged by the API server. No operator runs meanwhile.
-func TestTheAPIServerKeepsInstancesToTheirPart(t *testing.T) {
-	quick(featureSecurity).require(t)
-	e := environment(t)
-	t.Cleanup(func() {
-		if err := e.ScaleOperator(context.Background(), 1); err != nil {
-			t.Error(err)
-		}
-	})
-	f := forge(t, e)
+// The API server itself judges what instances may write. No controller runs.
+func policiesLimitInstances(t *testing.T, s *apitest.Server) {
+	f := forge(t, s)
 	for _, w := range slices.Concat(admissiontest.Taken(), admissiontest.Refused()) {
 		t.Run(w.Name, func(t *testing.T) { f.judged(t, w) })
 	}
 	t.Run("a promotion is stored", f.promotes)
 }
 
-func forge(t *testing.T, e *framework.Environment) *forgery {
+func forge(t *testing.T, e *apitest.Server) *forgery {
 	t.Helper()
-	must(t, e.FreshNamespace(t.Context(), admissiontest.Namespace, nil))
-	t.Cleanup(func() {
-		if err := e.DeleteNamespace(context.Background(), admissiontest.Namespace); err != nil {
-			t.Error(err)
-		}
-	})
+	e.Create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: admissiontest.Namespace}})
 	must(t, e.Client.Create(t.Context(), &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Namespace: admissiontest.Namespace, Name: "everybody"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
 	}))
-	f := &forgery{Environment: e, clients: map[string]client.Client{}}
-	// The operator is asked for a new Cluster. What it makes of this one, which nobody schedules, is overwritten.
+	f := &forgery{Server: e, clients: map[string]client.Client{}}
 	cluster := &unstructured.Unstructured{Object: admissiontest.Write{To: admissiontest.Cluster}.Stored()}
 	must(t, e.Client.Create(t.Context(), cluster))
-	must(t, e.ScaleOperator(t.Context(), 0))
 	f.promoteOften(t)
 	for _, to := range []admissiontest.Target{admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
 		o := &unstructured.Unstructured{Object: admissiontest.Write{To: to}.Stored()}
 		o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: cluster.GetAPIVersion(), Kind: cluster.GetKind(), Name: cluster.GetName(), UID: cluster.GetUID()}})
-		if err := e.Client.Create(t.Context(), o); !apierrors.IsAlreadyExists(err) {
-			must(t, err)
-		}
+		e.Create(t, o)
 	}
 	f.inForce(t)
 	return f
@@ -92,10 +78,10 @@ func (f *forgery) inForce(t *testing.T) {
 	t.Helper()
 	for _, to := range []admissiontest.Target{admissiontest.Cluster, admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
 		w := admissiontest.Write{By: admissiontest.Instance("c1-2"), To: to, Verb: admissiontest.Delete}
-		must(t, framework.Await(t.Context(), "the policy of "+to.Resource, time.Minute, func(ctx context.Context) (bool, string, error) {
-			_, err := f.send(ctx, t, w, f.live(t, to))
-			return err != nil && strings.Contains(err.Error(), "ValidatingAdmissionPolicy 'cnmsql-instance-"), "it is not in force", nil
-		}))
+		NewWithT(t).Eventually(func() error {
+			_, err := f.send(t.Context(), t, w, f.live(t, to))
+			return err
+		}, time.Minute, "50ms").Should(MatchError(ContainSubstring("ValidatingAdmissionPolicy 'instance-")))
 	}
 }
 
@@ -176,11 +162,12 @@ func (f *forgery) as(t *testing.T, by admissiontest.Identity) client.Client {
 	t.Helper()
 	key := by.User + "/" + by.PodUID
 	if f.clients[key] == nil {
-		var extra map[string][]string
+		config := rest.CopyConfig(f.Config)
+		config.Impersonate.UserName = by.User
 		if by.PodUID != "" {
-			extra = map[string][]string{"authentication.kubernetes.io/pod-uid": {by.PodUID}}
+			config.Impersonate.Extra = map[string][]string{"authentication.kubernetes.io/pod-uid": {by.PodUID}}
 		}
-		c, err := f.As(by.User, extra)
+		c, err := client.New(config, client.Options{Scheme: f.Scheme})
 		must(t, err)
 		f.clients[key] = c
 	}

@@ -1,0 +1,2 @@
+// Package admission has only tests. They run the CRDs, webhooks and admission policies together on envtest.
+package admission
