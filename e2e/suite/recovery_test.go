@@ -32,8 +32,7 @@ func aDeletedNamespaceIsRecoveredFromTheBucket(t *testing.T) {
 	writeMore(t, w)
 
 	old := status(t, e, key).Status.CurrentPrimary
-	must(t, e.KillServer(ctx, named(key, old)))
-	_, err := e.AwaitPrimary(ctx, key, old, readyWithin)
+	_, err := e.ForceFailover(ctx, key, old, readyWithin)
 	must(t, err)
 	writeMore(t, w)
 	w.Stop()

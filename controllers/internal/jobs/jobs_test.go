@@ -127,3 +127,22 @@ func TestProgressIsReadFromThePodAndIsOptional(t *testing.T) {
 		t.Errorf("from a closed port: %+v", got)
 	}
 }
+
+func TestAPodIsKeptUntilItsFinalPhaseIsSet(t *testing.T) {
+	exited := corev1.ContainerStatus{Name: Container, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}}
+	sidecar := corev1.ContainerStatus{Name: "proxy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
+	for name, tc := range map[string]struct {
+		phase      corev1.PodPhase
+		containers []corev1.ContainerStatus
+		kept       bool
+	}{
+		"just exited":    {corev1.PodRunning, []corev1.ContainerStatus{exited}, true},
+		"succeeded":      {corev1.PodSucceeded, []corev1.ContainerStatus{exited}, false},
+		"with a sidecar": {corev1.PodRunning, []corev1.ContainerStatus{exited, sidecar}, false},
+	} {
+		pods := []corev1.Pod{{Status: corev1.PodStatus{Phase: tc.phase, ContainerStatuses: tc.containers}}}
+		if got := finishing(&batchv1.Job{}, pods); got != tc.kept {
+			t.Errorf("%s: kept is %t, want %t", name, got, tc.kept)
+		}
+	}
+}

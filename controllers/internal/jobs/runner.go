@@ -17,6 +17,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/apply"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -104,7 +105,8 @@ func (r *Runner) create(ctx context.Context, kind string, owner, o client.Object
 func Released(job *batchv1.Job) bool { return job.Annotations[annotationReleased] != "" }
 
 // Release cleans up after the caller has recorded the result: it deletes the Pod, which frees the scratch volume,
-// empties the Secret and applies the TTL. It does nothing to a Job without a result.
+// empties the Secret and applies the TTL. It does nothing to a Job without a result, or one that is about to
+// finish: call it again when the Job changes.
 func (r *Runner) Release(ctx context.Context, namespace, name string) error {
 	job, err := r.job(ctx, namespace, name)
 	if job == nil || Released(job) {
@@ -115,7 +117,7 @@ func (r *Runner) Release(ctx context.Context, namespace, name string) error {
 		return err
 	}
 	result := resultOf(job, pods)
-	if result == nil {
+	if result == nil || finishing(job, pods) {
 		return nil
 	}
 	encoded, err := json.Marshal(result)
@@ -139,6 +141,15 @@ func (r *Runner) Release(ctx context.Context, namespace, name string) error {
 			job.Spec.TTLSecondsAfterFinished = new(int32(ttl))
 		}
 	})
+}
+
+// finishing reports whether a Pod's containers have all exited and the kubelet has yet to set its final phase. If the Pod
+// were deleted now, a successful Job would count as failed. A sidecar that keeps running is not waited for.
+func finishing(job *batchv1.Job, pods []corev1.Pod) bool {
+	if finished(job) != nil || len(pods) == 0 || pods[0].Status.Phase != corev1.PodRunning {
+		return false
+	}
+	return !slices.ContainsFunc(pods[0].Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Terminated == nil })
 }
 
 // emptySecret removes the credentials. The operator has no permission to delete a Secret; it goes with its Job.
@@ -205,11 +216,9 @@ func Deleting(ctx context.Context, reader client.Reader, namespace, cluster stri
 	return "", nil
 }
 
-// NamespaceTerminating reports whether the namespace is being deleted, so that no Job can start in it. It tries a
-// dry-run create, which needs no permission to read Namespaces.
+// NamespaceTerminating reports whether the namespace is being deleted, so that no Job can start in it.
 func (r *Runner) NamespaceTerminating(ctx context.Context, namespace string) bool {
-	probe := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, GenerateName: "cnmsql-"}}
-	return apierrors.HasStatusCause(r.Client.Create(ctx, probe, client.DryRunAll), corev1.NamespaceTerminatingCause)
+	return namespaces.Terminating(ctx, r.Client, namespace)
 }
 
 // job is nil if there is none of this name, or if this package did not create it.
