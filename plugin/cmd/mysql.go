@@ -48,6 +48,8 @@ func mysqlCommand(o Options) *cobra.Command {
 		Long: "Open the MySQL client of an instance's image inside its Pod, connected to the server there: on the primary, unless INSTANCE " +
 			"is given. What comes after -- is the client's. Without -e it reads SQL from the standard input when that is no terminal; " +
 			"commands of the client's own, like \\G and source, are then taken for mistakes, as newer clients do. " +
+			"From such a script, the mysql schema of a dump is skipped; statements that turn off the binary log or change the " +
+			"operator's accounts are refused. " +
 			"It needs the right to create pods/exec, and kubectl in the PATH. " + namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql mysql demo\n" +
 			"  kubectl cnmsql mysql demo 2 -- -e 'SHOW REPLICA STATUS\\G'\n" +
@@ -83,7 +85,7 @@ func mysqlCommand(o Options) *cobra.Command {
 			if o.Terminal || !slices.ContainsFunc(rest, isStatement) {
 				kubectl = append(kubectl, "--stdin")
 				if !o.Terminal {
-					sql = &script{in: o.In, instance: instance}
+					sql = newScript(o, found, rest)
 				}
 			}
 			// What goes into a file is not drawn for a terminal.
@@ -96,7 +98,7 @@ func mysqlCommand(o Options) *cobra.Command {
 				return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
 			}
 			err = o.Kubectl(cmd.Context(), sql, append(kubectl, rest...)...)
-			return cmp.Or(sql.refused, err)
+			return cmp.Or(sql.err(), err)
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

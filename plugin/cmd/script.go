@@ -1,37 +1,63 @@
 package cmd
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"io"
-	"regexp"
+	"strings"
+	"sync/atomic"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/plugin/internal/dumpfilter"
 )
 
-// script is SQL on its way to a server. A dump that mysqldump has made of a server with GTIDs switches the binary log off before
-// anything else, and gives the server numbers that no other has: what it loads would be on one instance alone, and the next failover
-// would lose it without a word.
+// script is the standard input on its way to the client, without the statements that would damage the Cluster.
 type script struct {
-	in       io.Reader
-	instance string
-	head     []byte
-	// refused is why the rest was not passed on.
-	refused error
+	filter *dumpfilter.Filter
+	// failure is why the rest was not passed on. Reading may outlast the client.
+	failure atomic.Pointer[error]
 }
 
-// headOfScript is how many bytes of it are looked at: the dump says so in its first lines.
-const headOfScript = 16 << 10
-
-// unlogged is how it says so.
-var unlogged = regexp.MustCompile(`(?im)^\s*SET\s+(?:@@SESSION\.|SESSION\s+|@@)?SQL_LOG_BIN\s*=\s*(?:0|OFF)\b|^\s*SET\s+(?:@@GLOBAL\.|GLOBAL\s+)GTID_PURGED\s*=`)
+func newScript(o Options, c *api.Cluster, clientArgs []string) *script {
+	return &script{filter: dumpfilter.New(o.In, dumpfilter.Options{
+		Database:  defaultDatabase(clientArgs),
+		Heartbeat: c.HeartbeatEnabled(),
+		Skipping: func(schema string, line int) {
+			what := "the mysql schema, which would replace the operator's accounts. Accounts in it are not loaded: use CREATE USER and GRANT"
+			if schema == flavor.HeartbeatDatabase {
+				what = "the heartbeat tables, which the operator maintains"
+			}
+			_, _ = fmt.Fprintf(o.Err, "Warning: line %d: skipping %s.\n", line, what)
+		},
+	})}
+}
 
 func (s *script) Read(p []byte) (int, error) {
-	n, err := s.in.Read(p)
-	if room := headOfScript - len(s.head); room > 0 {
-		s.head = append(s.head, p[:min(n, room)]...)
-		if what := unlogged.Find(s.head); what != nil {
-			s.refused = fmt.Errorf("the script says %q, by which everything in it would be on %s alone, and lost with the next failover: nothing from there on was loaded. Make the dump with --set-gtid-purged=OFF", bytes.TrimSpace(what), s.instance)
-			return 0, s.refused
-		}
+	n, err := s.filter.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.failure.Store(&err)
 	}
 	return n, err
+}
+
+// err is why the script was cut short, if it was.
+func (s *script) err() error {
+	if err := s.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// defaultDatabase is the database that the client's arguments select. The value of another option may be taken for it,
+// so a mention of the mysql schema wins.
+func defaultDatabase(args []string) string {
+	database := ""
+	for _, arg := range args {
+		name := strings.TrimPrefix(strings.TrimPrefix(arg, "--database="), "-D")
+		if name != "" && !strings.HasPrefix(name, "-") && database != "mysql" {
+			database = name
+		}
+	}
+	return database
 }

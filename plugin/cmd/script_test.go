@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"strings"
@@ -36,13 +37,13 @@ func TestADumpThatWouldBeOnOneInstanceAloneIsNotLoaded(t *testing.T) {
 		in      io.Reader
 		refused bool
 	}{
-		"with numbers":                  {strings.NewReader(withNumbers), true},
-		"with numbers, byte by byte":    {iotest.OneByteReader(strings.NewReader(withNumbers)), true},
-		"numbers alone":                 {strings.NewReader("set global gtid_purged = '+x:1';"), true},
-		"switched off in other words":   {strings.NewReader("\n  set session sql_log_bin = off;"), true},
-		"without":                       {strings.NewReader(without), false},
-		"without, byte by byte":         {iotest.OneByteReader(strings.NewReader(without)), false},
-		"nothing that comes much later": {strings.NewReader(without + strings.Repeat("-- x\n", headOfScript) + withNumbers), false},
+		"with numbers":                {strings.NewReader(withNumbers), true},
+		"with numbers, byte by byte":  {iotest.OneByteReader(strings.NewReader(withNumbers)), true},
+		"numbers alone":               {strings.NewReader("set global gtid_purged = '+x:1';"), true},
+		"switched off in other words": {strings.NewReader("\n  set session sql_log_bin = off;"), true},
+		"without":                     {strings.NewReader(without), false},
+		"without, byte by byte":       {iotest.OneByteReader(strings.NewReader(without)), false},
+		"far into the script":         {strings.NewReader(strings.Repeat("SELECT 1;\n", 10_000) + withNumbers), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
@@ -60,5 +61,19 @@ func TestADumpThatWouldBeOnOneInstanceAloneIsNotLoaded(t *testing.T) {
 				t.Errorf("loaded: %.2000s", got)
 			}
 		})
+	}
+}
+
+func TestTheMySQLSchemaOfADumpIsSkippedWithAWarning(t *testing.T) {
+	const dump = "DROP TABLE IF EXISTS `user`;\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n"
+	for _, args := range [][]string{{"mysql"}, {"-Dmysql"}, {"-D", "mysql"}, {"--database=mysql", "--max-allowed-packet", "1G"}} {
+		var warnings bytes.Buffer
+		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(dump), Err: &warnings}, cluster("a", "c1"), args))
+		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n" {
+			t.Errorf("%q: error %v, output %q", args, err, got)
+		}
+		if !strings.Contains(warnings.String(), "line 1: skipping the mysql schema") {
+			t.Errorf("%q: warnings %q", args, &warnings)
+		}
 	}
 }

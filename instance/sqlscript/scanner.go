@@ -1,0 +1,208 @@
+package sqlscript
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"strings"
+)
+
+// Statement is one piece of a script.
+type Statement struct {
+	// Raw is the input that the piece covers, with the comments before it and its delimiter.
+	Raw []byte
+	// SQL is the part of Raw that goes to the server. It is empty for DELIMITER and for a piece with only comments.
+	SQL []byte
+	// Line is where SQL begins, counted from 1.
+	Line int
+}
+
+// Scanner reads a script statement by statement. It holds one statement in memory, and reads no further than the
+// end of the line that completes it.
+type Scanner struct {
+	// NoBackslashEscapes is whether sql_mode has NO_BACKSLASH_ESCAPES. The Scanner follows SET sql_mode statements.
+	NoBackslashEscapes bool
+
+	in        *bufio.Reader
+	err       error // what ended the input
+	delimiter []byte
+	line      int // of buf[0]
+
+	buf     []byte // whole lines that are not returned yet
+	pos     int    // how much of buf is scanned
+	start   int    // where the SQL begins in buf, or -1
+	quote   byte   // the quote that is open, or 0
+	comment bool   // inside /* */
+}
+
+// NewScanner returns a Scanner whose delimiter is the semicolon.
+func NewScanner(in io.Reader) *Scanner {
+	return &Scanner{in: bufio.NewReaderSize(in, 64<<10), delimiter: []byte(";"), line: 1, start: -1}
+}
+
+// Next returns the next piece, which is valid until the next call, or io.EOF. The last statement needs no delimiter.
+// After a read error the unfinished statement is not returned.
+func (s *Scanner) Next() (Statement, error) {
+	for {
+		if statement, found := s.scan(); found {
+			s.followSQLMode(statement)
+			return statement, nil
+		}
+		switch {
+		case s.err == nil:
+			s.readLine()
+		case errors.Is(s.err, io.EOF) && len(s.buf) > 0:
+			return s.cut(len(s.buf), len(s.buf)), nil
+		default:
+			return Statement{}, s.err
+		}
+	}
+}
+
+func (s *Scanner) readLine() {
+	before := len(s.buf)
+	for {
+		part, err := s.in.ReadSlice('\n')
+		s.buf = append(s.buf, part...)
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
+		if s.err = err; err != nil && !errors.Is(err, io.EOF) {
+			s.buf = s.buf[:before]
+		}
+		return
+	}
+}
+
+// scan continues to the end of a statement or of the buffer.
+func (s *Scanner) scan() (Statement, bool) {
+	for s.pos < len(s.buf) {
+		rest := s.buf[s.pos:]
+		switch {
+		case s.quote != 0:
+			s.scanQuoted(rest)
+		case s.comment:
+			s.scanComment(rest)
+		case isSpace(rest[0]):
+			s.pos++
+		default:
+			if statement, found := s.scanCode(rest); found {
+				return statement, true
+			}
+		}
+	}
+	return Statement{}, false
+}
+
+func (s *Scanner) scanQuoted(rest []byte) {
+	escapes := s.quote != '`' && !s.NoBackslashEscapes
+	for i := 0; i < len(rest); i++ {
+		switch {
+		case rest[i] == s.quote:
+			s.pos, s.quote = s.pos+i+1, 0
+			return
+		case rest[i] == '\\' && escapes:
+			i++
+		}
+	}
+	s.pos = len(s.buf)
+}
+
+func (s *Scanner) scanComment(rest []byte) {
+	if i := bytes.Index(rest, []byte("*/")); i >= 0 {
+		s.pos, s.comment = s.pos+i+2, false
+		return
+	}
+	s.pos = len(s.buf)
+}
+
+// scanCode takes one step outside quotes and comments.
+func (s *Scanner) scanCode(rest []byte) (Statement, bool) {
+	if s.start < 0 {
+		if statement, found := s.command(rest); found {
+			return statement, true
+		}
+	}
+	switch c := rest[0]; {
+	case c == s.delimiter[0] && bytes.HasPrefix(rest, s.delimiter):
+		return s.cut(s.pos, s.pos+len(s.delimiter)), true
+	case c == '\\' && len(rest) > 1 && (rest[1] == 'g' || rest[1] == 'G'):
+		return s.cut(s.pos, s.pos+2), true
+	case isLineComment(rest), s.start < 0 && bytes.HasPrefix(rest, []byte("--")):
+		s.pos += len(firstLine(rest))
+	case bytes.HasPrefix(rest, []byte("/*")) && !bytes.HasPrefix(rest, []byte("/*!")):
+		s.pos, s.comment = s.pos+2, true
+	default:
+		if s.start < 0 {
+			s.start = s.pos
+		}
+		if isQuote(c) {
+			s.quote = c
+		}
+		s.pos++
+	}
+	return Statement{}, false
+}
+
+var (
+	delimiterCommand = regexp.MustCompile("^(?:(?i:delimiter)|\\\\d)[ \t]+(?:'([^'\n]+)'|\"([^\"\n]+)\"|`([^`\n]+)`|(\\S+))")
+	useCommand       = regexp.MustCompile(`^(?i:use)[ \t]+\S`)
+)
+
+// command recognizes the client's commands that end with their line.
+func (s *Scanner) command(rest []byte) (Statement, bool) {
+	if m := delimiterCommand.FindSubmatch(rest); m != nil {
+		s.delimiter = bytes.Join(m[1:], nil)
+		end := s.pos + len(firstLine(rest))
+		return s.cut(end, end), true
+	}
+	if !useCommand.Match(rest) || bytes.Contains(firstLine(rest), s.delimiter) {
+		return Statement{}, false
+	}
+	s.start = s.pos
+	end := s.pos + len(firstLine(rest))
+	return s.cut(end, end), true
+}
+
+// cut returns the piece whose SQL ends at sqlEnd and whose delimiter ends at end. It includes the end of the line,
+// without which a client that is given Raw would not run the statement yet.
+func (s *Scanner) cut(sqlEnd, end int) Statement {
+	if s.buf[end-1] != '\n' {
+		end = len(s.buf) - len(bytes.TrimLeft(s.buf[end:], " \t\r\n"))
+	}
+	out := Statement{Raw: s.buf[:end], Line: s.line}
+	if s.start >= 0 {
+		out.SQL = bytes.TrimRight(s.buf[s.start:sqlEnd], " \t\r\n")
+		out.Line += bytes.Count(s.buf[:s.start], []byte("\n"))
+	}
+	s.line += bytes.Count(out.Raw, []byte("\n"))
+	s.buf, s.pos, s.start = s.buf[end:], 0, -1
+	return out
+}
+
+// followSQLMode takes a mode that is not a literal for one without NO_BACKSLASH_ESCAPES, as where a dump restores it.
+func (s *Scanner) followSQLMode(statement Statement) {
+	if first := statement.Tokens(1); len(first) == 0 || !first[0].Is("SET") {
+		return
+	}
+	if value, found := statement.Assigned("sql_mode"); found {
+		s.NoBackslashEscapes = strings.Contains(strings.ToUpper(value.Text), "NO_BACKSLASH_ESCAPES")
+	}
+}
+
+func firstLine(text []byte) []byte {
+	if i := bytes.IndexByte(text, '\n'); i >= 0 {
+		return text[:i+1]
+	}
+	return text
+}
+
+func isLineComment(text []byte) bool {
+	return text[0] == '#' || bytes.HasPrefix(text, []byte("--")) && (len(text) == 2 || isSpace(text[2]))
+}
+
+func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
+
+func isQuote(c byte) bool { return c == '\'' || c == '"' || c == '`' }
