@@ -12,6 +12,8 @@ const (
 	ConditionFailoverBlocked = "FailoverBlocked"
 	// ConditionSpecValid: the specification can be carried out; False names the field.
 	ConditionSpecValid = "SpecValid"
+	// ConditionAccountsReady: the internal MySQL accounts are intact. It is present only while they are not, and for an hour after a repair.
+	ConditionAccountsReady = "AccountsReady"
 	// ConditionCredentialsReady: the Secrets with passwords exist and are complete.
 	ConditionCredentialsReady = "CredentialsReady"
 	// ConditionCertificatesReady: cert-manager has issued every certificate.
@@ -66,6 +68,8 @@ const (
 	ReasonValid               = "Valid"
 	ReasonInvalid             = "Invalid"
 	ReasonReconciled          = "Reconciled"
+	ReasonAccountsDamaged     = "AccountsDamaged"
+	ReasonAccountsRepaired    = "AccountsRepaired"
 	ReasonSecretMissing       = "CredentialSecretMissing"
 	ReasonSecretIncomplete    = "CredentialSecretIncomplete"
 	ReasonCertManagerMissing  = "CertManagerMissing"
@@ -134,6 +138,8 @@ const (
 	EventFenced                = "InstanceFenced"
 	EventUnfenced              = "InstanceUnfenced"
 	EventFencingRefused        = "FencingRefused"
+	EventAccountsDamaged       = "AccountsDamaged"
+	EventAccountsRepaired      = "AccountsRepaired"
 	EventCredentialsIncomplete = "CredentialsIncomplete"
 	EventReinitialising        = "Reinitialising"
 	EventDataDiscarded         = "DataDiscarded"

@@ -52,6 +52,10 @@ type ReporterOptions struct {
 	Certificates func() *protocol.Certificates
 	// Backup returns Report.Archive and Report.Recovered; nil for neither.
 	Backup func() (*protocol.Archive, *protocol.Recovered)
+	// Accounts returns Report.Accounts; nil for none.
+	Accounts func() *protocol.Accounts
+	// Settings returns Report.Settings; nil for none.
+	Settings func() *protocol.Settings
 	// LoginRefused tells that a server that starts does not let its manager in; nil for never.
 	LoginRefused func() bool
 	// Reasserts is how often a server was opened that somebody else had made read-only; nil for never.
@@ -309,6 +313,12 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	if r.o.Backup != nil {
 		out.Archive, out.Recovered = r.o.Backup()
+	}
+	if r.o.Accounts != nil {
+		out.Accounts = r.o.Accounts()
+	}
+	if r.o.Settings != nil {
+		out.Settings = r.o.Settings()
 	}
 	if r.o.Reasserts != nil {
 		out.Role.Reasserts = r.o.Reasserts()

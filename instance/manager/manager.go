@@ -19,6 +19,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/exporter"
+	"cnmsql.co/operator/instance/internal/accounts"
+	"cnmsql.co/operator/instance/internal/settings"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -39,7 +41,9 @@ type manager struct {
 	supervisor   *mysqld.Supervisor
 	instance     *agent.Instance
 	server       *mysql.Server
+	accounts     *accounts.Keeper
 	configurer   *configurer
+	settings     *settings.Watcher
 	data         *data
 	keeper       *agent.Keeper
 	watcher      *agent.Watcher
@@ -98,9 +102,11 @@ func assemble(c Config, kube agent.API, reaper *mysqld.Reaper, guard *watchdog.G
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
 		Log:       log.WithName("mysql"),
 	})
+	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
-		Reaper: reaper, Prepare: m.configurer.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
+		Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
+	m.settings = m.newSettingsWatcher()
 	wake := func() {
 		m.reporter.Wake()
 		m.loop.Wake()
@@ -133,8 +139,8 @@ func assemble(c Config, kube agent.API, reaper *mysqld.Reaper, guard *watchdog.G
 		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
 		Server: m.instance, Stopping: stopping, Reader: m.server, Acknowledgements: m.server.Acknowledgements, Watcher: m.watcher, Keeper: m.keeper, Clock: clock,
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Heartbeat: func() *protocol.Heartbeat { return m.heartbeat.State() },
-		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin, Backup: m.backupReport,
-		Reasserts: func() int64 { return m.loop.Reasserts() }, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
+		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report,
+		Settings: m.settings.Report, Reasserts: func() int64 { return m.loop.Reasserts() }, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	})
 	m.heartbeat = agent.NewHeartbeat(agent.HeartbeatOptions{
 		Server: m.server, Cluster: cluster, Report: m.reporter.Report, Clock: clock, Log: log.WithName("heartbeat"),
@@ -163,11 +169,7 @@ func (m *manager) publish(facts *protocol.MySQL, readAt time.Duration, d role.De
 
 // answers waits until the server does.
 func (m *manager) answers(ctx context.Context) error {
-	err := m.server.WaitReady(ctx)
-	if err == nil {
-		m.configurer.answered()
-	}
-	return err
+	return m.accounts.AwaitLogin(ctx, m.configurer.answered)
 }
 
 // disconnect ends everybody's connections to a server that is about to be stopped, our own for good.
@@ -210,7 +212,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	for _, part := range []func(context.Context) error{
 		m.watch, m.keeper.Run, m.watcher.Run, m.reporter.Run, m.loop.Run, m.heartbeat.Run, m.events.Run, m.certificates.Run,
-		m.archiver.Run, m.purger.Run,
+		m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
 	} {
 		group.Go(func() error { return part(ctx) })
 	}
@@ -271,6 +273,7 @@ func (m *manager) provision(ctx context.Context) {
 	}
 	m.volume = volume
 	m.loadRecovered()
+	m.settings.Refresh() // provisioning installs components
 	m.instance.Provisioned()
 }
 

@@ -41,3 +41,14 @@ func (s *Server) PartialRevokes(ctx context.Context) (bool, error) {
 	}
 	return on, nil
 }
+
+// SQLMode is the sql_mode of the session that the next statement gets.
+func (s *Server) SQLMode(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	var mode string
+	if err := s.db.QueryRowContext(ctx, "SELECT @@session.sql_mode").Scan(&mode); err != nil {
+		return "", fmt.Errorf("reading sql_mode: %w", err)
+	}
+	return mode, nil
+}

@@ -60,6 +60,9 @@ type Server struct {
 	beats  beats
 	// scrapes is for Ask.
 	scrapes *sql.DB
+	// accounts has the one session of accountSession.
+	accounts *sql.DB
+	login    *login
 
 	heartbeat heartbeat
 
@@ -80,7 +83,10 @@ func Open(o Options) *Server {
 		o.Timeout = DefaultTimeout
 	}
 	l := &login{}
+	accounts := open(o, false, l, accountSession)
+	accounts.SetMaxOpenConns(1)
 	return &Server{
+		accounts: accounts, login: l,
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
 		heartbeat: heartbeat{db: open(o, false, l, flavor.HeartbeatSession), sessions: map[uint64]bool{}, turn: make(chan struct{}, 1)},
 	}
@@ -92,6 +98,7 @@ func (s *Server) Close() {
 	_ = s.reader.Close()
 	_ = s.heartbeat.db.Close()
 	_ = s.scrapes.Close()
+	_ = s.accounts.Close()
 }
 
 func open(o Options, several bool, l *login, session map[string]string) *sql.DB {
@@ -138,6 +145,7 @@ func (s *Server) keepIdle(n, readers int) {
 	s.reader.SetMaxIdleConns(readers)
 	s.heartbeat.db.SetMaxIdleConns(min(n, 1))
 	s.scrapes.SetMaxIdleConns(min(n, 1))
+	s.accounts.SetMaxIdleConns(min(n, 1))
 }
 
 // RefusesLogin tells that a server which is waited for runs, and does not let the account in.
@@ -145,20 +153,28 @@ func (s *Server) RefusesLogin() bool { return s.refuses.Load() }
 
 // WaitReady waits until the server accepts connections and the account can log in. When ctx ends first,
 // the error says what the last try met.
-func (s *Server) WaitReady(ctx context.Context) error {
+func (s *Server) WaitReady(ctx context.Context) error { return s.wait(ctx, false) }
+
+// WaitAnswer is like WaitReady, but also returns when the server denies the account; see Denied.
+func (s *Server) WaitAnswer(ctx context.Context) error { return s.wait(ctx, true) }
+
+func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 	s.forgetUnanswered(func(uint64) bool { return true }) // they ended with the server before
 	pause := 2 * time.Millisecond
 	var last error
 	for {
 		err := s.Ping(ctx)
-		refused := number(err) == errAccessDenied
+		refused := Denied(err)
 		if refused && !s.refuses.Load() {
-			s.o.Log.Error(err, "the server runs and does not let its manager in: its password is not the one in the Secret")
+			s.o.Log.Error(err, "the server denies the control account")
 		}
 		s.refuses.Store(refused)
 		if err == nil {
 			s.keepIdle(idleConnections, idleConnections)
 			return nil
+		}
+		if refused && untilDenied {
+			return err
 		}
 		// A try that was cut short says nothing. A connection may notice the deadline before ctx does.
 		if deadline, bounded := ctx.Deadline(); ctx.Err() == nil && !(bounded && time.Until(deadline) <= 0) {

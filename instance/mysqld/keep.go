@@ -72,6 +72,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 		s.failedToStart()
 		return 0, false
 	}
+	s.dropRestart()
 	started := time.Now()
 	s.o.Log.Info("started the server", "pid", p.Pid())
 	answered, endReady := s.awaitReady(p)
@@ -86,13 +87,16 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 		go s.hurry(by, cancel)
 		s.stopProcess(by, p)
 		cancel()
+	case within := <-s.restart:
+		s.stopToRestart(ctx, p, within)
+		again = true
 	}
 	<-p.Gone()
 	ran = time.Since(started)
 	exit := p.exit
 	endReady()
 	everAnswered := <-answered
-	again = exit.Code == exitRestart && everAnswered
+	again = again || exit.Code == exitRestart && everAnswered
 	intended := again || ctx.Err() != nil || isClosed(held)
 	s.ended(exit.String(), ran, !intended)
 	p.output.drain()

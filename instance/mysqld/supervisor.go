@@ -79,6 +79,8 @@ type Supervisor struct {
 	// hold is closed while the server is held, holdWithin is how long it may take to end then.
 	hold       chan struct{}
 	holdWithin time.Duration
+	// restart has the request of Restart.
+	restart chan time.Duration
 }
 
 // keeper is one span from Start to Stop.
@@ -101,6 +103,7 @@ func NewSupervisor(o SupervisorOptions) *Supervisor {
 		state:   State{Server: protocol.ServerDown, Since: time.Now()},
 		changed: make(chan struct{}),
 		hold:    make(chan struct{}),
+		restart: make(chan time.Duration, 1),
 	}
 }
 

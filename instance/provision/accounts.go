@@ -1,12 +1,11 @@
 package provision
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
-	"strings"
-	"unicode/utf8"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/accounts"
 )
 
 // Accounts are the accounts that every server has.
@@ -26,57 +25,35 @@ type Account struct{ User, Password string }
 
 // validate names the account whose password the server or replication cannot work with.
 func (a Accounts) validate() error {
-	if err := checkPassword(a.Root); err != nil {
+	if err := accounts.CheckPassword(a.Root); err != nil {
 		return fmt.Errorf("the password of root %w", err)
 	}
-	for _, x := range []Account{a.Control, a.Replication} {
-		if err := x.validate(); err != nil {
-			return err
-		}
-	}
-	if len(a.Replication.Password) > flavor.MaxReplicationPassword {
-		return fmt.Errorf("the password of %s has more than the %d bytes that replication accepts", a.Replication.User, flavor.MaxReplicationPassword)
-	}
-	return nil
+	return cmp.Or(a.control().Validate(), a.replication().Validate())
 }
 
 func (a Account) validate() error {
-	if a.User == "" {
-		return errors.New("an account has no name")
-	}
-	if err := checkPassword(a.Password); err != nil {
-		return fmt.Errorf("the password of %s %w", a.User, err)
-	}
-	return nil
+	return accounts.Account{User: a.User, Password: a.Password}.Validate()
 }
 
-func checkPassword(p string) error {
-	switch {
-	case p == "":
-		return errors.New("is empty")
-	case !utf8.ValidString(p):
-		return errors.New("is no UTF-8 text")
-	case strings.ContainsAny(p, "\x00\r\n"):
-		return errors.New("has a line break or a zero byte: look for a newline at the end of the Secret's value")
-	}
-	return nil
+func (a Accounts) control() accounts.Account {
+	return accounts.Account{User: a.Control.User, Password: a.Control.Password}
 }
 
-// unlimited is for accounts without which nothing works: what a parameter limits for all others (max_user_connections,
-// default_password_lifetime) does not concern them.
-const unlimited = " WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER"
+func (a Accounts) replication() accounts.Account {
+	return accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true}
+}
 
 // statements make the accounts in a server that is being initialised, one to a line.
 func (a Accounts) statements() []string {
 	list := append([]string{
 		"SET NAMES utf8mb4",
 		"SET SESSION sql_mode = ''",
-		"ALTER USER " + user("root", "localhost") + identified(a.Root),
+		"ALTER USER " + user("root", "localhost") + flavor.Identified(a.Root),
 	}, a.operatorStatements()...)
 	if a.RootEverywhere {
 		everywhere := user("root", "%")
 		list = append(list,
-			"CREATE USER "+everywhere+identified(a.Root),
+			"CREATE USER "+everywhere+flavor.Identified(a.Root),
 			"GRANT ALL ON *.* TO "+everywhere+" WITH GRANT OPTION")
 	}
 	return list
@@ -84,17 +61,10 @@ func (a Accounts) statements() []string {
 
 // operatorStatements create the control and replication accounts.
 func (a Accounts) operatorStatements() []string {
-	control := user(a.Control.User, "localhost")
-	replication := user(a.Replication.User, "%")
-	return []string{
-		"CREATE USER " + control + identified(a.Control.Password) + unlimited,
-		"GRANT ALL ON *.* TO " + control + " WITH GRANT OPTION",
-		"CREATE USER " + replication + identified(a.Replication.Password) + " REQUIRE SUBJECT " + flavor.Quote(a.ReplicationSubject) + unlimited,
-		// CONNECTION_ADMIN: replicas read on from a server that refuses clients, or has no connection left.
-		"GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO " + replication,
-	}
+	return append(a.control().Create(), a.replication().Create()...)
 }
 
-func user(name, host string) string { return flavor.Quote(name) + "@" + flavor.Quote(host) }
+func user(name, host string) string { return flavor.Account(name, host) }
 
+// identified is for the application's account, whose authentication plugin is the user's choice.
 func identified(password string) string { return " IDENTIFIED BY " + flavor.Quote(password) }

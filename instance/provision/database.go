@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 )
 
@@ -17,7 +18,9 @@ type Database struct {
 	Owner Account
 	// Heartbeat makes the table of the heartbeat, while nobody waits for acknowledgements yet.
 	Heartbeat bool
-	// PostInitSQL are run in order by root.
+	// Components are installed after the owner is created and before PostInitSQL runs.
+	Components []string
+	// PostInitSQL are scripts that root runs in order.
 	PostInitSQL []string
 }
 
@@ -77,12 +80,13 @@ func (d Database) fill(ctx context.Context, s *mysql.Server, root string) error 
 			return fmt.Errorf("making the database and its owner (spec.bootstrap.initdb): %s: %w", what, err)
 		}
 	}
-	as := s.As("root", root)
-	defer as.Close()
-	for i, statement := range d.PostInitSQL {
-		if err := as.Execute(ctx, statement); err != nil {
-			return fmt.Errorf("spec.bootstrap.initdb.postInitSQL[%d]: %w", i, err)
+	for _, statement := range mycnf.InstallComponents(d.Components) {
+		if err := s.Execute(ctx, statement); err != nil {
+			return fmt.Errorf("spec.mysql.components: %s: %w", statement, err)
 		}
+	}
+	if err := runPostInitSQL(ctx, s, root, d.PostInitSQL); err != nil {
+		return err
 	}
 	return s.SetReadOnly(ctx)
 }

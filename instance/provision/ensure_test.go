@@ -110,7 +110,9 @@ func stage(t testing.TB, s *mysqltest.Server) provision.Stage {
 
 // TestTheFirstInstance goes through what can happen to one volume, each part from where the last one left it.
 func TestTheFirstInstance(t *testing.T) {
-	s := mysqltest.New(t, "c1-1", mysqltest.Options{Parameters: map[string]string{"autocommit": "OFF"}})
+	s := mysqltest.New(t, "c1-1", mysqltest.Options{Parameters: map[string]string{
+		"autocommit": "OFF", "loose_authentication_policy": "sha256_password,,", "loose_default_authentication_plugin": "sha256_password",
+	}})
 	if err := os.MkdirAll(filepath.Join(s.Layout.Data, "lost+found"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -147,6 +149,18 @@ func initialisationCutShort(t *testing.T, s *mysqltest.Server) {
 
 var ownerPassword = `o'w"n\er;é`
 
+const (
+	severalStatements = `USE my_app
+CREATE TABLE u (id INT PRIMARY KEY); -- it's a comment;
+DELIMITER $$
+CREATE PROCEDURE p() BEGIN INSERT INTO u VALUES (1); INSERT INTO u VALUES (2); END$$
+DELIMITER ;
+CALL p();
+SELECT * FROM u\G
+`
+	oneCompoundStatement = "CREATE PROCEDURE q() BEGIN DO 1; DO 2; END;"
+)
+
 func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 	g := gomega.NewWithT(t)
 	p, told := plan(t, s)
@@ -159,9 +173,9 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 		tries++
 		second := `INSERT INTO my_app.t VALUES (1, CURRENT_USER()), (2, "quotes;")`
 		if tries == 1 {
-			second = "CREATE GARBAGE 'secret'"
+			second = "DO 1;\nCREATE GARBAGE 'secret'"
 		}
-		content.PostInitSQL = []string{"CREATE TABLE my_app.t (id INT PRIMARY KEY, who VARCHAR(99))", second}
+		content.PostInitSQL = []string{"CREATE TABLE my_app.t (id INT PRIMARY KEY, who VARCHAR(99))", second, severalStatements, oneCompoundStatement}
 		return content, nil
 	}
 	began := time.Now()
@@ -174,7 +188,7 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 	v.Release()
 	t.Logf("two initialisations took %v", time.Since(began))
 	last := told.last()
-	g.Expect(last.LastError).To(gomega.ContainSubstring("spec.bootstrap.initdb.postInitSQL[1]"))
+	g.Expect(last.LastError).To(gomega.ContainSubstring("spec.bootstrap.initdb.postInitSQL[1]: the statement at line 2: Error 1064"))
 	g.Expect(last.LastError).NotTo(gomega.ContainSubstring("secret"))
 	g.Expect(last.Attempts).To(gomega.BeEquivalentTo(1))
 	g.Expect(tries).To(gomega.Equal(2))
@@ -188,8 +202,8 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 	if m.Writable() || !m.SuperReadOnly {
 		t.Error("the new server is writable")
 	}
-	// The database, its owner, the right and two statements; none of the accounts every server has.
-	if n := m.Executed.Count(); n != 5 || !m.Executed.Equal(m.Executed.BySource(m.ServerUUID)) {
+	// The database, its owner, the right and seven of postInitSQL; none of the accounts every server has.
+	if n := m.Executed.Count(); n != 10 || !m.Executed.Equal(m.Executed.BySource(m.ServerUUID)) {
 		t.Errorf("executed %s", m.Executed)
 	}
 	for query, want := range map[string]string{
@@ -202,7 +216,10 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 		"SELECT db FROM mysql.db WHERE user = 'owner'":                                                   `my\_app`,
 		"SELECT COUNT(*) > 100 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'performance_schema'": "1",
 		"SELECT COUNT(*) FROM mysql.user WHERE user LIKE 'cnmsql%' AND password_lifetime = 0":            "2",
-		"SELECT @@performance_schema": "1",
+		"SELECT @@performance_schema":   "1",
+		"SELECT COUNT(*) FROM my_app.u": "2",
+		"SELECT COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'my_app'":         "2",
+		"SELECT GROUP_CONCAT(User) FROM mysql.user WHERE plugin <> 'caching_sha2_password'":        "owner",
 		"SELECT @@innodb_flush_method <> 'nosync' AND CONCAT(@@innodb_doublewrite) IN ('ON', '1')": "1",
 	} {
 		if got := s.Query(t, query); got != want {
@@ -219,6 +236,21 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 	}
 	if _, err := owner.ExecContext(t.Context(), "SELECT * FROM my_app.t"); err != nil {
 		t.Errorf("the owner: %v", err)
+	}
+	ownerCreatesStoredPrograms(t, s)
+}
+
+func ownerCreatesStoredPrograms(t *testing.T, s *mysqltest.Server) {
+	t.Helper()
+	g := gomega.NewWithT(t)
+	g.Expect(s.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
+	owner := s.Client(t, "owner", ownerPassword)
+	for _, statement := range []string{
+		"CREATE TRIGGER my_app.stamp BEFORE INSERT ON my_app.t FOR EACH ROW SET NEW.who = UUID()",
+		"CREATE FUNCTION my_app.f() RETURNS CHAR(36) RETURN UUID()",
+		"DROP TRIGGER my_app.stamp",
+	} {
+		g.Expect(owner.ExecContext(t.Context(), statement)).Error().NotTo(gomega.HaveOccurred(), statement)
 	}
 }
 

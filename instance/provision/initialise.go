@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/go-logr/logr"
-	"golang.org/x/sys/unix"
 
+	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -36,7 +35,7 @@ func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, da
 	if err := a.validate(); err != nil {
 		return err
 	}
-	secret, err := hidden(strings.Join(a.statements(), ";\n") + ";\n")
+	secret, err := file.InMemory(strings.Join(a.statements(), ";\n") + ";\n")
 	if err != nil {
 		return err
 	}
@@ -101,22 +100,4 @@ func orUnknown(text string) string {
 		return "its log has no error"
 	}
 	return text
-}
-
-// hidden is a file in memory that has no name and is not on any disk.
-func hidden(content string) (*os.File, error) {
-	fd, err := unix.MemfdCreate("accounts", unix.MFD_CLOEXEC)
-	if err != nil {
-		return nil, fmt.Errorf("making a file in memory: %w", err)
-	}
-	f := os.NewFile(uintptr(fd), "accounts")
-	if _, err := bytes.NewBufferString(content).WriteTo(f); err != nil {
-		_ = f.Close()
-		return nil, fmt.Errorf("making a file in memory: %w", err)
-	}
-	if _, err := f.Seek(0, 0); err != nil {
-		_ = f.Close()
-		return nil, fmt.Errorf("making a file in memory: %w", err)
-	}
-	return f, nil
 }

@@ -75,7 +75,7 @@ func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
 			return fmt.Errorf("the recovered data has no account named %q: %w", owner.User, errNoOwner)
 		}
 		for _, h := range hosts {
-			statements = append(statements, newPassword(user(owner.User, h["host"]), owner.Password)...)
+			statements = append(statements, newPassword(user(owner.User, h["host"]), identified(owner.Password))...)
 		}
 	}
 	if err := s.Exec(ctx, statements...); err != nil {
@@ -87,24 +87,22 @@ func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
 // resetStatements give a recovered server the accounts of a new one, whatever the source had done to them. Root is not
 // dropped, because views, routines and events may have it as their definer; a locked account still serves as one.
 func (a Accounts) resetStatements() []string {
-	list := append([]string{
-		"DROP USER IF EXISTS " + user(a.Control.User, "localhost") + ", " + user(a.Replication.User, "%"),
-	}, a.operatorStatements()...)
+	list := append([]string{a.control().Drop(), a.replication().Drop()}, a.operatorStatements()...)
 	roots := []string{user("root", "localhost")}
 	if everywhere := user("root", "%"); a.RootEverywhere {
 		roots = append(roots, everywhere)
 	} else {
-		list = append(list, "ALTER USER IF EXISTS "+everywhere+identified(rand.Text())+" ACCOUNT LOCK")
+		list = append(list, "ALTER USER IF EXISTS "+everywhere+flavor.Identified(rand.Text())+" ACCOUNT LOCK")
 	}
 	for _, root := range roots {
-		list = append(list, "CREATE USER IF NOT EXISTS "+root+identified(a.Root))
-		list = append(list, newPassword(root, a.Root)...)
+		list = append(list, "CREATE USER IF NOT EXISTS "+root+flavor.Identified(a.Root))
+		list = append(list, newPassword(root, flavor.Identified(a.Root))...)
 		list = append(list, "ALTER USER "+root+" ACCOUNT UNLOCK", "GRANT ALL ON *.* TO "+root+" WITH GRANT OPTION")
 	}
 	return list
 }
 
 // newPassword leaves an account no other password, also no secondary one.
-func newPassword(account, password string) []string {
-	return []string{"ALTER USER " + account + identified(password), "ALTER USER " + account + " DISCARD OLD PASSWORD"}
+func newPassword(account, identified string) []string {
+	return []string{"ALTER USER " + account + identified, "ALTER USER " + account + " DISCARD OLD PASSWORD"}
 }

@@ -160,12 +160,12 @@ func TestTheAccountsOfANewServer(t *testing.T) {
 	want := []string{
 		`SET NAMES utf8mb4`,
 		`SET SESSION sql_mode = ''`,
-		`ALTER USER 'root'@'localhost' IDENTIFIED BY 'root''s'`,
-		`CREATE USER 'cnmsql_control'@'localhost' IDENTIFIED BY 'c\\' WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER`,
+		`ALTER USER 'root'@'localhost' IDENTIFIED WITH caching_sha2_password BY 'root''s'`,
+		`CREATE USER 'cnmsql_control'@'localhost' IDENTIFIED WITH caching_sha2_password BY 'c\\' WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER`,
 		`GRANT ALL ON *.* TO 'cnmsql_control'@'localhost' WITH GRANT OPTION`,
-		`CREATE USER 'cnmsql_replication'@'%' IDENTIFIED BY 'r;' REQUIRE SUBJECT '/CN=cnmsql-replication' WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER`,
+		`CREATE USER 'cnmsql_replication'@'%' IDENTIFIED WITH caching_sha2_password BY 'r;' REQUIRE SUBJECT '/CN=cnmsql-replication' WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER`,
 		`GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO 'cnmsql_replication'@'%'`,
-		`CREATE USER 'root'@'%' IDENTIFIED BY 'root''s'`,
+		`CREATE USER 'root'@'%' IDENTIFIED WITH caching_sha2_password BY 'root''s'`,
 		`GRANT ALL ON *.* TO 'root'@'%' WITH GRANT OPTION`,
 	}
 	if diff := cmp.Diff(want, everywhere.Statements()); diff != "" {

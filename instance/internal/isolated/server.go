@@ -19,6 +19,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -77,7 +78,7 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 		return nil, fmt.Errorf("configuring the connection: %w", err)
 	}
 	s := &Server{account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLog(h.Log)}
-	script, err := memoryFile("CREATE USER " + s.account + " IDENTIFIED BY " + flavor.Quote(config.Passwd) +
+	script, err := file.InMemory("CREATE USER " + s.account + flavor.Identified(config.Passwd) +
 		" WITH MAX_USER_CONNECTIONS 100 PASSWORD EXPIRE NEVER;\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
 	if err != nil {
 		return nil, err
@@ -234,18 +235,4 @@ func ErrorNumber(err error) uint16 {
 		return e.Number
 	}
 	return 0
-}
-
-// memoryFile keeps a secret off every disk.
-func memoryFile(content string) (*os.File, error) {
-	fd, err := unix.MemfdCreate("init-file", unix.MFD_CLOEXEC)
-	if err != nil {
-		return nil, fmt.Errorf("creating the init file: %w", err)
-	}
-	f := os.NewFile(uintptr(fd), "init-file")
-	if _, err := f.WriteAt([]byte(content), 0); err != nil {
-		_ = f.Close()
-		return nil, fmt.Errorf("writing the init file: %w", err)
-	}
-	return f, nil
 }

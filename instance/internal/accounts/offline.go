@@ -1,0 +1,152 @@
+package accounts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
+)
+
+// stopTime bounds the clean shutdown of a server that has had no clients.
+const stopTime = time.Minute
+
+// repairOptions follow the option file, so they win over it. Durability and the binary log stay as configured: this run
+// may have to do crash recovery, and may be killed.
+var repairOptions = []string{
+	"--skip-networking", "--event-scheduler=DISABLED", "--super-read-only=OFF", "--read-only=OFF", "--autocommit=ON",
+	"--general-log=OFF", "--slow-query-log=OFF", "--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",
+	// A password policy must not reject the passwords in the Secrets.
+	"--loose-validate-password.policy=LOW", "--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
+	"--loose-validate-password.mixed-case-count=0", "--loose-validate-password.special-char-count=0",
+}
+
+// AwaitLogin waits until a server that was just started lets the manager in. If its accounts are damaged, it restarts
+// the server for a repair instead, and returns when ctx ends. answered is called once the server is known to start.
+func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
+	k.mu.Lock()
+	k.starts++
+	k.mu.Unlock()
+	for {
+		login := k.o.Server.WaitAnswer(ctx)
+		if login != nil && !mysql.Denied(login) {
+			return login
+		}
+		answered()
+		if k.needsRepair(ctx, login) {
+			k.o.Restart(stopTime)
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		// A Secret may yet be corrected.
+		if login == nil || !sleep(ctx, k.o.Interval) {
+			return login
+		}
+	}
+}
+
+// needsRepair inspects a server that has just started, and schedules an offline repair if that may help.
+func (k *Keeper) needsRepair(ctx context.Context, login error) bool {
+	all, err := k.wanted()
+	if err != nil {
+		if login != nil {
+			k.failed(err)
+		}
+		return false
+	}
+	var findings []finding
+	if login != nil {
+		findings = []finding{deniedBy(all[0], login)}
+	} else if findings, err = inspect(ctx, k.o.Server, all); err != nil {
+		k.o.Log.Error(err, "checking the internal accounts")
+		return false
+	}
+	now := problems(findings)
+	k.found(now)
+	return len(now) > 0 && k.schedule(all)
+}
+
+// schedule makes the next start begin with a repair. It returns false if these credentials were tried.
+func (k *Keeper) schedule(all []Account) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !slices.Equal(k.tried, all) {
+		k.tried, k.pending = all, true
+	}
+	return k.pending
+}
+
+// BeforeStart carries out a scheduled repair, with the command that is about to start the server. The server should be
+// started even if the repair fails, so only the report has the error.
+func (k *Keeper) BeforeStart(ctx context.Context, c mysqld.Command) {
+	k.mu.Lock()
+	all, pending := k.tried, k.pending
+	k.pending = false
+	k.mu.Unlock()
+	if !pending {
+		return
+	}
+	if err := k.repairOffline(ctx, c, all); err != nil {
+		k.failed(err)
+		return
+	}
+	k.repaired()
+}
+
+// repairOffline runs mysqld once on a socket of its own, with an init file that recreates the accounts.
+func (k *Keeper) repairOffline(ctx context.Context, c mysqld.Command, all []Account) error {
+	socket := filepath.Join(k.o.RunDir, "repair.sock")
+	// The lock of a killed server may name a process ID that is in use again.
+	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("removing a stale socket lock: %w", err)
+	}
+	statements := []string{"SET SESSION sql_log_bin = 0", "SET NAMES utf8mb4", "SET SESSION sql_mode = ''"}
+	for _, a := range all {
+		statements = append(append(statements, a.Drop()), a.Create()...)
+	}
+	script, err := file.InMemory(strings.Join(statements, ";\n") + ";\n")
+	if err != nil {
+		return err
+	}
+	defer script.Close()
+	lines := mysqld.NewServerLog(k.o.Log)
+	c.Args = slices.Concat(c.Args, repairOptions, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
+	c.Files, c.Output = append(slices.Clone(c.Files), script), lines.Take
+	p, err := k.o.Reaper.Start(c)
+	if err != nil {
+		return fmt.Errorf("starting mysqld: %w", err)
+	}
+	login := awaitRepaired(ctx, p, socket, all[0])
+	stopping, cancel := context.WithTimeout(ctx, stopTime)
+	defer cancel()
+	exit, err := p.Stop(stopping)
+	if err == nil && login != nil {
+		err = fmt.Errorf("mysqld did not set the accounts (%s): %s", exit, cmp.Or(lines.FirstError(), login.Error()))
+	}
+	return err
+}
+
+// awaitRepaired logs in to the repairing server, which accepts connections once it has run the init file.
+func awaitRepaired(ctx context.Context, p *mysqld.Process, socket string, control Account) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-p.Gone():
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	server := mysql.Open(mysql.Options{Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }})
+	defer server.Close()
+	return server.WaitAnswer(ctx)
+}

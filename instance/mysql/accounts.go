@@ -1,0 +1,103 @@
+package mysql
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// accountSession is the session that checks and repairs accounts. It stays open, because a session keeps its global
+// privileges after its account is dropped, locked or stripped of them. It cannot be opened without those privileges.
+var accountSession = map[string]string{"sql_log_bin": "0", "lock_wait_timeout": "1", "sql_select_limit": "1000"}
+
+// errPluginNotLoaded is the server's number for an account whose authentication plugin is disabled or removed.
+const errPluginNotLoaded = 1524
+
+// denials are the server's numbers for an account that cannot log in or lacks a privilege.
+var denials = []uint16{
+	errAccessDenied, errPluginNotLoaded,
+	1130,                   // no account for this host
+	1044, 1142, 1143, 1227, // a privilege is missing
+	1226,       // a resource limit of the account
+	1698,       // auth_socket rejects the system user
+	1820, 1862, // the password has expired
+	3032,       // offline_mode, which admits only administrators
+	3118, 3955, // the account is locked
+}
+
+// Denied reports whether the server rejected an account, as opposed to not answering.
+func Denied(err error) bool {
+	return slices.Contains(denials, number(err)) || errors.Is(err, driver.ErrUnknownPlugin) || errors.Is(err, driver.ErrCleartextPassword)
+}
+
+// PluginNotLoaded reports whether a login failed because the server lacks the account's authentication plugin.
+func PluginNotLoaded(err error) bool { return number(err) == errPluginNotLoaded }
+
+// MissingTable reports whether a statement failed on a table that does not exist.
+func MissingTable(err error) bool { return number(err) == errNoSuchTable }
+
+// Account returns the result of flavor.ReadAccount by column name, or nil if the grant tables lack the account.
+func (s *Server) Account(ctx context.Context, user, host string) (map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	rows, err := s.accounts.QueryContext(ctx, flavor.ReadAccount(user, host))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	if !rows.Next() {
+		return nil, rows.Err()
+	}
+	return row(rows)
+}
+
+// Login opens a new connection and closes it again. Ping may use one from before a change of the account.
+func (s *Server) Login(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	db := open(s.o, false, s.login, nil)
+	defer db.Close()
+	return db.PingContext(ctx)
+}
+
+// Reconnect replaces the idle connections, which keep the privileges that the account had when they were opened.
+func (s *Server) Reconnect(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	s.keepIdle(0, 0)
+	s.keepIdle(idleConnections, idleConnections)
+	return errors.Join(s.accounts.PingContext(ctx), s.db.PingContext(ctx), s.reader.PingContext(ctx))
+}
+
+// ChangeAccountsLocally runs account statements on a writable server without the binary log. They get no GTID and
+// wait for no acknowledgement. Their text is in no error.
+func (s *Server) ChangeAccountsLocally(ctx context.Context, statements ...string) error {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	conn, err := s.accounts.Conn(ctx)
+	if err == nil {
+		defer func() { _ = conn.Close() }()
+		err = run(ctx, conn, statements...)
+	}
+	if err != nil {
+		return fmt.Errorf("changing accounts: %w", withheld(err))
+	}
+	return nil
+}
+
+// ChangeAccounts runs account statements on a writable primary, and they replicate. It returns ErrUnacknowledged
+// instead of waiting for replicas that are not connected. Their text is in no error.
+func (s *Server) ChangeAccounts(ctx context.Context, statements ...string) error {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	if err := s.write(ctx, func(conn *sql.Conn) error { return run(ctx, conn, statements...) }); err != nil {
+		return fmt.Errorf("changing accounts: %w", withheld(err))
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/sqlscript"
+)
+
+const errSyntax = 1064
+
+// runPostInitSQL runs the items in order, in one session of root.
+func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []string) error {
+	session := s.As("root", root)
+	defer session.Close()
+	for i, item := range items {
+		if err := runScript(ctx, session, item); err != nil {
+			return fmt.Errorf("spec.bootstrap.initdb.postInitSQL[%d]: %w", i, err)
+		}
+	}
+	return nil
+}
+
+// runScript runs a script as the mysql client would. It also accepts what the client does not: a single statement with
+// a BEGIN ... END body and no DELIMITER. Only the server can tell that from several statements, so it gets the whole
+// text first. After a syntax error it has run nothing.
+func runScript(ctx context.Context, session *mysql.Server, script string) error {
+	if err := session.Execute(ctx, script); err == nil {
+		return nil
+	} else if isolated.ErrorNumber(err) != errSyntax {
+		return err
+	}
+	mode, err := session.SQLMode(ctx)
+	if err != nil {
+		return err
+	}
+	scanner := sqlscript.NewScanner(strings.NewReader(script))
+	scanner.NoBackslashEscapes = strings.Contains(mode, "NO_BACKSLASH_ESCAPES")
+	for {
+		statement, err := scanner.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil && len(statement.SQL) > 0 {
+			err = session.Execute(ctx, string(statement.SQL))
+		}
+		if isolated.ErrorNumber(err) == errSyntax {
+			err = fmt.Errorf("%w; correct it, or if it has a BEGIN ... END body, use DELIMITER or give it an item of its own", err)
+		}
+		if err != nil {
+			return fmt.Errorf("the statement at line %d: %w", statement.Line, err)
+		}
+	}
+}
