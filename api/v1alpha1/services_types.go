@@ -35,6 +35,27 @@ type ManagedServices struct {
 	// +listMapKey=name
 	// +optional
 	Additional []ManagedService `json:"additional,omitempty"`
+
+	// InstanceServices is the kind of each instance's own Service, through which replicas reach the primary. Headless
+	// resolves to the Pod's address. ClusterIP keeps one address when the Pod is recreated, so a DNS cache cannot delay
+	// replication. Changing it recreates these Services. Default: Headless.
+	// +optional
+	InstanceServices InstanceServiceKind `json:"instanceServices,omitempty"`
+}
+
+// InstanceServiceKind determines which address an instance's DNS name resolves to.
+// +kubebuilder:validation:Enum=Headless;ClusterIP
+type InstanceServiceKind string
+
+// The kinds of instance Services.
+const (
+	InstanceServiceHeadless  InstanceServiceKind = "Headless"
+	InstanceServiceClusterIP InstanceServiceKind = "ClusterIP"
+)
+
+// HeadlessInstanceServices reports whether an instance's DNS name resolves to its Pod's address.
+func (c *Cluster) HeadlessInstanceServices() bool {
+	return c.managedServices().InstanceServices != InstanceServiceClusterIP
 }
 
 // DefaultService is a default Service that can be left out.

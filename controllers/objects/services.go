@@ -79,7 +79,9 @@ func lay(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {
 func InstanceService(c *api.Cluster, instance string) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: instanceMeta(c, instance, instance)}
 	s.Spec.Type = corev1.ServiceTypeClusterIP
-	s.Spec.ClusterIP = corev1.ClusterIPNone
+	if c.HeadlessInstanceServices() {
+		s.Spec.ClusterIP = corev1.ClusterIPNone
+	}
 	s.Spec.PublishNotReadyAddresses = true
 	s.Spec.Selector = c.Selector()
 	s.Spec.Selector[api.LabelInstance] = instance

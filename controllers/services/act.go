@@ -19,6 +19,10 @@ import (
 // went. The status is written even
 // when a Service could not be.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1.Service) (ctrl.Result, error) {
+	// The deletion triggers the next pass, which creates the replacement.
+	if deleted, err := sweep.OutdatedInstanceServices(ctx, r.Client, c); deleted || err != nil {
+		return ctrl.Result{}, err
+	}
 	result := apply.All(ctx, r.Client, Manager, c, services)
 	if result.Written > 0 {
 		ctrl.LoggerFrom(ctx).Info("applied Services", "changed", result.Written)
