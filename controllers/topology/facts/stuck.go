@@ -64,7 +64,7 @@ func unstarted(pod *corev1.Pod) bool {
 // unmade is why a container cannot be made, with the field that asks for what is missing.
 func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
 	if strings.Contains(text, "runAsNonRoot") || strings.Contains(text, "non-root") {
-		return fmt.Sprintf("the container cannot be made: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser, for the images of MySQL 999", text), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("the container cannot be made: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser to a non-root ID", text), api.ReasonServerDoesNotStart
 	}
 	reason = api.ReasonServerDoesNotStart
 	if strings.Contains(strings.ToLower(text), "secret") {

@@ -33,6 +33,7 @@ const (
 	errTooManyClones = 3634
 	errDonor         = 3862 // quotes the donor's error
 	errDonorVersion  = 3864
+	errDonorPlatform = 3866
 	errPluginMatch   = 3870
 	errDiskSpace     = 3873
 )
@@ -82,6 +83,9 @@ func (b *taker) giveUp(err error, number uint16, failures int) error {
 	switch {
 	case number == errDiskSpace:
 		return protocol.Failf(protocol.CauseVolumeFull, "cloning %s: %v; raise jobTemplate.scratch.size", donor, err)
+	case number == errDonorPlatform:
+		return protocol.Failf(protocol.CauseIncompatibleServer,
+			"cloning %s: %v; the Job must run on the donor's CPU architecture: set kubernetes.io/arch in jobTemplate.nodeSelector", donor, err)
 	case number >= errDonorVersion && number <= errPluginMatch:
 		return protocol.Failf(protocol.CauseIncompatibleServer,
 			"cloning %s: %v; the donor must run with the Cluster's current image and spec.mysql settings", donor, err)

@@ -1,0 +1,16 @@
+package backup
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestACloneAcrossArchitecturesFailsAtOnceWithTheRemedy(t *testing.T) {
+	err := (&taker{}).giveUp(errors.New("Clone Donor platform: x86_64 is different from Recipient platform: aarch64"), errDonorPlatform, 1)
+	if protocol.CauseOf(err) != protocol.CauseIncompatibleServer || !strings.Contains(err.Error(), "kubernetes.io/arch in jobTemplate.nodeSelector") {
+		t.Errorf("got %v", err)
+	}
+}
