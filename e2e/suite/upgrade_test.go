@@ -1,0 +1,199 @@
+package suite
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// The oldest release creates a Cluster. The checkout's operator takes it over under writes without restarting a server,
+// fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
+func TestUpgradeFromTheOldestRelease(t *testing.T) {
+	extended(featureOperator).require(t)
+	e, g, ctx := environment(t), NewWithT(t), t.Context()
+	removeAllClusters(t, e)
+	oldImage := installRelease(t, e)
+
+	key := create(t, e, newCluster("upgrade", 3))
+	removeAfterFailure(t, e, key) // logs the status
+	ready(t, e, key)
+	db, w := startWriter(t, e, key, "ledger")
+	writeMore(t, w)
+	g.Expect(managerImages(t, e, key)).To(And(HaveLen(3), HaveEach(oldImage)))
+
+	t.Log("upgrading the operator")
+	before, pods, notRestarted := status(t, e, key).Status, podUIDs(t, e, key), watchUptimes(t, e, key)
+	begin := time.Now()
+	must(t, installCheckout(ctx, e))
+	// Only the new operator finds the Pods outdated, so it is now the leader and has reconciled the Cluster.
+	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "2m", "200ms").Should(HavePrefix(api.ReasonPodsOutdated))
+	g.Consistently(func() map[string]string { return managerImages(t, e, key) }, "10s", "500ms").Should(And(HaveLen(3), HaveEach(oldImage)))
+	ready(t, e, key)
+	writeMore(t, w)
+	notRestarted()
+	g.Expect(podUIDs(t, e, key)).To(Equal(pods))
+	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration), "the upgrade keeps the primary")
+	g.Expect(plugin(t, e, key, "status", key.Name)).To(ContainSubstring(before.CurrentPrimary))
+	t.Logf("longest write gap during the upgrade: %s", w.Ledger.Gap(begin, time.Now()))
+
+	t.Log("failing over with the old instance managers")
+	must(t, e.KillServer(ctx, named(key, before.CurrentPrimary)))
+	promoted, err := e.AwaitPrimary(ctx, key, before.CurrentPrimary, 2*time.Minute)
+	must(t, err)
+	writeMore(t, w)
+	g.Expect(pod(t, e, key, promoted).UID).To(Equal(pods[promoted]), "the promoted instance still has its old manager")
+	must(t, e.AwaitHealed(ctx, key, readyWithin, func(now string) { t.Log(now) }))
+
+	t.Log("restarting")
+	plugin(t, e, key, "restart", key.Name, "--yes", "--wait")
+	must(t, e.AwaitUnharmed(ctx, key, readyWithin, nil))
+	becomesTrue(t, e, key, api.ConditionUpToDate)
+	g.Expect(managerImages(t, e, key)).To(And(HaveLen(3), HaveEach(Not(Equal(oldImage)))))
+	writeMore(t, w)
+	w.Stop()
+	rightSides(t, e, key, db)
+	for name := range managerImages(t, e, key) {
+		missing, invented, err := w.Verdict(ctx, db, name, readyWithin)
+		must(t, err)
+		g.Expect(missing).To(BeEmpty(), "acknowledged writes that %s lacks", name)
+		g.Expect(invented).To(BeEmpty(), "rows on %s that were never written", name)
+	}
+	t.Logf("all %d acknowledged writes are on every instance", w.Ledger.Count())
+}
+
+// removeAllClusters deletes the suite's Clusters; later tests create the shared ones again. It skips the test if the
+// lab has other Clusters, because the old CRD would prune their newer fields.
+func removeAllClusters(t *testing.T, e *framework.Environment) {
+	t.Helper()
+	list := &api.ClusterList{}
+	must(t, e.Client.List(t.Context(), list))
+	for _, c := range list.Items {
+		if c.Namespace != namespace && c.DeletionTimestamp == nil {
+			t.Skipf("this test downgrades the CRD and needs the lab for itself: kubectl delete mysql %s -n %s", c.Name, c.Namespace)
+		}
+	}
+	for _, c := range list.Items {
+		remove(t, e, client.ObjectKeyFromObject(&c))
+	}
+	NewWithT(t).Eventually(func() (int, error) {
+		err := e.Client.List(t.Context(), list)
+		return len(list.Items), err
+	}, "3m", "200ms").Should(BeZero(), "Clusters that are still being deleted")
+}
+
+// installRelease replaces the operator with the oldest release, from that release's own manifests, and returns its
+// image. The checkout's operator is installed again when the test ends.
+func installRelease(t *testing.T, e *framework.Environment) (image string) {
+	t.Helper()
+	ctx, work := t.Context(), t.TempDir()
+	release := output(t, "../../compat/build.sh")
+	tag := "release-" + filepath.Base(release)[:7]
+	image, archive := "cnmsql/operator:"+tag, filepath.Join(work, "operator.tar")
+	output(t, e.Lab.Script, "image", "--user", "65532:65532", archive, image, "/operator",
+		"/operator="+filepath.Join(release, "operator"), "/instance="+filepath.Join(release, "instance"))
+	must(t, e.Lab.Load(ctx, archive))
+
+	config := filepath.Join(work, "config")
+	output(t, "cp", "-R", filepath.Join(release, "config"), config)
+	file := filepath.Join(config, "manager", "kustomization.yaml")
+	text, err := os.ReadFile(file)
+	must(t, err)
+	must(t, os.WriteFile(file, []byte(strings.Replace(string(text), "newTag: dev", "newTag: "+tag, 1)), 0o600))
+
+	t.Cleanup(func() {
+		if err := installCheckout(context.Background(), e); err != nil {
+			t.Errorf("restoring the operator: %v", err)
+		}
+	})
+	uninstall(t, e)
+	_, err = e.Kubectl(ctx, "apply", "-k", filepath.Join(config, "default"))
+	must(t, err)
+	must(t, e.OperatorReady(ctx))
+	return image
+}
+
+// uninstall removes the operator and the backup CRDs, which the oldest release does not have. A CRD that earlier tests
+// left objects in stays, because their finalizers would block its deletion.
+func uninstall(t *testing.T, e *framework.Environment) {
+	t.Helper()
+	ctx := t.Context()
+	must(t, e.ScaleOperator(ctx, 0)) // first, so that no operator runs without its permissions
+	_, err := e.Kubectl(ctx, "delete", "--ignore-not-found", "--timeout=3m", "-k", "../../config/operator")
+	must(t, err)
+	for _, crd := range []string{"backups.mysql.cnmsql.co", "scheduledbackups.mysql.cnmsql.co"} {
+		left, err := e.Kubectl(ctx, "get", crd, "--all-namespaces", "-o", "name")
+		must(t, err)
+		if strings.TrimSpace(left) == "" {
+			_, err = e.Kubectl(ctx, "delete", "crd", crd, "--timeout=1m")
+			must(t, err)
+		}
+	}
+}
+
+// installCheckout applies the checkout's manifests, as the upgrade instructions do.
+func installCheckout(ctx context.Context, e *framework.Environment) error {
+	if _, err := e.Apply(ctx, "default"); err != nil {
+		return err
+	}
+	return e.OperatorReady(ctx)
+}
+
+// managerImages maps each Pod to the image that its instance manager came from.
+func managerImages(t *testing.T, e *framework.Environment, key client.ObjectKey) map[string]string {
+	t.Helper()
+	pods, err := e.Pods(t.Context(), key)
+	must(t, err)
+	images := map[string]string{}
+	for i := range pods {
+		images[pods[i].Name] = pods[i].Spec.InitContainers[0].Image
+	}
+	return images
+}
+
+// watchUptimes returns a check that no mysqld has restarted since this call.
+func watchUptimes(t *testing.T, e *framework.Environment, key client.ObjectKey) (notRestarted func()) {
+	t.Helper()
+	uptime := func(name string) time.Duration {
+		seconds, err := strconv.Atoi(asked(t, e, key, name, "SELECT VARIABLE_VALUE FROM performance_schema.global_status WHERE VARIABLE_NAME = 'Uptime'"))
+		must(t, err)
+		return time.Duration(seconds) * time.Second
+	}
+	before := map[string]time.Duration{}
+	for _, name := range status(t, e, key).Status.InstanceNames {
+		before[name] = uptime(name)
+	}
+	since := time.Now()
+	return func() {
+		const rounding = 2 * time.Second
+		elapsed := time.Since(since)
+		for name, was := range before {
+			if now := uptime(name); now < was+elapsed-rounding {
+				t.Errorf("mysqld of %s restarted: its uptime was %s, and is %s after %s", name, was, now, elapsed)
+			}
+		}
+	}
+}
+
+// output runs a program and returns what it printed.
+func output(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	c := exec.CommandContext(t.Context(), name, args...)
+	c.Stderr = &stderr
+	out, err := c.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", name, err, stderr.String())
+	}
+	return strings.TrimSpace(string(out))
+}
