@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -78,7 +79,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
 		WatchesRawSource(o.Changes).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Build(r)
+		Build(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the certificates reconciler: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 )
 
@@ -49,7 +50,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(established))).
 		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the credentials reconciler: %w", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 )
 
@@ -40,7 +41,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		For(&api.Cluster{}, builder.WithPredicates(predicate.Or(scope.Changed(lookedAt), reworded))).
 		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.NewPredicateFuncs(asks))).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the fencing reconciler: %w", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 )
 
@@ -47,7 +48,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Owns(&rbacv1.RoleBinding{}).
 		Owns(&corev1.Pod{}, builder.WithPredicates(scope.Deleted)).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the lease reconciler: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -67,7 +68,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	if o.Events != nil {
 		b = b.WatchesRawSource(o.Events)
 	}
-	if err := b.Complete(r); err != nil {
+	if err := b.Complete(namespaces.Quiet(mgr.GetClient(), r)); err != nil {
 		return fmt.Errorf("setting up the semisync reconciler: %w", err)
 	}
 	return nil
@@ -75,7 +76,10 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 
 // lookedAt are the parts of the status that matter here. Our own numbers are: another operator may have written them.
 func lookedAt(s *api.ClusterStatus) any {
-	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances, s.Acknowledgements(), s.AcksRaise()}
+	return []any{
+		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
+		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s),
+	}
 }
 
 // Reconcile compares one Cluster's servers with what is configured.

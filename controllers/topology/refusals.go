@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/apply"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/topology/core"
 )
@@ -104,6 +105,9 @@ func (r *refusals) forget(cluster types.NamespacedName) {
 func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 	if taken, ok := errors.AsType[*apply.ForeignError](err); ok {
 		return refusal{text: taken.Error(), reason: api.ReasonForeignObject, since: now, last: now}, true
+	}
+	if namespaces.Refused(err) {
+		return refusal{text: "the namespace is being deleted", reason: api.ReasonApplyFailed, since: now, last: now}, true
 	}
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/objects"
@@ -69,7 +70,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		WatchesRawSource(secretSource(o.Secrets)).
 		WatchesRawSource(o.Instances.Changes()).
 		WithOptions(options).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the topology reconciler: %w", err)
 	}
@@ -99,6 +100,9 @@ func othersStatus(s *api.ClusterStatus) any {
 	}
 	if s.SemiSync != nil {
 		looked = append(looked, s.Acknowledgements(), s.SemiSync.Lapse != nil)
+	}
+	if c := meta.FindStatusCondition(s.Conditions, api.ConditionSemiSyncReady); c != nil && c.Reason == api.ReasonSemiSyncStalled {
+		looked = append(looked, c.Reason)
 	}
 	for _, kind := range []string{api.ConditionCredentialsReady, api.ConditionCertificatesReady} {
 		if c := meta.FindStatusCondition(s.Conditions, kind); c != nil {

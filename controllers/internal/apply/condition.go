@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 )
 
 // Condition tells how applying went: what is in the way, what failed, or, when nothing did, ready.
@@ -26,6 +27,9 @@ func (r Result) Condition(kind, ready string) metav1.Condition {
 // FailedMessage says what could not be written, and what a person can do; err names the object.
 func FailedMessage(err error) string {
 	remedy := "it is tried again by itself; if that does not help, see that quotas, admission policies and the operator's ClusterRole allow it"
+	if namespaces.Refused(err) {
+		return "the namespace is being deleted, so nothing is created in it"
+	}
 	if apierrors.IsInvalid(err) {
 		remedy = "no other try will do better: set the field that is named back, or to what the API server accepts"
 	}

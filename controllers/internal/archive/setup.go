@@ -21,6 +21,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/controllers/objects"
@@ -73,7 +74,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
 		WatchesRawSource(o.Changes).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the archive reconciler: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 )
 
@@ -57,7 +58,7 @@ func (r *reconciler) register(ctx context.Context, mgr ctrl.Manager, concurrency
 		Owns(&batchv1.Job{}).
 		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(r.queuedBehind), builder.WithPredicates(stoppedRunning())).
 		WithOptions(scope.ControllerOptions(concurrency)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the backup reconciler: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/scope"
 )
 
@@ -39,7 +40,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), builder.WithPredicates(runEnded())).
 		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf), builder.WithPredicates(scope.Changed(availability))).
 		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(r)
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {
 		return fmt.Errorf("setting up the scheduled backup reconciler: %w", err)
 	}

@@ -1,0 +1,72 @@
+package namespaces
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	eventsv1 "k8s.io/api/events/v1"
+	eventsclient "k8s.io/client-go/kubernetes/typed/events/v1"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/recorder"
+)
+
+// Guard returns mgr with a client that stops creating objects in a terminating namespace, and with event recorders
+// that drop the events which such a namespace refuses.
+func Guard(mgr manager.Manager) (manager.Manager, error) {
+	eventsAPI, err := eventsclient.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return nil, fmt.Errorf("creating the client for events: %w", err)
+	}
+	g := &guardedManager{
+		Manager: mgr,
+		client:  &guardedClient{Client: mgr.GetClient(), now: time.Now, refusals: map[string]refusal{}},
+		events:  broadcaster{events.NewBroadcaster(sink{&events.EventSinkImpl{Interface: eventsAPI}})},
+	}
+	if err := mgr.Add(g.events); err != nil {
+		return nil, fmt.Errorf("adding the event broadcaster: %w", err)
+	}
+	return g, nil
+}
+
+type guardedManager struct {
+	manager.Manager
+	client client.Client
+	events broadcaster
+}
+
+// GetClient implements manager.Manager.
+func (g *guardedManager) GetClient() client.Client { return g.client }
+
+// GetEventRecorder implements manager.Manager.
+func (g *guardedManager) GetEventRecorder(name string) recorder.EventRecorder {
+	return g.events.NewRecorder(g.GetScheme(), name).(recorder.EventRecorder)
+}
+
+// broadcaster replaces the manager's own, which logs every refused event as an error.
+type broadcaster struct{ events.EventBroadcaster }
+
+// NeedLeaderElection is false, so that the broadcaster starts before the controllers and stops after them.
+func (broadcaster) NeedLeaderElection() bool { return false }
+
+// Start implements manager.Runnable.
+func (b broadcaster) Start(ctx context.Context) error {
+	if err := b.StartRecordingToSinkWithContext(ctx); err != nil {
+		return fmt.Errorf("recording events: %w", err)
+	}
+	<-ctx.Done()
+	return nil
+}
+
+type sink struct{ events.EventSink }
+
+// Create reports an event that a terminating namespace refuses as stored.
+func (s sink) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
+	stored, err := s.EventSink.Create(ctx, event)
+	if Refused(err) {
+		return event, nil
+	}
+	return stored, err
+}

@@ -1,0 +1,54 @@
+package semisync
+
+import (
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestHibernationIsNoSemiSyncAlarm(t *testing.T) {
+	for _, tc := range []struct {
+		hibernated, want   metav1.ConditionStatus
+		reason, wantReason string
+	}{
+		{metav1.ConditionTrue, metav1.ConditionTrue, api.ReasonHibernating, api.ReasonHibernated},
+		{metav1.ConditionTrue, metav1.ConditionTrue, api.ReasonHibernated, api.ReasonHibernated},
+		{metav1.ConditionFalse, metav1.ConditionUnknown, api.ReasonWaking, api.ReasonWaking},
+		{metav1.ConditionFalse, metav1.ConditionUnknown, api.ReasonHibernationWaits, api.ReasonPrimaryUnreachable},
+	} {
+		f := healthy(t)
+		f.Reports = nil
+		f.Cluster.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: tc.hibernated, Reason: tc.reason}}
+		d := Decide(f)
+		if d.Condition.Status != tc.want || d.Condition.Reason != tc.wantReason || d.Status.Effective != 1 {
+			t.Errorf("%s: %+v, effective %d", tc.reason, d.Condition, d.Status.Effective)
+		}
+	}
+}
+
+func TestAStallIsReportedWithTheNumberThatTheServerWaitsFor(t *testing.T) {
+	f := healthy(t)
+	two(&f, 2, 2)
+	delete(f.Reports, "c1-3")
+	f.Reports["c1-1"].MySQL.SemiSync.Clients = 1
+	f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000}
+	if c := Decide(f).Condition; c.Reason != api.ReasonSemiSyncStalled || !strings.Contains(c.Message, "wait for 2 acknowledgements") {
+		t.Errorf("%+v", c)
+	}
+}
+
+// The plugin takes the server's number from the announcement, because Effective cannot rise without the second replica.
+func TestANumberThatCannotBeMetStaysAnnounced(t *testing.T) {
+	f := healthy(t)
+	two(&f, 1, 2)
+	f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
+	f.Cluster.Status.FencedInstances = []string{"c1-3"}
+	d := Decide(f)
+	if d.Status.Effective != 1 || d.Status.Raise == nil || d.Status.Raise.To != 2 || d.Condition.Reason != api.ReasonSemiSyncStalled {
+		t.Errorf("%+v, %+v", d.Status, d.Condition)
+	}
+}
