@@ -77,7 +77,8 @@ func queued() decision {
 // because a donor serves one clone at a time.
 func (s snapshot) joining(donor string) bool {
 	status := &s.cluster.Status
-	joining := status.Phase == api.PhaseProvisioning || len(status.InstanceNames) < int(s.cluster.Spec.Instances)
+	toAdd := int(s.cluster.Spec.Instances) - len(status.InstanceNames)
+	joining := toAdd > 0 || toAdd == 0 && status.Phase == api.PhaseProvisioning
 	for _, r := range s.reports {
 		p := r.Provision
 		if p == nil || p.Step == protocol.StepFenced {

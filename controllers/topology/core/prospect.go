@@ -55,7 +55,7 @@ func (p *pass) prospect(i *Instance) Prospect {
 	case !p.isMember(i.Name):
 		out.Role = "leaving"
 	}
-	switch why := p.unfit(i.Name); {
+	switch why := p.unfitTarget(i.Name); {
 	case out.Role == "primary" || why == "":
 	case out.Role == "unknown":
 		out.Switchover = "the status names no instances"
@@ -77,7 +77,7 @@ func (p *pass) prospect(i *Instance) Prospect {
 	count := func(s gtid.Set) *uint64 { return new(s.Count()) }
 	out.Executed, out.Held, out.Unapplied = count(m.Executed), count(m.Held()), count(m.Unapplied())
 	if out.Role != "primary" {
-		out.Missing = count(p.lastSeen().Minus(m.Held()))
+		out.Missing = count(p.primaryHad().Minus(m.Held()))
 	}
 	if r := m.Replication; r != nil {
 		out.Received, out.Source, out.LagSeconds = count(r.Received), i.source(), r.SecondsBehind
@@ -86,6 +86,23 @@ func (p *pass) prospect(i *Instance) Prospect {
 		}
 	}
 	return out
+}
+
+// primaryHad is what the primary is known to have executed. The record of one that does not answer may be older than
+// what its replicas hold.
+func (p *pass) primaryHad() gtid.Set {
+	had := p.lastSeen()
+	if p.primary().running() {
+		return had
+	}
+	known, _ := p.primaryHistory()
+	had = had.Union(known).Union(p.sent())
+	for n := range p.s.Instances {
+		if i := &p.s.Instances[n]; i.running() && i.joined() {
+			had = had.Union(i.Report.MySQL.Held().BySource(p.st.CurrentPrimaryServerUUID))
+		}
+	}
+	return had
 }
 
 // answers says how it stands with an instance's manager and server.

@@ -33,17 +33,10 @@ func (p *pass) summarise() {
 	lacking, making := p.lacking()
 	complete := st.ReadyInstances == p.c.Spec.Instances && st.Instances == p.c.Spec.Instances && len(lacking) == 0
 	if p.say.phase == api.PhaseReady && !complete {
-		p.say.phase, p.say.reason, p.say.message = api.PhaseDegraded, api.ReasonInstancesNotReady, strings.Join(lacking, "; ")
-		if making {
-			p.say.reason, p.say.making = api.ReasonProvisioning, true
-		}
-		if making && st.EstablishedAt == nil {
-			p.say.phase = api.PhaseProvisioning
-		}
-		if reason := p.firstTrouble(); reason != "" {
-			p.say.reason = reason
-		}
+		p.incomplete(lacking, making)
 	}
+	p.explainWithheld()
+	p.explainBlockedWrites()
 	if p.say.phase == api.PhaseReady && complete && st.EstablishedAt == nil {
 		now := metav1.NewTime(p.s.Now)
 		st.EstablishedAt = &now
@@ -61,6 +54,24 @@ func (p *pass) summarise() {
 	p.explainSilence()
 	st.Phase, st.PhaseReason = p.say.phase, p.say.message
 	p.conditions()
+}
+
+// incomplete sets the outcome of a Cluster whose primary is healthy and whose instances are not all ready.
+func (p *pass) incomplete(lacking []string, making bool) {
+	p.outcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s", strings.Join(lacking, "; "))
+	problem := p.firstTrouble()
+	// Scaling a healthy Cluster is progress, and a new replica has to catch up. Replacing a lost one is a repair.
+	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag) &&
+		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover}, p.c.Status.Phase)
+	if making {
+		p.say.reason, p.say.making = api.ReasonProvisioning, true
+	}
+	if scaling || making && p.st.EstablishedAt == nil {
+		p.say.phase = api.PhaseProvisioning
+	}
+	if problem != "" && !scaling {
+		p.say.reason = problem
+	}
 }
 
 // silenceShown is for how long a server must have been unread before it is said why its manager gives no report: a quick restart is
@@ -114,8 +125,8 @@ func (p *pass) nextWaits() string {
 	return ""
 }
 
-// lacking says what keeps the Cluster from being complete; making reports whether all of it is instances being made
-// for the first time.
+// lacking says what keeps the Cluster from being complete; making reports whether all of it is instances being added
+// or removed.
 func (p *pass) lacking() (why []string, making bool) {
 	making = true
 	for n, name := range p.st.InstanceNames {
@@ -123,8 +134,7 @@ func (p *pass) lacking() (why []string, making bool) {
 		_, seen := p.st.GTIDExecutedByInstance[name]
 		if text := p.lack(name, i, !seen); text != "" {
 			why = append(why, text)
-			// Of a Cluster that was never complete, the last one has yet to be Ready for the first time: else there were a next.
-			making = making && (!seen || p.st.EstablishedAt == nil && n == len(p.st.InstanceNames)-1)
+			making = making && (!seen || name == p.st.LeavingInstance || n == len(p.st.InstanceNames)-1 && p.neverReady(i))
 		}
 	}
 	if missing := int(p.c.Spec.Instances) - len(p.st.InstanceNames); missing > 0 {
@@ -132,9 +142,16 @@ func (p *pass) lacking() (why []string, making bool) {
 	}
 	if extra := len(p.st.InstanceNames) - int(p.c.Spec.Instances); extra > 0 && len(why) == 0 {
 		why = append(why, fmt.Sprintf("%d to be removed", extra))
-		making = false
 	}
 	return why, making
+}
+
+// neverReady reports whether the last instance has yet to be Ready for the first time. Otherwise the Cluster would
+// have become complete, or another instance would have been added.
+func (p *pass) neverReady(last *Instance) bool {
+	scalingUp := p.c.Status.Phase == api.PhaseProvisioning && p.said(api.ReasonProvisioning) &&
+		len(p.st.InstanceNames) <= int(p.c.Spec.Instances)
+	return p.st.EstablishedAt == nil || scalingUp && last.running()
 }
 
 // lack says what is wrong with one instance, which is being made for the first time or not; empty when nothing is.
@@ -155,12 +172,12 @@ func (p *pass) lack(name string, i *Instance, first bool) string {
 		return name + " " + p.whyBroken(i)
 	case i.noRoom() != "":
 		return name + " cannot write: " + i.noRoom()
+	case p.withheld(i) != "":
+		return name + " has no Pod"
 	case i == nil || i.Pod == nil || i.Report != nil && i.Report.Provision != nil:
 		return progress(name, i)
 	case i.going():
 		return name + " is being stopped"
-	case p.commitsWait(i):
-		return "commits on " + name + " wait, and not for acknowledgements: its server found no room on a volume, and looks again once a minute, although there may be some by now; or they wait for a lock, or for the disk"
 	case i.ready():
 		return ""
 	case p.heldBack(i) && p.primary() != nil && p.primary().Report.AcksMissing():
@@ -173,16 +190,8 @@ func (p *pass) lack(name string, i *Instance, first bool) string {
 	return name + " is not Ready"
 }
 
-// commitsWait reports whether the primary is writable and nothing that is written to it gets done.
-func (p *pass) commitsWait(i *Instance) bool {
-	return i.Name == p.st.CurrentPrimary && i.writable(p.st.CurrentPrimaryGeneration) && i.Report.CommitsWait()
-}
-
 // firstTrouble is the reason of the first trouble that an instance has; empty when none has any.
 func (p *pass) firstTrouble() string {
-	if len(p.names(p.commitsWait)) > 0 {
-		return api.ReasonCommitsWait // it is the one that clients feel
-	}
 	for _, name := range p.st.InstanceNames {
 		if _, reason := trouble(p.s.instance(name)); reason != "" {
 			return reason
@@ -227,6 +236,7 @@ func (p *pass) conditions() {
 		reason, message = api.ReasonNotFailing, "no failover is held back"
 	}
 	p.condition(api.ConditionFailoverBlocked, blocked, reason, message)
+	p.accountsReady()
 	p.specValid()
 	p.upToDate()
 }

@@ -38,6 +38,9 @@ func trouble(i *Instance) (message, reason string) {
 	if pr := i.Report.Provision; pr != nil && pr.LastError != "" {
 		return fmt.Sprintf("%s: %s failed: %s", i.Name, pr.Step, withRemedy(pr.LastError, i.Name)), api.ReasonServerDoesNotStart
 	}
+	if a := i.Report.Accounts; a != nil && i.Report.Server.LoginRefused {
+		return fmt.Sprintf("%s: the server %s; %s", i.Name, loginRefused, repairState(a)), api.ReasonServerDoesNotStart
+	}
 	if fault := unsteady(i.Report.Server); fault != "" {
 		return fmt.Sprintf("%s: the server %s", i.Name, withRemedy(fault, i.Name)), api.ReasonServerDoesNotStart
 	}
@@ -87,7 +90,7 @@ var refusedOptions = []string{
 }
 
 // loginRefused follows "the server".
-const loginRefused = "does not let its manager in (" + api.AccountControl + "): it has another password than the Secret"
+const loginRefused = "denies its manager's login (" + api.AccountControl + ")"
 
 const correctParameters = "correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
 
@@ -96,9 +99,9 @@ func withRemedy(text, instance string) string {
 	remedy := "kubectl logs " + instance + " has more"
 	switch {
 	case text == loginRefused:
-		remedy = "put the former password back into the Secret whose name ends with -control"
+		remedy = "if the Secret whose name ends with -control was changed, restore its former password; otherwise " + remedy
 	case strings.Contains(text, "signal 9 "):
-		remedy = "mostly it had too little memory: raise spec.resources.limits.memory"
+		remedy = "if it was OOM-killed (see kubectl describe pod " + instance + "), raise spec.resources.limits.memory"
 	}
 	for _, option := range refusedOptions {
 		if strings.Contains(text, option) {

@@ -166,13 +166,13 @@ func TestTroublesOfSeveralInstancesAreToldOfEachOnce(t *testing.T) {
 	}
 }
 
-func TestProvisioningIsOnlyBeforeTheFirstEstablishment(t *testing.T) {
+func TestOnlyInstancesThatAreAddedCountAsProgress(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.Instances = 4
 	w.then(Decide(w.Snapshot))
 	d := Decide(w.Snapshot)
 	c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionProgressing)
-	if d.Status.Phase != api.PhaseDegraded || c.Status != metav1.ConditionTrue || c.Reason != api.ReasonProvisioning {
+	if d.Status.Phase != api.PhaseProvisioning || c.Status != metav1.ConditionTrue || c.Reason != api.ReasonProvisioning {
 		t.Errorf("a Cluster that grows: phase %s, condition %+v", d.Status.Phase, c)
 	}
 	w.Cluster.Status.EstablishedAt = nil
