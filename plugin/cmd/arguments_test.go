@@ -135,11 +135,11 @@ func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
 		return pod
 	}
 	for line, tc := range map[string]struct{ how, undo string }{
-		"promote c1 2":        {"has not begun yet", "kubectl cnmsql promote c1 c1-1"},
-		"fence on c1 2":       {"has not fenced c1-2 yet", "kubectl cnmsql fence off c1 c1-2"},
+		"promote c1 2":        {"waiting for the switchover to start", "kubectl cnmsql promote c1 c1-1"},
+		"fence on c1 2":       {"waiting for the operator to fence c1-2", "kubectl cnmsql fence off c1 c1-2"},
 		"restart c1 --yes":    {"0 of 3 restarted", "kubectl annotate mysql c1 mysql.cnmsql.co/restart-"},
-		"reinit c1 2 --yes":   {"has not begun yet", "kubectl annotate mysql c1 mysql.cnmsql.co/reinit-"},
-		"reinit 2 c1-3 -y":    {"has not begun yet", "kubectl annotate mysql c1 mysql.cnmsql.co/reinit-"},
+		"reinit c1 2 --yes":   {"waiting for the operator to start re-cloning", "kubectl annotate mysql c1 mysql.cnmsql.co/reinit-"},
+		"reinit 2 c1-3 -y":    {"waiting for the operator to start re-cloning", "kubectl annotate mysql c1 mysql.cnmsql.co/reinit-"},
 		"restart c1 1 2 3 -y": {"0 of 3 restarted", "kubectl annotate mysql c1 mysql.cnmsql.co/restart-"},
 	} {
 		w := newWorld(t, cluster("a", "c1"), ready("c1-1"), ready("c1-2"), ready("c1-3"))

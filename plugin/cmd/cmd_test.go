@@ -303,7 +303,7 @@ func TestPromoteTellsWhyItWasRefused(t *testing.T) {
 func TestPromoteThatRunsOutOfTimeSaysHowItStands(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "50ms")
-	if err == nil || !strings.Contains(err.Error(), "it goes on: the operator has not begun yet") {
+	if err == nil || !strings.Contains(err.Error(), "it goes on: waiting for the switchover to start") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -335,6 +335,9 @@ func TestStatusWorksWithoutTheRightToReadPods(t *testing.T) {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New("no"))
 		}
 		return c.List(ctx, list, opts...)
+	}
+	w.funcs.Get = func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+		return errForbidden
 	}
 	out, err := w.call("status")
 	if err != nil || !strings.Contains(out, "the Pods cannot be read") || !strings.Contains(out, "unknown of 3 ready") {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/yaml"
 
 	"cnmsql.co/operator/controllers/topology/core"
@@ -47,7 +48,10 @@ func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answe
 		if file != "" && len(args) > 0 {
 			return errors.New("either CLUSTER or --file, not both")
 		}
-		s, notes, err := snapshot(cmd.Context(), o, file, first(args))
+		s, notes, err := (&observer{o: o, lenient: true}).snapshot(cmd.Context(), file, first(args))
+		if apierrors.IsForbidden(err) && output == "" {
+			return showRecorded(cmd.Context(), o, first(args), err)
+		}
 		if err != nil {
 			return err
 		}
@@ -62,8 +66,26 @@ func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answe
 	return cmd
 }
 
+// showRecorded shows the operator's last decision when a missing right prevents an explanation, and returns why.
+func showRecorded(ctx context.Context, o Options, name string, forbidden error) error {
+	c, namespace, err := o.Connect()
+	if err != nil {
+		return err
+	}
+	s, err := fetch(ctx, o, c, namespace, name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(show(o, s, ""), fmt.Errorf("only the recorded status is shown: %w", forbidden))
+}
+
 // snapshot is read from a file, or of a live cluster.
 func snapshot(ctx context.Context, o Options, file, name string) (core.Snapshot, []string, error) {
+	return (&observer{o: o}).snapshot(ctx, file, name)
+}
+
+func (w *observer) snapshot(ctx context.Context, file, name string) (core.Snapshot, []string, error) {
+	o := w.o
 	if file != "" {
 		s, err := readSnapshot(o, file)
 		return s, nil, err
@@ -76,7 +98,7 @@ func snapshot(ctx context.Context, o Options, file, name string) (core.Snapshot,
 	if err != nil {
 		return core.Snapshot{}, nil, err
 	}
-	w := &observer{o: o, c: c, dial: dial}
+	w.c, w.dial = c, dial
 	s, err := w.watch(ctx, namespace, name)
 	return s, w.notes, err
 }

@@ -274,11 +274,11 @@ func TestWhatAPersonMayNotReadIsNotedAndNeverHeldAgainstAnInstance(t *testing.T)
 	}
 }
 
-func TestPodsAndVolumeClaimsAreNeededForAnExplanation(t *testing.T) {
+func TestASnapshotNeedsPodsPVCsAndTheLease(t *testing.T) {
 	for _, kind := range []string{"Pod", "PersistentVolumeClaim", "Lease"} {
 		l := newLive(t)
 		l.forbidden = []string{kind}
-		if _, _, err := l.call("explain", "c1"); !apierrors.IsForbidden(err) {
+		if _, _, err := l.call("debug", "snapshot", "c1"); !apierrors.IsForbidden(err) {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}

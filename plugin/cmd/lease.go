@@ -29,6 +29,9 @@ func (w *observer) look(ctx context.Context, c *api.Cluster) (core.Lease, error)
 		w.lease = watchedLease{}
 		return core.Lease{}, nil
 	}
+	if w.lenient && apierrors.IsForbidden(err) {
+		return w.recordedLease(c), nil
+	}
 	if err != nil {
 		return core.Lease{}, fmt.Errorf("reading Lease %s: %w", c.LeaseName(), err)
 	}
@@ -37,4 +40,14 @@ func (w *observer) look(ctx context.Context, c *api.Cluster) (core.Lease, error)
 		w.lease = watchedLease{next, now}
 	}
 	return w.lease.Snapshot(now.Sub(w.lease.since)), nil
+}
+
+// recordedLease is the Lease as the Cluster's status has it, for a user who may not read Leases.
+func (w *observer) recordedLease(c *api.Cluster) core.Lease {
+	w.note("you may not read Leases: the holder is taken from the Cluster's status, and assumed to renew its lease")
+	w.leaseAssumed = true
+	if l := c.Status.PrimaryLease; l != nil {
+		return core.Lease{Known: true, Holder: l.Holder}
+	}
+	return core.Lease{}
 }

@@ -126,11 +126,11 @@ func (l *logged) show(ctx context.Context) error {
 }
 
 func (l *logged) pods(ctx context.Context) ([]corev1.Pod, error) {
-	list := &corev1.PodList{}
-	if err := l.c.List(ctx, list, l.which()...); err != nil {
+	pods, err := instancePods(ctx, l.c, l.cluster)
+	if err != nil {
 		return nil, fmt.Errorf("listing Pods: %w", err)
 	}
-	return slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool {
+	return slices.DeleteFunc(pods, func(pod corev1.Pod) bool {
 		return len(l.only) > 0 && !slices.Contains(l.only, pod.Name)
 	}), nil
 }

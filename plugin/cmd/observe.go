@@ -32,6 +32,10 @@ type observer struct {
 	notes []string
 	// lease is the Lease as it was last seen.
 	lease watchedLease
+	// lenient replaces a Lease or PVCs that the user may not read by an assumption and a note. It is for output that
+	// only informs: a verb that acts on the snapshot, or stores it, needs the facts.
+	lenient                     bool
+	leaseAssumed, claimsAssumed bool
 }
 
 // leaseTurns is how often the Lease is looked at while it is watched.
@@ -41,7 +45,7 @@ const leaseTurns = time.Second
 // look must watch for the whole time of the Lease, the operator like anybody.
 func (w *observer) watch(ctx context.Context, namespace, name string) (core.Snapshot, error) {
 	s, err := w.fresh(ctx, namespace, name)
-	if err != nil || !leaseMatters(s) {
+	if err != nil || w.leaseAssumed || !leaseMatters(s) {
 		return s, err
 	}
 	_, _ = fmt.Fprintf(w.o.Err, "watching the Lease %s for up to %s, as an operator does that has just started\n", s.Cluster.LeaseName(), api.PrimaryLeaseTTL)
@@ -105,22 +109,43 @@ func (w *observer) once(ctx context.Context, namespace, name string) (core.Snaps
 	}
 	f.Fresh = f.Lease.Known && w.lease == seen
 	f.Now, f.NewAttempt = w.o.Now(), "not-an-attempt"
-	return f.Snapshot(), nil
+	s := f.Snapshot()
+	if w.claimsAssumed {
+		for n := range s.Instances {
+			s.Instances[n].MissingVolumes = nil
+		}
+	}
+	return s, nil
+}
+
+// claims lists the Cluster's PVCs.
+func (w *observer) claims(ctx context.Context, c *api.Cluster) ([]corev1.PersistentVolumeClaim, error) {
+	list := &corev1.PersistentVolumeClaimList{}
+	err := w.c.List(ctx, list, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})
+	if w.lenient && apierrors.IsForbidden(err) {
+		w.note("you may not list PVCs: every instance is assumed to have its volumes")
+		w.claimsAssumed = true
+		return nil, nil
+	}
+	if err != nil {
+		return nil, permitted(fmt.Errorf("listing PVCs: %w", err), "list PVCs")
+	}
+	return list.Items, nil
 }
 
 // objects reads what the API server knows. What the operator could not do without is an error here, too; the rest is
 // noted.
 func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, error) {
-	ours := []client.ListOption{client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name}}
-	pods, claims := &corev1.PodList{}, &corev1.PersistentVolumeClaimList{}
-	if err := w.c.List(ctx, pods, ours...); err != nil {
-		return nil, fmt.Errorf("listing Pods: %w", err)
+	pods, err := instancePods(ctx, w.c, c)
+	if err != nil {
+		return nil, permitted(fmt.Errorf("listing Pods: %w", err), "list Pods")
 	}
-	if err := w.c.List(ctx, claims, ours...); err != nil {
-		return nil, fmt.Errorf("listing volume claims: %w", err)
+	claims, err := w.claims(ctx, c)
+	if err != nil {
+		return nil, err
 	}
-	f := facts.Of(c, pods.Items, claims.Items)
-	f.Objects, f.Secrets, f.Cordoned = madeBy(pods.Items), map[string]bool{}, map[string]bool{}
+	f := facts.Of(c, pods, claims)
+	f.Objects, f.Secrets, f.Cordoned = madeBy(pods), map[string]bool{}, map[string]bool{}
 	for _, name := range f.SecretNames() {
 		there, err := w.secretExists(ctx, c.Namespace, name)
 		if err != nil {

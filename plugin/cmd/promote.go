@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -154,12 +155,17 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 		return true, fmt.Sprintf("%s is the primary of %s after %.1f s (generation %d)", p.instance, c.Name, p.o.Now().Sub(p.started).Seconds(), st.CurrentPrimaryGeneration), nil
 	case st.TargetPrimary != p.instance:
 		return false, "", fmt.Errorf("%s did not become the primary: %s", p.instance, p.reason(ctx, c))
-	case st.PendingTransition() == nil || st.PhaseReason == "":
-		return false, fmt.Sprintf("the operator has not begun yet; kubectl cnmsql explain %s says what it waits for", c.Name), nil
+	case st.PendingTransition() != nil:
+		return false, cmp.Or(st.PhaseReason, "switching over to "+p.instance), nil
+	case p.o.Now().Sub(p.started) < usualStart:
+		return false, "waiting for the switchover to start", nil
 	default:
-		return false, st.PhaseReason, nil
+		return false, fmt.Sprintf("the switchover has not started within %s; kubectl cnmsql explain %s shows why", usualStart, c.Name), nil
 	}
 }
+
+// usualStart is how long the start of a switchover may take before the delay is worth a look.
+const usualStart = 10 * time.Second
 
 // warn tells what whoever moves the role for maintenance would else find out by it. What cannot be read is left out: the role has moved.
 func (p *promotion) warn(ctx context.Context) {

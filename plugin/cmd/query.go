@@ -65,12 +65,12 @@ func queryStore(cmd *cobra.Command, o Options, c client.Client, cluster *api.Clu
 
 // queryInstance prefers a ready replica, to spare the primary. The query needs a running container but no mysqld.
 func queryInstance(ctx context.Context, c client.Client, cluster *api.Cluster) (string, error) {
-	pods := &corev1.PodList{}
-	if err := c.List(ctx, pods, client.InNamespace(cluster.Namespace), client.MatchingLabels{api.LabelCluster: cluster.Name}); err != nil {
+	pods, err := instancePods(ctx, c, cluster)
+	if err != nil {
 		return "", permitted(err, "list Pods")
 	}
 	best, bestRank := "", 0
-	for _, pod := range pods.Items {
+	for _, pod := range pods {
 		if pod.Status.Phase != corev1.PodRunning || pod.DeletionTimestamp != nil || !slices.Contains(cluster.Status.InstanceNames, pod.Name) {
 			continue
 		}

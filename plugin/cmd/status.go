@@ -5,10 +5,8 @@ import (
 	"errors"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -53,11 +51,8 @@ func fetch(ctx context.Context, o Options, c client.Client, namespace, name stri
 		return view.Status{}, err
 	}
 	in := view.Input{Cluster: cluster, Now: o.Now()}
-	pods := &corev1.PodList{}
-	err = c.List(ctx, pods, client.InNamespace(namespace), client.MatchingLabels{api.LabelCluster: cluster.Name})
-	if err != nil {
+	if in.Pods, err = instancePods(ctx, c, cluster); err != nil {
 		in.PodsProblem = err.Error()
 	}
-	in.Pods = pods.Items
 	return view.New(in), nil
 }

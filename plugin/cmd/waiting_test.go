@@ -86,12 +86,12 @@ func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
 // Each verb that waits tells how it stands, in words of its own.
 func TestEveryVerbThatWaitsTellsHowItStands(t *testing.T) {
 	for line, want := range map[string]string{
-		"promote c1 2":           "the operator has not begun yet",
-		"fence on c1 2":          "the operator has not fenced c1-2 yet",
-		"fence off c1 3":         "the operator has not ended the fence of c1-3 yet",
+		"promote c1 2":           "waiting for the switchover to start",
+		"fence on c1 2":          "waiting for the operator to fence c1-2",
+		"fence off c1 3":         "waiting for the operator to unfence c1-3",
 		"restart c1 --yes":       "0 of 3 restarted and ready; left: c1-1, c1-2, c1-3",
-		"reinit c1 2 --yes":      "c1-2 is asked for, and the operator has not begun yet",
-		"reinit c1 2 c1-2 --yes": "c1-2 is asked for, and the operator has not begun yet",
+		"reinit c1 2 --yes":      "waiting for the operator to start re-cloning c1-2",
+		"reinit c1 2 c1-2 --yes": "waiting for the operator to start re-cloning c1-2",
 	} {
 		c := cluster("a", "c1")
 		c.Status.FencedInstances = []string{"c1-3"}

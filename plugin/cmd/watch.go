@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -47,6 +48,9 @@ func (w *watching) once(ctx context.Context) error {
 	}
 	w.name = s.Cluster
 	clusters, err := w.c.Watch(ctx, &api.ClusterList{}, client.InNamespace(w.namespace), client.MatchingFields{"metadata.name": w.name})
+	if apierrors.IsForbidden(err) {
+		return w.poll(ctx, s)
+	}
 	if err != nil {
 		return ended(ctx, fmt.Errorf("watching Cluster %s: %w", w.name, err))
 	}
@@ -82,6 +86,18 @@ func (w *watching) once(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// poll draws the status and waits a tick, for a user who may not watch Clusters.
+func (w *watching) poll(ctx context.Context, s view.Status) error {
+	if err := w.draw(s); err != nil {
+		return err
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(tick):
+	}
+	return nil
 }
 
 // ended prefers the end of the context to the error that it caused.

@@ -19,6 +19,9 @@ import (
 // unknown is what stands for what could not be found out.
 const unknown = "unknown"
 
+// podMissing is the Pod state of an instance without one.
+const podMissing = "missing"
+
 // Input is what was read.
 type Input struct {
 	Cluster *api.Cluster
@@ -43,7 +46,7 @@ func New(in Input) Status {
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
 		Backup: backupSummary(c), Recovery: st.Recovery,
-		Wanted: c.Spec.Instances, Conditions: conditions(st.Conditions), Notes: []string{},
+		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: []string{},
 	}
 	if at := st.GTIDExecutedUpdatedAt; at != nil {
 		s.RecordedAt = &at.Time
@@ -184,7 +187,11 @@ func semiSync(c *api.Cluster) *SemiSync {
 	}
 	s := &SemiSync{Wanted: c.Spec.MinSyncReplicas, Ackers: []string{}}
 	if st := c.Status.SemiSync; st != nil {
-		s.Known, s.WaitFor, s.Active = true, st.Effective, st.Active
+		// Effective is what a failover relies on. It trails the server's number until replicas have caught up.
+		s.Known, s.WaitFor, s.Active = true, max(st.Effective, c.Status.AcksRaise().To), st.Active
+		if st.Active {
+			s.WaitFor = max(s.WaitFor, 1)
+		}
 		s.Ackers = append(s.Ackers, st.Ackers...)
 	}
 	return s
@@ -206,8 +213,9 @@ func instance(c *api.Cluster, name string, pod *corev1.Pod, podsKnown bool) Inst
 	case pod != nil:
 		fromPod(&i, pod)
 	case podsKnown:
-		i.Pod, i.Role, i.Ready = "missing", "none", new(false)
+		i.Pod, i.Role, i.Ready = podMissing, "none", new(false)
 	}
+	i.Stale = i.Behind != nil && stale(c, i)
 	if i.Role == api.RoleReplica && pod.Labels[api.LabelRoutable] == "true" {
 		i.Source = st.CurrentPrimary
 	}
@@ -215,6 +223,22 @@ func instance(c *api.Cluster, name string, pod *corev1.Pod, podsKnown bool) Inst
 		i.Trouble = append(i.Trouble, "is being removed")
 	}
 	return i
+}
+
+// stale reports whether the recorded GTID set of the instance or of the primary is no longer refreshed.
+func stale(c *api.Cluster, i Instance) bool {
+	st := &c.Status
+	ready := meta.FindStatusCondition(st.Conditions, api.ConditionReady)
+	switch {
+	case c.Hibernated() || st.PrimaryFailingSince != nil || i.Pod == podMissing:
+		return true
+	case ready != nil && (ready.Reason == api.ReasonPrimaryUnreachable || ready.Reason == api.ReasonWaking):
+		return true
+	case c.HeartbeatEnabled():
+		// The operator records a lag for every replica that it reads.
+		return i.LagMillis == nil
+	}
+	return i.Ready != nil && !*i.Ready
 }
 
 // replicates reports whether how far an instance is behind means something: what was recorded before it was stopped or made anew does
@@ -299,6 +323,9 @@ func trouble(c *api.Cluster, name string) []string {
 	}
 	if slices.Contains(st.ReplicationBrokenInstances, name) {
 		out = append(out, fmt.Sprintf("does not replicate, and serves no reads until it does; where nothing else helps, kubectl cnmsql reinit %s %s makes it anew", c.Name, name))
+		if warning := core.AckWarning(c, name); warning != "" {
+			out = append(out, warning)
+		}
 		if text := st.ReplicationErrorByInstance[name]; text != "" {
 			out = append(out, "its server says: "+text)
 		}
@@ -323,8 +350,13 @@ func reinit(c *api.Cluster, name string) string {
 // bad are the conditions that are good when False.
 var bad = []string{api.ConditionProgressing, api.ConditionDegraded, api.ConditionFailoverBlocked, api.ConditionArchiveForked}
 
-func conditions(list []metav1.Condition) []Condition {
-	out := []Condition{}
+// expected are the reasons of progress and of states that the user requested.
+var expected = []string{
+	api.ReasonProvisioning, api.ReasonSwitchover, api.ReasonHibernating, api.ReasonHibernated, api.ReasonWaking,
+}
+
+func conditions(st *api.ClusterStatus) []Condition {
+	list, out := st.Conditions, []Condition{}
 	for _, c := range list {
 		good := meta.IsStatusConditionTrue(list, c.Type)
 		if slices.Contains(bad, c.Type) {
@@ -333,6 +365,7 @@ func conditions(list []metav1.Condition) []Condition {
 		out = append(out, Condition{
 			Type: c.Type, Status: string(c.Status), Reason: c.Reason, Message: c.Message,
 			Since: c.LastTransitionTime.Time, Good: good,
+			Expected: !good && (c.Type == api.ConditionProgressing || slices.Contains(expected, c.Reason) && st.Phase != api.PhaseDegraded),
 		})
 	}
 	return out

@@ -32,7 +32,7 @@ type Certificates struct {
 // NewCertificates reads them from the status.
 func NewCertificates(c *api.Cluster) Certificates {
 	out := Certificates{Namespace: c.Namespace, Cluster: c.Name, Certificates: certificates(c)}
-	for _, condition := range conditions(c.Status.Conditions) {
+	for _, condition := range conditions(&c.Status) {
 		if condition.Type == api.ConditionCertificatesReady && !condition.Good {
 			out.Problem = join(condition.Reason, condition.Message)
 		}

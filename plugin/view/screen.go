@@ -16,7 +16,7 @@ type Screen struct {
 }
 
 // ascii is what stands for the characters that we draw with. Those that stand in the middle of a row are as wide as what they replace.
-var ascii = strings.NewReplacer("├─", "|-", "└─", "`-", "✗", "!", "✓", " ", "→", "->", "…", "...")
+var ascii = strings.NewReplacer("├─", "|-", "└─", "`-", "✗", "!", "✓", " ", "·", "-", "→", "->", "…", "...")
 
 // Fit makes a text one that the screen can show.
 func (s Screen) Fit(text string) string {

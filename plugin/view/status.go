@@ -85,7 +85,8 @@ type Lease struct {
 
 // SemiSync is the state of semi-synchronous replication; nil in Status when it is off.
 type SemiSync struct {
-	Wanted  int32    `json:"wanted"`
+	Wanted int32 `json:"wanted"`
+	// WaitFor is the number of acknowledgements that the primary waits for.
 	WaitFor int32    `json:"waitFor"`
 	Active  bool     `json:"active"`
 	Ackers  []string `json:"ackers"`
@@ -107,6 +108,8 @@ type Instance struct {
 	// Behind counts transactions that the primary had and this instance had not executed, when both were
 	// last recorded; nil when it is not known.
 	Behind *uint64 `json:"behind"`
+	// Stale is true when Behind is not current, because the primary or this instance does not report any more.
+	Stale bool `json:"stale"`
 	// LagMillis is how far it was behind by the heartbeat, as last recorded, 0 for less than can be measured; nil when it
 	// is not known.
 	LagMillis *int64 `json:"lagMillis"`
@@ -130,4 +133,6 @@ type Condition struct {
 	Since   time.Time `json:"since"`
 	// Good tells that this is how it should be.
 	Good bool `json:"good"`
+	// Expected is true when it is not Good only because of progress or hibernation.
+	Expected bool `json:"expected"`
 }

@@ -58,7 +58,7 @@ func (s Status) stateText(row rowFunc) {
 		row("", "the operator has not looked at the latest change of the specification yet")
 	case s.Phase == string(api.PhaseReady) && s.Ready != nil && *s.Ready < s.Wanted:
 		row("", "but %d of %d instances are ready: if that lasts, %s", *s.Ready, s.Wanted, operatorRuns)
-	case s.Phase == string(api.PhaseDegraded) && s.writable():
+	case (s.Phase == string(api.PhaseDegraded) || s.Phase == string(api.PhaseProvisioning)) && s.writable():
 		row("", "writes go on, and so do reads from the instances that are ready")
 	}
 	if s.Next != "" {
@@ -74,10 +74,21 @@ func (s Status) writable() bool {
 	waits := func(c Condition) bool {
 		return slices.Contains([]string{api.ReasonSemiSyncStalled, api.ReasonCommitsWait, api.ReasonVolumeNotWritable, api.ReasonPrimaryUnreachable}, c.Reason)
 	}
-	y := s.SemiSync
-	alone := y != nil && y.Active && y.WaitFor > 0 && len(y.Ackers) == 0
-	return s.Primary.FailingSince == nil && slices.ContainsFunc(s.Instances, serves) && !slices.ContainsFunc(s.Conditions, waits) && !alone
+	return s.Primary.FailingSince == nil && slices.ContainsFunc(s.Instances, serves) && !slices.ContainsFunc(s.Conditions, waits) && !s.tooFewAckers()
 }
+
+// tooFewAckers reports whether the primary waits for more acknowledgements than it can get.
+func (s Status) tooFewAckers() bool {
+	y := s.SemiSync
+	return y != nil && y.Active && len(y.Ackers) < int(y.WaitFor) && !s.hasReason(api.ReasonOutsidersAcknowledge)
+}
+
+// hasReason reports whether any condition has one of the reasons.
+func (s Status) hasReason(reasons ...string) bool {
+	return slices.ContainsFunc(s.Conditions, func(c Condition) bool { return slices.Contains(reasons, c.Reason) })
+}
+
+func (s Status) hibernated() bool { return s.Phase == string(api.PhaseHibernated) }
 
 func (s Status) primaryText(row rowFunc, now time.Time) {
 	p := s.Primary
@@ -90,12 +101,17 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 		}
 		row("Primary", "%s%s (%s; generation %d)", p.Instance, long, p.Why, p.Generation)
 	}
-	if p.FailingSince != nil {
+	opening := slices.ContainsFunc(s.Conditions, func(c Condition) bool { return c.Type == api.ConditionReady && c.Reason == api.ReasonNoPrimary })
+	switch {
+	case p.FailingSince == nil || s.hibernated():
+	case opening:
+		row("", "is not writable yet, for %s", since(p.FailingSince, now))
+	default:
 		row("", "has FAILED, first seen %s ago", since(p.FailingSince, now))
 	}
 	switch t := s.Transition; {
 	case t == nil && p.Asked != "":
-		row("Asked for", "%s as the primary; the operator has not accepted it yet", p.Asked)
+		row("Asked for", "%s as the primary; waiting for the switchover to start", p.Asked)
 	case t == nil:
 	case t.From == "":
 		row("Moving", "%s becomes the first primary, under way for %s", t.To, age(now.Sub(t.Since)))
@@ -125,17 +141,38 @@ func (s Status) semiSyncText(row rowFunc) {
 	switch {
 	case y == nil:
 		row("Semi-sync", "off: a failover may lose the last writes")
+	case s.hibernated():
+		row("Semi-sync", "idle while the Cluster is hibernated (%s wanted)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Known:
 		row("Semi-sync", "unknown (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+	case s.Primary.FailingSince != nil || s.Transition != nil || s.hasReason(api.ReasonWaking):
+		row("Semi-sync", "idle until a primary accepts writes (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+	case slices.ContainsFunc(s.Conditions, func(c Condition) bool {
+		return c.Type == api.ConditionSemiSyncReady && c.Reason == api.ReasonPrimaryUnreachable
+	}):
+		row("Semi-sync", "unknown: the primary does not answer (%s wanted)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Active:
 		row("Semi-sync", "NOT ACTIVE: commits do not wait (%s wanted)", api.Acknowledgements(int(y.Wanted)))
-	case y.WaitFor == 0:
-		row("Semi-sync", "commits do not wait yet (%s wanted)", api.Acknowledgements(int(y.Wanted)))
-	case len(y.Ackers) == 0:
-		row("Semi-sync", "COMMITS WAIT: no replica can acknowledge them (%s wanted)", api.Acknowledgements(int(y.Wanted)))
 	default:
-		row("Semi-sync", "each commit waits for %d of: %s", y.WaitFor, strings.Join(y.Ackers, ", "))
+		row("Semi-sync", "%s", s.activeSemiSync())
 	}
+}
+
+// activeSemiSync describes semi-sync on a primary that waits for acknowledgements.
+func (s Status) activeSemiSync() string {
+	y := s.SemiSync
+	needed, ackers := api.Acknowledgements(int(y.WaitFor)), strings.Join(y.Ackers, ", ")
+	switch {
+	case s.tooFewAckers() && len(y.Ackers) == 0:
+		return fmt.Sprintf("COMMITS WAIT: each needs %s, and no replica can acknowledge", needed)
+	case s.tooFewAckers():
+		return fmt.Sprintf("COMMITS WAIT: each needs %s, and only %s can acknowledge", needed, ackers)
+	case s.hasReason(api.ReasonSemiSyncStalled):
+		return fmt.Sprintf("COMMITS WAIT: each needs %s, and too few arrive from: %s", needed, ackers)
+	case s.hasReason(api.ReasonOutsidersAcknowledge):
+		ackers = strings.Join(append(slices.Clone(y.Ackers), "external replicas"), ", ")
+	}
+	return fmt.Sprintf("each commit waits for %d of: %s", y.WaitFor, ackers)
 }
 
 // electionText tells why nobody is being promoted.
@@ -179,11 +216,14 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 	}
 	tree := s.tree()
 	for n, i := range tree {
-		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i), podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
+		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i), s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
 	}
 	t.write(b, on.Width)
 	if s.RecordedAt != nil {
 		fmt.Fprintf(b, "  (behind: transactions, lag: time; recorded when they change, last %s ago)\n", since(s.RecordedAt, on.Now))
+	}
+	if slices.ContainsFunc(tree, func(i Instance) bool { return i.Stale }) {
+		fmt.Fprint(b, "  (stale: from when this instance and the primary both last reported)\n")
 	}
 }
 
@@ -234,6 +274,8 @@ func (s Status) behindText(i Instance) string {
 		return "-"
 	case i.Behind == nil:
 		return unknown
+	case i.Stale:
+		return fmt.Sprintf("%d (stale)", *i.Behind)
 	}
 	return fmt.Sprint(*i.Behind)
 }
@@ -245,7 +287,10 @@ func lagText(i Instance) string {
 	return (time.Duration(*i.LagMillis) * time.Millisecond).String()
 }
 
-func podText(i Instance) string {
+func (s Status) podText(i Instance) string {
+	if i.Pod == podMissing && s.hibernated() {
+		return "hibernated"
+	}
 	if i.Restarts > 0 {
 		return fmt.Sprintf("%s (%d restarts)", i.Pod, i.Restarts)
 	}
@@ -276,16 +321,22 @@ func (s Status) conditionsText(b *strings.Builder, now time.Time) {
 			are = append(are, c.Type)
 			continue
 		}
-		mark := "✗"
-		if c.Good {
-			mark = "✓"
-		}
-		_, _ = fmt.Fprintf(w, "  %s %s\t%s\t%s\t%s\n", mark, c.Type, strings.ToLower(c.Status), age(now.Sub(c.Since)), join(c.Reason, message))
+		_, _ = fmt.Fprintf(w, "  %s %s\t%s\t%s\t%s\n", c.mark(), c.Type, strings.ToLower(c.Status), age(now.Sub(c.Since)), join(c.Reason, message))
 	}
 	_ = w.Flush()
 	if good := slices.Concat(are, areNot); len(good) > 0 {
 		fmt.Fprintf(b, "  ✓ %s\n", strings.Join(good, ", "))
 	}
+}
+
+func (c Condition) mark() string {
+	switch {
+	case c.Good:
+		return "✓"
+	case c.Expected:
+		return "·"
+	}
+	return "✗"
 }
 
 func yesNo(b *bool) string {
