@@ -21,9 +21,11 @@ import (
 	"cnmsql.co/operator/controllers/fencing"
 	"cnmsql.co/operator/controllers/internal/archive"
 	"cnmsql.co/operator/controllers/internal/backup"
+	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
 	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/settings"
 	"cnmsql.co/operator/controllers/lease"
 	"cnmsql.co/operator/controllers/policies"
 	"cnmsql.co/operator/controllers/semisync"
@@ -53,19 +55,23 @@ func Scheme() (*runtime.Scheme, error) {
 }
 
 // Cache is how the manager's cache is to be made: it holds what belongs to Clusters in these namespaces.
-func Cache(namespaces ...string) (cache.Options, error) { return scope.Cache(namespaces...) }
+func Cache(names ...string) (cache.Options, error) { return scope.Cache(names...) }
 
 // CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while the backup CRDs are missing.
 func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
 
 // Rights are what the operator may do in these namespaces; none means all. It is an error when it cannot work in any. live reads from
 // the API server itself.
-func Rights(ctx context.Context, live client.Reader, namespaces ...string) (scope.Rights, error) {
-	return scope.RightsIn(ctx, live, namespaces...)
+func Rights(ctx context.Context, live client.Reader, names ...string) (scope.Rights, error) {
+	return scope.RightsIn(ctx, live, names...)
 }
 
 // SetupWithManager registers all controllers.
 func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error {
+	mgr, err := namespaces.Guard(mgr)
+	if err != nil {
+		return err
+	}
 	secrets, err := scope.Secrets(mgr, o.Rights.Namespaces...)
 	if err != nil {
 		return err
@@ -102,6 +108,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 			return semisync.SetupWithManager(mgr, semisync.Options{
 				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
 			})
+		},
+		func() error {
+			return settings.SetupWithManager(mgr, settings.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

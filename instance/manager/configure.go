@@ -81,6 +81,11 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 	if err := c.write(text); err != nil {
 		return command, fmt.Errorf("configuring the server: %w", err)
 	}
+	args, err := c.componentArgs(text)
+	if err != nil {
+		return command, err
+	}
+	command.Args = append(command.Args, args...)
 	c.started(hash(text))
 	return command, nil
 }
@@ -310,6 +315,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 		SemiSync:     mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
 		BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
 		Parameters: s.MySQL.Parameters, AdditionalFiles: s.MySQL.AdditionalConfigFiles,
+		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
 	}
 }
 

@@ -102,14 +102,14 @@ func InitFile(optionFile string) string {
 			"THEN INSTALL COMPONENT 'file://%[1]s'; END IF; ", name)
 	}
 	const procedure = "mysql.cnmsql_install_components"
-	return strings.Join([]string{
+	return "delimiter $$\n" + strings.Join([]string{
 		"SET SESSION sql_log_bin = OFF, autocommit = ON",
 		"DROP PROCEDURE IF EXISTS " + procedure,
 		"CREATE DEFINER = 'mysql.sys'@'localhost' PROCEDURE " + procedure + "() SQL SECURITY INVOKER " +
 			"BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; " + body.String() + "END",
 		"CALL " + procedure + "()",
 		"DROP PROCEDURE " + procedure,
-	}, ";\n") + ";\n"
+	}, "$$\n") + "$$\n"
 }
 
 // InstallComponents returns the statements that install the declared components on a new, writable server.

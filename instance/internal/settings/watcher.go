@@ -1,0 +1,110 @@
+package settings
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Interval is the usual time between two readings.
+const Interval = 30 * time.Second
+
+// Watcher reads the settings of each server that a supervisor starts. Set the exported fields before Run.
+type Watcher struct {
+	// Server is mysqld.Supervisor.Watch, Read is mysql.Server.Settings.
+	Server func() (mysqld.State, <-chan struct{})
+	Read   func(context.Context) (mysql.Settings, error)
+	// OptionFile is the path of the my.cnf that the server was started with.
+	OptionFile string
+	// Interval is the time between two readings.
+	Interval time.Duration
+	Log      logr.Logger
+
+	report atomic.Pointer[protocol.Settings]
+	once   sync.Once
+	wake   chan struct{}
+}
+
+func (w *Watcher) wakeups() chan struct{} {
+	w.once.Do(func() { w.wake = make(chan struct{}, 1) })
+	return w.wake
+}
+
+// Refresh discards the latest result and reads again at once.
+func (w *Watcher) Refresh() {
+	w.report.Store(nil)
+	select {
+	case w.wakeups() <- struct{}{}:
+	default:
+	}
+}
+
+// Report returns the latest result, or nil if the running server has not been read. Callers must not modify it.
+func (w *Watcher) Report() *protocol.Settings { return w.report.Load() }
+
+// process is what is remembered of one run of mysqld.
+type process struct {
+	pid      int
+	options  map[string]mycnf.Requested
+	baseline map[string]string
+}
+
+// Run reads until ctx ends.
+func (w *Watcher) Run(ctx context.Context) error {
+	var p process
+	for ctx.Err() == nil {
+		state, changed := w.Server()
+		if state.Pid != p.pid {
+			p = process{pid: state.Pid}
+			w.report.Store(nil)
+		}
+		wait := w.Interval
+		if state.Server == protocol.ServerRunning {
+			if err := w.read(ctx, &p); err != nil {
+				w.Log.V(1).Info("cannot read the settings", "error", err.Error())
+			}
+			if w.Report() == nil {
+				wait = min(wait, time.Second)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-w.wakeups():
+		case <-time.After(wait):
+		}
+	}
+	return nil
+}
+
+func (w *Watcher) read(ctx context.Context, p *process) error {
+	now, err := w.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if p.baseline == nil {
+		text, err := os.ReadFile(w.OptionFile)
+		if err != nil {
+			return fmt.Errorf("reading my.cnf: %w", err)
+		}
+		p.options, p.baseline = mycnf.UserOptions(string(text)), map[string]string{}
+	}
+	// An extension that is installed later brings more variables.
+	for name, value := range now.Variables {
+		if _, known := p.baseline[name]; !known {
+			p.baseline[name] = value
+		}
+	}
+	w.report.Store(compare(p.options, p.baseline, now))
+	return nil
+}
