@@ -91,12 +91,24 @@ func (s *Server) ChangeAccountsLocally(ctx context.Context, statements ...string
 	return nil
 }
 
-// ChangeAccounts runs account statements on a writable primary, and they replicate. It returns ErrUnacknowledged
-// instead of waiting for replicas that are not connected. Their text is in no error.
+// ChangeAccounts runs account statements on a writable primary, and they replicate. Their text is in no error.
+//
+// While commits wait for acknowledgements it runs nothing and returns ErrUnacknowledged. An account statement blocks
+// all logins until it has committed, so a replica that disconnects at that moment could never return to acknowledge it.
 func (s *Server) ChangeAccounts(ctx context.Context, statements ...string) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	if err := s.write(ctx, func(conn *sql.Conn) error { return run(ctx, conn, statements...) }); err != nil {
+	err := s.write(ctx, func(conn *sql.Conn) error {
+		m, err := s.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if m.SemiSync.SourceEnabled {
+			return ErrUnacknowledged
+		}
+		return run(ctx, conn, statements...)
+	})
+	if err != nil {
 		return fmt.Errorf("changing accounts: %w", withheld(err))
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	damagedAccountsRemedy = "the primary repairs the internal accounts from the Secrets, and replicas get the repair by replication. " +
+	damagedAccountsRemedy = "the primary repairs the internal accounts from the Secrets, and so does a replica that denies its manager. " +
 		"If an instance stays listed, delete its Pod: a starting instance repairs itself"
 	repairedAccountsRemedy = "the internal accounts were restored from the Secrets; do not change them. If a dump of the mysql schema " +
 		"was loaded, it has also replaced root and the application accounts: recreate them (see docs/accounts.md)"

@@ -1,9 +1,9 @@
 // Package accounts defines the internal MySQL accounts, and repairs them when a user's statements or a loaded dump
 // have changed them.
 //
-// A writable primary repairs itself while it runs: first without the binary log, since replicas may be locked out and
-// unable to acknowledge, and then again with it, which repairs the replicas. Any other server is repaired by one run of
-// mysqld with an init file, before it serves or when it keeps denying its manager.
+// A writable primary repairs itself while it runs: first without the binary log and then, unless semi-sync is on, again
+// with it, which repairs the replicas. Any other server is repaired by one run of mysqld with an init file, before it
+// serves or when it keeps denying its manager.
 //
 // Invariants:
 //

@@ -77,7 +77,7 @@ func (w *watch) check(ctx context.Context) {
 	w.last = findings
 	w.record(ctx, findings)
 	if primary && settled && w.checks >= w.retryAt {
-		if err := w.maintain(ctx, all, findings); err != nil && !errors.Is(err, mysql.ErrUnacknowledged) {
+		if err := w.maintain(ctx, all, findings); err != nil {
 			w.retryAt = w.checks + retryAfter
 			w.failed(err)
 		}
@@ -155,7 +155,8 @@ func (w *watch) maintain(ctx context.Context, all []Account, findings []finding)
 	if len(w.unlogged) > 0 {
 		err := w.o.Server.ChangeAccounts(ctx, repairs(w.unlogged)...)
 		if errors.Is(err, mysql.ErrUnacknowledged) {
-			return err
+			w.unlogged = nil // with semi-sync, each replica repairs itself
+			return nil
 		}
 		if err == nil {
 			w.unlogged = nil
@@ -228,5 +229,8 @@ func (w *watch) migrateRoot(ctx context.Context) error {
 	if remote["plugin"] == local["plugin"] && !differs {
 		statement += ", " + flavor.Account("root", "%") + flavor.Identified(password)
 	}
-	return w.o.Server.ChangeAccounts(ctx, statement)
+	if err := w.o.Server.ChangeAccounts(ctx, statement); !errors.Is(err, mysql.ErrUnacknowledged) {
+		return err
+	}
+	return w.o.Server.ChangeAccountsLocally(ctx, statement)
 }
