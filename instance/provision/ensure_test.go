@@ -246,7 +246,7 @@ func ownerCreatesStoredPrograms(t *testing.T, s *mysqltest.Server) {
 	g.Expect(s.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
 	owner := s.Client(t, "owner", ownerPassword)
 	for _, statement := range []string{
-		"CREATE TRIGGER my_app.stamp BEFORE INSERT ON my_app.t FOR EACH ROW SET NEW.who = UUID()",
+		"CREATE TRIGGER my_app.stamp BEFORE INSERT ON my_app.u FOR EACH ROW SET NEW.id = NEW.id + 1",
 		"CREATE FUNCTION my_app.f() RETURNS CHAR(36) RETURN UUID()",
 		"DROP TRIGGER my_app.stamp",
 	} {
