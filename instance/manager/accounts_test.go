@@ -62,11 +62,13 @@ func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 	r = two.await("stopped by the dump", 60*time.Second, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Replication.Broken() })
 	t.Logf("the replica: %s, accounts %+v", r.MySQL.Replication.SQLError, r.Accounts)
 
-	// The status advises reinit, which replaces the volume.
+	// The status advises reinit, which replaces the volume. A clone does not finish while a commit waits for a replica.
+	c.api.Change(func(o *api.Cluster) { o.Spec.MinSyncReplicas, o.Spec.MySQL.SemiSync = 0, nil })
+	one.await("asynchronous", 30*time.Second, func(r protocol.Report) bool { return writable(r) && !r.MySQL.SemiSync.SourceEnabled })
 	two.stop()
 	c.must(os.RemoveAll(filepath.Join(c.dir, "c-2")))
 	two = c.start(2)
-	two.await("a replica again", 120*time.Second, acknowledging("c-1"))
+	two.await("a replica again", 120*time.Second, following("c-1"))
 
 	// A restart makes the dump's accounts take effect. docs/accounts.md restores root and app.
 	one.supervisor.Kill()
@@ -78,7 +80,7 @@ CREATE USER IF NOT EXISTS app IDENTIFIED BY 'app-secret';
 GRANT ALL ON app.* TO app;`))
 	executed := one.reporter.Fresh(t.Context()).MySQL.Executed
 	two.await("caught up", 60*time.Second, func(r protocol.Report) bool {
-		return acknowledging("c-1")(r) && r.MySQL.Executed.Equal(executed) && len(r.Accounts.Problems) == 0
+		return following("c-1")(r) && r.MySQL.Executed.Equal(executed) && len(r.Accounts.Problems) == 0
 	})
 	if got := c.client("mysql", two.Paths.socket(), "root", "root-secret", []byte("SELECT id FROM shop.t"), "-N"); string(got) != "7\n" {
 		t.Errorf("the replica has %q", got)
@@ -91,6 +93,6 @@ GRANT ALL ON app.* TO app;`))
 	one.await("down", 30*time.Second, func(r protocol.Report) bool { return r.MySQL == nil })
 	one.await("the primary after a repair", 90*time.Second, writable)
 	two.await("repaired by a restart", 120*time.Second, func(r protocol.Report) bool {
-		return acknowledging("c-1")(r) && len(r.Accounts.Repaired) > 0 && len(r.Accounts.Problems) == 0 && r.Role.Errant.IsEmpty()
+		return following("c-1")(r) && len(r.Accounts.Repaired) > 0 && len(r.Accounts.Problems) == 0 && r.Role.Errant.IsEmpty()
 	})
 }
