@@ -8,9 +8,11 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -124,6 +126,9 @@ func (in *installation) create(ctx context.Context, withOperator bool) error {
 // remove deletes the namespace first, while the operator can still remove finalizers. The operator and its CRDs stay if
 // anything else has come to depend on them.
 func (in *installation) remove(ctx context.Context) error {
+	if err := in.deleteClusters(ctx); err != nil {
+		return err
+	}
 	if err := in.deleteOwn(ctx, namespace()); err != nil {
 		return err
 	}
@@ -144,6 +149,26 @@ func (in *installation) remove(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// deleteClusters deletes the Clusters in the demo's namespace and waits for their Pods. Kubernetes would otherwise delay
+// the deletion of the namespace by half of their grace period, however soon they stop.
+func (in *installation) deleteClusters(ctx context.Context) error {
+	found, exists, err := in.find(ctx, namespace())
+	if err != nil || !exists || found.GetLabels()[ownerLabel] != owner {
+		return err
+	}
+	if err := in.client.DeleteAllOf(ctx, &api.Cluster{}, client.InNamespace(demoNamespace)); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
+		return fmt.Errorf("deleting the Clusters: %w", err)
+	}
+	return framework.Await(ctx, "the instances to stop", 5*time.Minute, func(ctx context.Context) (bool, string, error) {
+		pods := &corev1.PodList{}
+		err := in.client.List(ctx, pods, client.InNamespace(demoNamespace))
+		return !slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool {
+			controller := metav1.GetControllerOf(&p)
+			return controller != nil && controller.Kind == "Cluster"
+		}), fmt.Sprintf("%d Pods", len(pods.Items)), err
+	})
 }
 
 // deleteOwn deletes an object if the demo created it, and waits until it is gone.

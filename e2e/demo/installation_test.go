@@ -84,9 +84,12 @@ func TestCleanupDeletesOnlyWhatTheDemoCreated(t *testing.T) {
 		if _, err := in.check(t.Context()); err == nil || !strings.Contains(err.Error(), "make demo-down") {
 			t.Errorf("%s: a second run: %v", name, err)
 		}
+		demo := object(api.GroupVersion.String(), "Cluster", "demo")
+		demo.SetNamespace(demoNamespace)
+		must(t, in.client.Create(t.Context(), demo))
 		must(t, in.remove(t.Context()))
 		for o, want := range map[*unstructured.Unstructured]bool{
-			namespace(): false, certManager(): true, operator(): tt.operatorStays, operatorNamespace(): tt.operatorStays,
+			namespace(): false, demo: false, certManager(): true, operator(): tt.operatorStays, operatorNamespace(): tt.operatorStays,
 		} {
 			if _, exists, err := in.find(t.Context(), o); err != nil || exists != want {
 				t.Errorf("%s: %s exists: %t, %v", name, describe(o), exists, err)
