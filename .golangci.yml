@@ -91,7 +91,7 @@ linters:
       - {pattern: '^time\.(Now|Since|Until|After|Sleep|NewTimer|NewTicker|Tick)$', msg: time is an input of pure packages}
       - {pattern: '^os\.(Getenv|LookupEnv)$', msg: only the programs in cmd read the environment}
       - {pattern: '^metav1\.(Now|NowMicro)$', msg: time is an input of pure packages}
-      - {pattern: '^fmt\.Print(|f|ln)$', msg: log with logr, or write to the given io.Writer}
+      - {pattern: '^fmt\.Print(|f|ln)$', msg: 'log with logr, or write to the given io.Writer'}
     funlen:
       lines: 80
       statements: 50
