@@ -9,7 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -28,17 +33,17 @@ type rival struct {
 func (r *rival) vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s, a := r.state.Answer(r.w.clock.Now(), "c-3", lease.Question(q), ViewOf(r.w.api.present(), "c-3"))
+	s, a := r.state.Answer(r.w.clock.Now(), "c-3", lease.Question(q), holder.ViewOf(r.w.api.Present(), "c-3"))
 	r.state = s
 	return protocol.VouchAnswer(a)
 }
 
 // may tells whether the rules let it take the lease now.
-func (r *rival) may() (holder string, may bool) {
+func (r *rival) may() (heldBy string, may bool) {
 	a := r.w.api
-	a.mu.Lock()
-	record := recordOf(a.lease)
-	a.mu.Unlock()
+	a.Mu.Lock()
+	record := holder.RecordOf(a.StoredLease)
+	a.Mu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := r.w.clock.Now()
@@ -49,9 +54,9 @@ func (r *rival) may() (holder string, may bool) {
 // run watches the Lease as a candidate does, without any fault of its own: it is the hardest rival.
 func (r *rival) run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		sleep(ctx, 20*time.Millisecond)
-		holder, free := r.may()
-		wants := r.w.api.present().Status.CurrentPrimary != "c-3" && (holder != "" || r.random.IntN(50) == 0)
+		wake.Sleep(ctx, 20*time.Millisecond)
+		heldBy, free := r.may()
+		wants := r.w.api.Present().Status.CurrentPrimary != "c-3" && (heldBy != "" || r.random.IntN(50) == 0)
 		if free && wants {
 			r.take(ctx)
 		}
@@ -62,25 +67,25 @@ func (r *rival) run(ctx context.Context) error {
 // take is an acquisition, a promotion, a time as the primary, and a hand-over back.
 func (r *rival) take(ctx context.Context) {
 	a := r.w.api
-	a.hold("c-3/1")
-	a.change(func(s *api.ClusterStatus) {
+	a.Hold("c-3/1")
+	a.Change(func(s *api.ClusterStatus) {
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PrimaryTransition = "c-3", s.CurrentPrimaryGeneration+1, nil
 		s.PromotionGTIDExecuted = uuidA + ":1-100"
 	})
-	r.w.peers.say(r.w.t, "c-3", uuidC, a.status().CurrentPrimaryGeneration, uuidA+":1-100")
+	r.w.peers.say(r.w.t, "c-3", uuidC, a.Status().CurrentPrimaryGeneration, uuidA+":1-100")
 	r.taken++
 	for range r.random.IntN(40) {
 		if r.w.server.now().Writable() {
 			r.w.t.Errorf("two writers at %s", r.w.clock.Now())
 		}
-		sleep(ctx, time.Second)
+		wake.Sleep(ctx, time.Second)
 	}
-	a.mu.Lock()
-	l := a.lease.DeepCopy()
+	a.Mu.Lock()
+	l := a.StoredLease.DeepCopy()
 	l.Spec.HolderIdentity = nil
-	a.storeLease(l)
-	a.mu.Unlock()
-	a.change(func(s *api.ClusterStatus) {
+	a.StoreLease(l)
+	a.Mu.Unlock()
+	a.Change(func(s *api.ClusterStatus) {
 		s.PrimaryTransition = &api.PrimaryTransition{
 			Attempt: fmt.Sprint(r.taken), Kind: api.TransitionFailover, From: "c-3", To: self, Generation: s.CurrentPrimaryGeneration + 1,
 		}
@@ -89,18 +94,18 @@ func (r *rival) take(ctx context.Context) {
 
 // fault begins something bad, and returns how it ends.
 func (w *world) fault(random *rand.Rand) func() {
-	w.voters.reached.Store(random.IntN(3) > 0)
+	w.voters.Reached.Store(random.IntN(3) > 0)
 	switch random.IntN(6) {
 	case 0:
-		w.api.outage(true, false)
-		return func() { w.api.outage(false, false) }
+		w.api.Outage(true, false)
+		return func() { w.api.Outage(false, false) }
 	case 1:
-		w.api.outage(false, true)
-		return func() { w.api.outage(false, false) }
+		w.api.Outage(false, true)
+		return func() { w.api.Outage(false, false) }
 	case 2:
-		w.api.mu.Lock()
-		w.api.lost = 1 + random.IntN(3)
-		w.api.mu.Unlock()
+		w.api.Mu.Lock()
+		w.api.Lost = 1 + random.IntN(3)
+		w.api.Mu.Unlock()
 		return func() {}
 	case 3:
 		w.server.mu.Lock()
@@ -115,7 +120,7 @@ func (w *world) fault(random *rand.Rand) func() {
 		w.server.Kill()
 		return func() {}
 	default:
-		w.api.endWatches()
+		w.api.EndWatches()
 		return func() {}
 	}
 }
@@ -125,7 +130,7 @@ func (w *world) supervise(ctx context.Context) error {
 	for ctx.Err() == nil {
 		st, changed := w.server.Watch()
 		if st.Pid == 0 {
-			sleep(ctx, 2*time.Second)
+			wake.Sleep(ctx, 2*time.Second)
 			w.server.mu.Lock()
 			w.server.hangs = false // a new process
 			w.server.mu.Unlock()
@@ -148,21 +153,21 @@ var vouched int
 func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
 	served, taken, asked := 0, 0, 0
 	for seed := range uint64(25) {
-		bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			w := newWorld(t)
 			w.primary()
 			slow := random.IntN(2) == 0
-			w.api.latency = func() time.Duration {
+			w.api.Latency = func() time.Duration {
 				if slow {
 					return 300 * time.Millisecond
 				}
 				return time.Millisecond
 			}
 			r := &rival{w: w, random: rand.New(rand.NewPCG(seed, 8)), state: lease.New("c-3/1", leaseTimes)}
-			w.voters.live = func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool) {
+			w.voters.Live = func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool) {
 				switch {
-				case !w.voters.reached.Load():
+				case !w.voters.Reached.Load():
 					return protocol.VouchAnswer{}, false
 				case instance == "c-3":
 					return r.vouch(q), true
@@ -170,7 +175,7 @@ func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
 				return protocol.VouchAnswer{From: instance, Vouches: true}, true
 			}
 			w.start()
-			background(t, w.supervise, r.run)
+			agenttest.Background(t, w.supervise, r.run)
 			for range 40 {
 				end := w.fault(random)
 				for range random.IntN(250) {
@@ -193,10 +198,10 @@ func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
 			}
 			synctest.Wait()
 			if !w.server.now().Writable() {
-				t.Errorf("seed %d: nobody serves two minutes after the last fault: %+v; %s", seed, w.api.status(), w.reporter.Report().Role.Doing)
+				t.Errorf("seed %d: nobody serves two minutes after the last fault: %+v; %s", seed, w.api.Status(), w.reporter.Report().Role.Doing)
 			}
 			taken += r.taken
-			asked += len(w.voters.asked)
+			asked += len(w.voters.Asked)
 		})
 	}
 	if served == 0 || taken == 0 {
@@ -214,19 +219,19 @@ func (w *world) watch(seed uint64) {
 	if !w.server.now().Writable() {
 		return
 	}
-	w.api.mu.Lock()
-	defer w.api.mu.Unlock()
-	age := w.clock.Now() - w.api.renewals[len(w.api.renewals)-1]
+	w.api.Mu.Lock()
+	defer w.api.Mu.Unlock()
+	age := w.clock.Now() - w.api.Renewals[len(w.api.Renewals)-1]
 	word := w.keeper.State().Vouched
 	if word {
 		vouched++
 	}
 	switch {
-	case holderOf(w.api.lease) != self+"/1":
-		w.t.Fatalf("seed %d: writable while %q holds the lease", seed, holderOf(w.api.lease))
+	case ptr.Deref(w.api.StoredLease.Spec.HolderIdentity, "") != self+"/1":
+		w.t.Fatalf("seed %d: writable while %q holds the lease", seed, ptr.Deref(w.api.StoredLease.Spec.HolderIdentity, ""))
 	case age > leaseTimes.Kill+200*time.Millisecond && !word:
 		w.t.Fatalf("seed %d: writable %s after the last renewal", seed, age)
-	case w.api.cluster.Status.CurrentPrimary != self:
-		w.t.Fatalf("seed %d: writable while %q is the primary", seed, w.api.cluster.Status.CurrentPrimary)
+	case w.api.StoredCluster.Status.CurrentPrimary != self:
+		w.t.Fatalf("seed %d: writable while %q is the primary", seed, w.api.StoredCluster.Status.CurrentPrimary)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -74,12 +75,12 @@ func (l *Loop) writeClaim(ctx context.Context, cluster *api.Cluster, m *moment, 
 	s.CurrentPrimaryGeneration = m.intent.Transition.Generation
 	s.PromotionGTIDExecuted = d.Step.Executed.String()
 	s.CurrentPrimaryServerUUID = m.facts.MySQL.ServerUUID
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kube.CallTimeout)
 	defer cancel()
 	asked := l.o.Clock.Now()
 	stored, err := l.o.API.WritePromotion(ctx, cluster)
 	if err == nil {
-		l.o.Watcher.accept(stored, asked)
+		l.o.Watcher.Accept(stored, asked)
 	}
 	return err
 }

@@ -5,7 +5,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -47,42 +47,10 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	return i
 }
 
-// ViewOf is the Cluster, with its defaults, as far as it says for or against the holder of the lease; nil is a
-// Cluster that was not seen.
-func ViewOf(c *api.Cluster, instance string) lease.View {
-	if c == nil {
-		return lease.View{}
-	}
-	s := &c.Status
-	v := lease.View{
-		Known: true, Generation: s.CurrentPrimaryGeneration, Primary: s.CurrentPrimary, Instances: others(c, instance), Fenced: s.FencedInstances,
-	}
-	v.Kept = len(v.Instances) == 0 && !c.LeaseEnabled()
-	if slices.Contains(s.InstanceNames, instance) {
-		v.Instances = append(v.Instances, instance)
-	}
-	if t := s.PrimaryTransition; t != nil {
-		v.Target, v.TargetGeneration = t.To, t.Generation
-	}
-	return v
-}
-
-// others is every other instance that the Cluster speaks of.
-func others(c *api.Cluster, instance string) []string {
-	names := slices.Clone(c.Status.InstanceNames)
-	names = append(names, c.Status.CurrentPrimary)
-	if t := c.Status.PrimaryTransition; t != nil {
-		names = append(names, t.From, t.To)
-	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	return slices.DeleteFunc(names, func(n string) bool { return n == "" || n == instance })
-}
-
 // whom is which of them have to be asked: a replica compares itself with the primary alone.
 func whom(c *api.Cluster, i role.Intent, instance string) []string {
 	if t := i.Transition; i.CurrentPrimary == "" || i.CurrentPrimary == instance || (t != nil && t.To == instance) {
-		return others(c, instance)
+		return kube.OtherInstances(c, instance)
 	}
 	return []string{i.CurrentPrimary}
 }

@@ -13,7 +13,7 @@ import (
 
 // fence takes this instance out of service, or back.
 func (w *world) fence(on bool) {
-	w.api.change(func(s *api.ClusterStatus) {
+	w.api.Change(func(s *api.ClusterStatus) {
 		s.FencedInstances = nil
 		if on {
 			s.FencedInstances = []string{self}
@@ -23,44 +23,44 @@ func (w *world) fence(on bool) {
 }
 
 func TestAFencedPrimaryHandsOverAndStopsItsServer(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
 		w.wantSteps("open writes")
 		w.fence(true)
 		w.wantSteps("open writes", "demote", "prepare stop", "hold 30m0s")
-		w.api.mu.Lock()
-		handoff := w.api.lease.Annotations[api.AnnotationHandoffGTID]
-		w.api.mu.Unlock()
-		if w.api.holder() != "" || handoff != uuidA+":1-100" {
-			t.Errorf("the lease is held by %q, with the handoff %q", w.api.holder(), handoff)
+		w.api.Mu.Lock()
+		handoff := w.api.StoredLease.Annotations[api.AnnotationHandoffGTID]
+		w.api.Mu.Unlock()
+		if w.api.Holder() != "" || handoff != uuidA+":1-100" {
+			t.Errorf("the lease is held by %q, with the handoff %q", w.api.Holder(), handoff)
 		}
 		if r := w.reporter.Report(); r.Server.State != protocol.ServerFenced || r.Role.Doing != "fenced: the server is stopped" {
 			t.Errorf("report %+v, %+v", r.Server, r.Role)
 		}
-		if s := w.api.status(); s.CurrentPrimary != self || s.CurrentPrimaryGeneration != 3 {
+		if s := w.api.Status(); s.CurrentPrimary != self || s.CurrentPrimaryGeneration != 3 {
 			t.Errorf("status %+v", s)
 		}
 
 		// Nobody was promoted meanwhile: it takes up its role again.
 		w.fence(false)
 		w.wantSteps("open writes", "demote", "prepare stop", "hold 30m0s", "release", "open writes")
-		if w.api.holder() != self+"/1" {
-			t.Errorf("the lease is held by %q", w.api.holder())
+		if w.api.Holder() != self+"/1" {
+			t.Errorf("the lease is held by %q", w.api.Holder())
 		}
 	})
 }
 
 func TestAFencedPrimaryWaitsALittleForAReplicaThatHoldsEverything(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
 		w.server.alter(func(m *protocol.MySQL) { m.Executed = gtids(t, uuidA+":1-100,"+uuidB+":1-2") })
 		w.fence(true)
 		w.wantSteps("open writes", "demote")
-		if w.api.holder() != "" {
+		if w.api.Holder() != "" {
 			t.Error("it keeps the lease while it waits")
 		}
 		began := w.clock.Now()
@@ -74,7 +74,7 @@ func TestAFencedPrimaryWaitsALittleForAReplicaThatHoldsEverything(t *testing.T) 
 }
 
 func TestAFencedServerThatHangsIsKilled(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -87,8 +87,8 @@ func TestAFencedServerThatHangsIsKilled(t *testing.T) {
 		if steps := w.server.done(); !slices.Contains(steps, "hold 0s") {
 			t.Errorf("steps %q", steps)
 		}
-		if w.api.holder() != "" {
-			t.Errorf("the lease is held by %q", w.api.holder())
+		if w.api.Holder() != "" {
+			t.Errorf("the lease is held by %q", w.api.Holder())
 		}
 	})
 }
@@ -96,7 +96,7 @@ func TestAFencedServerThatHangsIsKilled(t *testing.T) {
 // A commit that waits for room on its volume keeps it from becoming read-only, and nobody can promote another meanwhile.
 func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 	for _, full := range []bool{true, false} {
-		bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.primary()
 			bound := pace.StepDownBound
@@ -115,8 +115,8 @@ func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 				t.Errorf("full %t: it took %s", full, took)
 			}
 			w.wantSteps("open writes", "hold 0s")
-			if w.api.holder() != "" {
-				t.Errorf("the lease is held by %q", w.api.holder())
+			if w.api.Holder() != "" {
+				t.Errorf("the lease is held by %q", w.api.Holder())
 			}
 		})
 	}
@@ -129,7 +129,7 @@ func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 		"its Pod is stopped": func(w *world) { w.stop() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.primary()
 				w.volumes = []protocol.Volume{{Name: protocol.VolumeData, AvailableBytes: 4096}}
@@ -138,14 +138,14 @@ func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 				began := w.clock.Now()
 				end(w)
 				killed := time.Duration(0)
-				for w.api.holder() != "" && w.clock.Now()-began < 5*time.Minute {
+				for w.api.Holder() != "" && w.clock.Now()-began < 5*time.Minute {
 					if killed == 0 && w.server.State().Killed {
 						killed = w.clock.Now()
 					}
 					w.settle()
 				}
 				if took := w.clock.Now() - began; took > pace.HangBound+leaseTimes.Killed()+3*time.Second || killed == 0 || w.clock.Now()-killed < leaseTimes.Killed() {
-					t.Errorf("held by %q after %s, killed after %s", w.api.holder(), took, killed-began)
+					t.Errorf("held by %q after %s, killed after %s", w.api.Holder(), took, killed-began)
 				}
 				close(w.server.lingers)
 			})
@@ -155,7 +155,7 @@ func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 
 // While its data are being made, whatever runs there is not the instance's server.
 func TestAFenceLeavesTheMakingOfDataAlone(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()

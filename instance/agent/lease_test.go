@@ -1,454 +1,197 @@
 package agent
 
 import (
-	"context"
-	"math/rand/v2"
-	"sync/atomic"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/protocol"
 )
 
-const me = "b/1"
-
-// keeping is a Keeper on an API server, which has seen the Lease.
-type keeping struct {
-	t      *testing.T
-	clock  *testClock
-	api    *testAPI
-	fencer *testFencer
-	voters *testVoters
-	keeper *Keeper
-}
-
-func newKeeping(t *testing.T) *keeping {
-	t.Helper()
-	k := &keeping{t: t, clock: newTestClock()}
-	k.api = newTestAPI(k.clock)
-	k.fencer = &testFencer{clock: k.clock}
-	k.voters = &testVoters{clock: k.clock}
-	k.keeper = NewKeeper(KeeperOptions{
-		API: k.api, Clock: k.clock, Instance: "b", Holder: me, Boot: "boot-1", Fencer: k.fencer, Changed: func() {}, Log: discard(),
-		Voters: k.voters, Attached: k.voters.replicas, View: k.voters.view,
-	})
-	k.see()
-	return k
-}
-
-// see tells the keeper of the Lease as it is.
-func (k *keeping) see() {
-	k.t.Helper()
-	asked := k.clock.Now()
-	l, err := k.api.Lease(k.t.Context())
-	if err != nil {
-		k.t.Fatal(err)
-	}
-	k.keeper.observe(l, asked)
-}
-
-// holds makes the keeper hold the lease, acquired just now, and run.
-func (k *keeping) holds() time.Duration {
-	k.t.Helper()
-	start := k.clock.Now()
-	if err := k.keeper.Acquire(k.t.Context()); err != nil {
-		k.t.Fatal(err)
-	}
-	background(k.t, k.keeper.Run)
-	return start
-}
-
-// bubble runs a test in a bubble of its own.
-func bubble(t *testing.T, run func(t *testing.T)) {
-	t.Helper()
-	synctest.Test(t, run)
-}
-
-func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		start := k.holds()
-		time.Sleep(21 * time.Second)
-		synctest.Wait()
-		var at []time.Duration
-		for _, r := range k.api.renewals {
-			at = append(at, r-start)
-		}
-		want := []time.Duration{0, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second}
-		if len(at) != len(want) {
-			t.Fatalf("renewed at %v", at)
-		}
-		for i := range want {
-			if at[i] != want[i] {
-				t.Fatalf("renewed at %v", at)
-			}
-		}
-		if ro, killed, _ := k.fencer.seen(); ro != 0 || killed != 0 {
-			t.Error("a healthy holder was fenced")
-		}
-	})
-}
-
-// Somebody writes to the Lease again and again, under the holder's own name, so that each renewal meets a conflict.
-func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		var calls atomic.Int32
-		k.api.mu.Lock()
-		k.api.latency = func() time.Duration {
-			calls.Add(1)
-			k.api.hold(me)
-			return time.Millisecond
-		}
-		k.api.mu.Unlock()
-		time.Sleep(leaseTimes.Renew + 3*leaseTimes.RenewRetry - 100*time.Millisecond)
-		synctest.Wait()
-		// Three tries, each of two updates, and after each of these a look at the Lease.
-		if n := calls.Load(); n != 12 {
-			t.Errorf("%d calls", n)
-		}
-		k.keeper.mu.Lock()
-		defer k.keeper.mu.Unlock()
-		if !k.keeper.failing {
-			t.Error("nothing in the log tells that the lease is not renewed")
-		}
-	})
-}
-
-// A healthy holder is one whose calls are answered within their timeout, with one lost now and then. An
-// observer sees each change up to a second late and judges by its own clock.
-func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
-	for seed := range uint64(30) {
-		bubble(t, func(t *testing.T) {
-			random := rand.New(rand.NewPCG(seed, 1))
-			k := newKeeping(t)
-			k.holds()
-			lost := 0
-			k.api.mu.Lock()
-			k.api.latency = func() time.Duration {
-				if lost == 0 && random.IntN(4) == 0 {
-					lost = 3
-					return callTimeout + time.Second
-				}
-				lost = max(0, lost-1)
-				return time.Duration(random.Int64N(int64(callTimeout / 2)))
-			}
-			k.api.mu.Unlock()
-			observer := NewKeeper(KeeperOptions{API: k.api, Clock: k.clock, Instance: "c", Holder: "c/1", Fencer: k.fencer, Changed: func() {}, Log: discard()})
-			background(t, func(ctx context.Context) error {
-				for ctx.Err() == nil {
-					k.api.mu.Lock()
-					l := k.api.lease.DeepCopy()
-					k.api.mu.Unlock()
-					sleep(ctx, rand.N(time.Second))
-					observer.observe(l, 0)
-				}
-				return nil
-			})
-			time.Sleep(time.Second)
-			for range 600 {
-				time.Sleep(500 * time.Millisecond)
-				if f := observer.Facts(); f.Expired || f.Holder != me {
-					t.Fatalf("seed %d: the lease looks expired at %s: %+v", seed, k.clock.Now(), f)
-				}
-				if !k.keeper.Facts().InForce {
-					t.Fatalf("seed %d: a healthy holder lost its lease", seed)
-				}
-			}
-		})
-	}
-}
-
-func TestExpiryIsJudgedByOnesOwnClock(t *testing.T) {
-	for name, renewTime := range map[string]time.Duration{"hours ago": -9 * time.Hour, "in hours": 9 * time.Hour} {
+// The deadlines of the manager before went with it, and so did its server. That the Lease still names the Pod begins no new ones.
+func TestAManagerThatIsStartedAgainWhileCutOffGainsNoTimeToWrite(t *testing.T) {
+	for name, c := range map[string]struct{ seen, vouched bool }{
+		"it reaches nobody":                        {},
+		"it has just seen the Lease with its name": {seen: true},
+		"and the others would vouch":               {seen: true, vouched: true},
+	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
-				k := newKeeping(t)
-				at := metav1.NewMicroTime(time.Now().Add(renewTime))
-				k.api.hold("a/1")
-				k.api.lease.Spec.RenewTime = &at
-				k.see()
-				time.Sleep(leaseTimes.TTL - time.Second)
-				if k.keeper.Facts().Expired {
-					t.Fatal("expired although it was not watched for a whole TTL")
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.primary()
+				w.api.Hold(self + "/1")
+				if c.vouched {
+					w.voters.Confirm("c-1", "c-3")
 				}
-				if left := k.keeper.UntilAcquirable(); left != time.Second {
-					t.Errorf("%s left", left)
+				w.api.Outage(false, !c.seen)
+				agenttest.Background(t, w.watcher.Run)
+				w.settle()
+				w.api.Outage(false, true)
+				w.instance.Provisioned()
+				agenttest.Background(t, w.keeper.Run, w.loop.Run, w.reporter.Run)
+				for second := range 60 {
+					time.Sleep(time.Second)
+					if f := w.keeper.Facts(); f.InForce || f.Mine != c.seen {
+						t.Fatalf("after %d s: %+v", second+1, f)
+					}
 				}
-				k.api.hold("a/1") // a renewal starts the time anew
-				k.see()
-				time.Sleep(leaseTimes.TTL - time.Millisecond)
-				if k.keeper.Facts().Expired {
-					t.Fatal("expired although it was renewed")
-				}
-				time.Sleep(time.Millisecond)
-				if !k.keeper.Facts().Expired {
-					t.Error("not expired after a whole TTL without a renewal")
-				}
+				w.wantSteps()
+
+				w.api.Outage(false, false)
+				time.Sleep(time.Minute)
+				synctest.Wait()
+				w.wantSteps("open writes")
 			})
 		})
 	}
 }
 
-func TestTheLeaseIsTakenByTheRules(t *testing.T) {
-	cases := []struct {
-		name   string
-		holder string
-		watch  time.Duration
-		free   bool
-	}{
-		{"free", "", 0, true},
-		{"one's own of before a restart", me, 0, true},
-		{"another's", "a/1", 0, false},
-		{"another's, almost expired", "a/1", leaseTimes.TTL - time.Millisecond, false},
-		{"another's, expired", "a/1", leaseTimes.TTL, true},
-		{"of one's predecessor", "b/0", time.Second, false},
-	}
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
-				k := newKeeping(t)
-				k.api.hold(c.holder)
-				k.see()
-				time.Sleep(c.watch)
-				err := k.keeper.Acquire(t.Context())
-				if (err == nil) != c.free {
-					t.Fatalf("error %v", err)
-				}
-				if c.free != (k.api.holder() == me) {
-					t.Errorf("held by %q", k.api.holder())
-				}
-				if f := k.keeper.Facts(); f.InForce != c.free {
-					t.Errorf("facts %+v", f)
-				}
-			})
-		})
-	}
-}
-
-func TestWhoTakesTheLeaseNamesItsProcess(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		time.Sleep(6 * time.Second)
-		if boot := k.api.annotations()[api.AnnotationLeaseBoot]; boot != "boot-1" {
-			t.Errorf("taken by %q", boot)
+func TestAPrimaryWithoutAWatchdogGivesUpItsRole(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &agenttest.Switch{}
+		w := newWorld(t, func(o *holder.Options) { o.Switch = s })
+		w.primary()
+		w.start()
+		time.Sleep(time.Second)
+		if !w.server.now().Writable() {
+			t.Fatal(w.reporter.Report().Role.Doing)
+		}
+		s.Mu.Lock()
+		s.Broken = true
+		s.Mu.Unlock()
+		time.Sleep(10 * time.Second)
+		r := w.reporter.Report()
+		if w.server.now().Writable() || w.api.Holder() != "" || r.Role.ResumeRefused == "" {
+			t.Fatalf("held by %q, role %+v", w.api.Holder(), r.Role)
+		}
+		s.Mu.Lock()
+		s.Broken = false
+		s.Mu.Unlock()
+		if !w.opensWithin(15 * time.Second) {
+			t.Errorf("%s", w.reporter.Report().Role.Doing)
+		}
+		if n := w.reporter.Report().Role.Reasserts; n != 0 || !w.reporter.Report().MySQL.Writable() {
+			t.Errorf("%d re-asserts", n)
 		}
 	})
 }
 
-func TestTheLeaseIsNotTakenWhenItWasRenewedUnseen(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.api.hold("a/1")
-		k.see()
-		time.Sleep(leaseTimes.TTL)
-		k.api.hold("a/1") // the watch is late
-		if err := k.keeper.Acquire(t.Context()); err == nil {
-			t.Fatal("taken from a healthy holder")
+// The operator elects once one of those whom a holder needs says no. Its round of questions is over before that.
+func TestAnInstanceTellsWhetherAnotherMayWriteByItsWord(t *testing.T) {
+	if leaseTimes.Word < leaseTimes.Promise+protocol.RefreshTimeout {
+		t.Errorf("a word counts for %s, and what is asked for then may have been read %s before", leaseTimes.Word, protocol.RefreshTimeout)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.replica()
+		w.start()
+		w.transition(api.TransitionSwitchover, "a", "c-3")
+		l := w.listen()
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if known := l.lines[len(l.lines)-1].Role.Attempt; known == nil || *known != w.api.Present().Status.PrimaryTransition.Attempt {
+			t.Errorf("knows of the attempt %v", known)
 		}
-		if f := k.keeper.Facts(); f.Expired {
-			t.Error("still called expired after the conflict")
-		}
-		if k.api.holder() != "a/1" {
-			t.Errorf("held by %q", k.api.holder())
-		}
-	})
-}
-
-func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		executed, err := gtid.Parse("aaaaaaaa-0000-0000-0000-000000000001:1-9")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := k.keeper.Release(t.Context(), &executed, "x1"); err != nil {
-			t.Fatal(err)
-		}
-		if k.api.holder() != "" {
-			t.Errorf("held by %q", k.api.holder())
-		}
-		a := k.api.annotations()
-		if a[api.AnnotationHandoffGTID] != executed.String() || a[api.AnnotationHandoffAttempt] != "x1" {
-			t.Errorf("handoff %v", a)
-		}
-		if f := k.keeper.Facts(); f.Handoff == nil || !f.Handoff.Equal(executed) || f.HandoffAttempt != "x1" {
-			t.Errorf("facts %+v", f)
+		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
+		synctest.Wait()
+		at := w.clock.Now()
+		if a := w.keeper.Vouch(protocol.VouchQuestion{Instance: "c-1", Holder: w.api.Holder(), Generation: 3}); !a.Vouches {
+			t.Fatal(a.Why)
 		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if k.api.holder() != "" {
-			t.Error("a lease that was released is renewed")
+		var word time.Duration
+		for i, r := range l.lines {
+			if l.at[i] >= at && r.Lease.Vouching {
+				word = l.at[i] - at
+			}
 		}
-		if ro, killed, _ := k.fencer.seen(); ro != 0 || killed != 0 {
-			t.Error("fenced after a release")
-		}
-		// The next holder keeps the handoff, and a release without one keeps it too.
-		if err := k.keeper.Acquire(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
-			t.Fatal(err)
-		}
-		if a := k.api.annotations(); a[api.AnnotationHandoffAttempt] != "x1" {
-			t.Errorf("handoff %v", a)
+		if word < leaseTimes.Word-protocol.WatchHeartbeat || word > leaseTimes.Word {
+			t.Errorf("it says so for %s", word)
 		}
 	})
 }
 
-func TestAReleaseThatIsSeenBeforeItsAnswerIsNoLoss(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		k.api.mu.Lock()
-		k.api.onLease = func() {
-			go k.keeper.observe(k.api.lease.DeepCopy(), 0) // the watch is faster
-			time.Sleep(time.Millisecond)
-		}
-		k.api.mu.Unlock()
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
-			t.Fatal(err)
-		}
+// The whole instance: it stays writable through the outage, and everybody is told why.
+func TestAPrimaryServesThroughAnOutageOfTheAPIServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.primary()
+		w.voters.Confirm("c-1", "c-3")
+		w.start()
 		time.Sleep(time.Second)
+		w.api.Outage(false, true)
+		for range 300 {
+			time.Sleep(time.Second)
+			if !w.server.now().Writable() {
+				t.Fatalf("not writable at %s: %s", w.clock.Now(), w.reporter.Report().Role.Doing)
+			}
+		}
+		r := w.reporter.Report()
+		if !r.Lease.Held || !r.Lease.Vouched || !slices.Equal(r.Lease.Peers, []string{"c-1", "c-3"}) {
+			t.Errorf("reports %+v", r.Lease)
+		}
+		w.voters.Confirm("c-1")
+		time.Sleep(15 * time.Second)
+		if w.server.now().Writable() {
+			t.Error("writable although an instance is silent")
+		}
+		w.api.Outage(false, false)
+		time.Sleep(10 * time.Second)
+		if !w.server.now().Writable() {
+			t.Errorf("not writable after the outage: %s", w.reporter.Report().Role.Doing)
+		}
+	})
+}
+
+// A transition that an instance has seen makes it refuse, and so ends the holder's time.
+func TestAnInstanceThatSeesATransitionRefuses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.replica()
+		w.start()
+		q := protocol.VouchQuestion{Instance: "c-1", Holder: "c-1/1", Generation: 3}
+		if a := w.keeper.Vouch(q); !a.Vouches {
+			t.Fatalf("%+v", a)
+		}
+		w.transition(api.TransitionFailover, "c-1", "c-3")
+		w.settle()
+		if a := w.keeper.Vouch(q); a.Vouches || a.Newer {
+			t.Errorf("%+v", a)
+		}
+		w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c-3", 4 })
+		w.settle()
+		if a := w.keeper.Vouch(q); a.Vouches || !a.Newer {
+			t.Errorf("%+v", a)
+		}
+	})
+}
+
+func TestATargetThatHasVouchedWaitsForItsPromise(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.replica()
+		w.server.alter(func(m *protocol.MySQL) { m.Replication.IORunning = false })
+		w.start()
+		time.Sleep(14 * time.Second)
+		if a := w.keeper.Vouch(protocol.VouchQuestion{Instance: "c-1", Holder: "c-1/1", Generation: 3}); !a.Vouches {
+			t.Fatalf("%+v", a)
+		}
+		promised := w.clock.Now()
+		w.transition(api.TransitionFailover, "c-1", self)
+		time.Sleep(14 * time.Second)
+		if holder := w.api.Holder(); holder != "c-1/1" {
+			t.Errorf("held by %q before the promise has ended", holder)
+		}
+		time.Sleep(1500 * time.Millisecond)
 		synctest.Wait()
-		if ro, killed, _ := k.fencer.seen(); ro != 0 || killed != 0 {
-			t.Error("fenced because of its own release")
+		at, writes := w.server.at["open writes"]
+		if !writes || at-promised < 15*time.Second {
+			t.Errorf("opened %s after the promise: %s", at-promised, w.reporter.Report().Role.Doing)
 		}
 	})
-}
-
-func TestAReleaseThatFailedCanBeTakenBack(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		k.api.outage(true, false)
-		if err := k.keeper.Release(t.Context(), nil, ""); err == nil {
-			t.Fatal("released without an API server")
-		}
-		if f := k.keeper.Facts(); !f.Mine || f.InForce {
-			t.Errorf("facts %+v", f)
-		}
-		k.api.outage(false, false)
-		if err := k.keeper.Acquire(t.Context()); err != nil || !k.keeper.Facts().InForce {
-			t.Errorf("%v, facts %+v", err, k.keeper.Facts())
-		}
-	})
-}
-
-func TestAReleaseThatMeetsAnotherHolderDoesNothing(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		k.api.hold("c/1")
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
-			t.Fatal(err)
-		}
-		if k.api.holder() != "c/1" {
-			t.Errorf("held by %q", k.api.holder())
-		}
-	})
-}
-
-func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		k.api.mu.Lock()
-		k.api.lost = 1
-		k.api.mu.Unlock()
-		time.Sleep(5*time.Second + 10*time.Millisecond) // the renewal got through, its answer did not
-		synctest.Wait()
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
-			t.Fatal(err)
-		}
-		if k.api.holder() != "" {
-			t.Errorf("held by %q", k.api.holder())
-		}
-	})
-}
-
-func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		k.holds()
-		k.api.mu.Lock()
-		k.api.latency = func() time.Duration { return time.Second }
-		k.api.mu.Unlock()
-		time.Sleep(5*time.Second + 500*time.Millisecond) // a renewal is on its way
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		if k.api.holder() != "" {
-			t.Errorf("held by %q after the release", k.api.holder())
-		}
-	})
-}
-
-func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		old := k.api.hold("")
-		k.see()
-		k.holds()
-		k.keeper.observe(old, 0) // a watch that is behind
-		if f := k.keeper.Facts(); !f.Mine || !f.InForce {
-			t.Errorf("facts %+v", f)
-		}
-		time.Sleep(time.Second)
-		synctest.Wait()
-		if ro, _, _ := k.fencer.seen(); ro != 0 {
-			t.Error("fenced because of an old event")
-		}
-	})
-}
-
-// A single instance that is to keep its lease writes it once. When others are to come, it renews before anybody may
-// judge by its silence.
-func TestALeaseThatIsKeptIsNotRenewedUntilOthersAreAskedFor(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		k := newKeeping(t)
-		c := &api.Cluster{Spec: api.ClusterSpec{EnablePrimaryLease: new(false)}, Status: api.ClusterStatus{InstanceNames: []string{"b"}, CurrentPrimary: "b"}}
-		var seen atomic.Pointer[api.Cluster]
-		seen.Store(c)
-		k.keeper.o.View = func() lease.View { return ViewOf(seen.Load(), "b") }
-		k.holds()
-		time.Sleep(9 * time.Second)
-		k.api.outage(true, true)
-		time.Sleep(time.Hour)
-		if ro, killed, _ := k.fencer.seen(); ro != 0 || killed != 0 || len(k.api.renewals) != 1 || k.api.annotations()[api.AnnotationLeaseKept] != "true" {
-			t.Errorf("fenced %d times, killed %d times, written at %v, %v", ro, killed, k.api.renewals, k.api.annotations())
-		}
-		k.api.outage(false, false)
-		c = c.DeepCopy()
-		c.Spec.EnablePrimaryLease = new(true)
-		seen.Store(c)
-		time.Sleep(6 * time.Second)
-		synctest.Wait()
-		if _, kept := k.api.annotations()[api.AnnotationLeaseKept]; kept || len(k.api.renewals) < 2 {
-			t.Errorf("written at %v, %v", k.api.renewals, k.api.annotations())
-		}
-	})
-}
-
-func TestALeaseIsKeptOnlyWithoutOthers(t *testing.T) {
-	for _, tc := range []struct {
-		enabled *bool
-		names   []string
-		want    bool
-	}{{nil, []string{"b"}, false}, {new(true), []string{"b"}, false}, {new(false), []string{"b"}, true}, {new(false), []string{"b", "c"}, false}} {
-		c := &api.Cluster{Spec: api.ClusterSpec{EnablePrimaryLease: tc.enabled}, Status: api.ClusterStatus{InstanceNames: tc.names}}
-		if got := ViewOf(c, "b").Kept; got != tc.want {
-			t.Errorf("%v: kept %t", tc.names, got)
-		}
-	}
 }

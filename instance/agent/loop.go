@@ -8,8 +8,15 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"golang.org/x/sync/semaphore"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -28,11 +35,11 @@ type LoopOptions struct {
 	Name     string
 	Instance *Instance
 	Server   Server
-	Watcher  *Watcher
-	Keeper   *Keeper
-	Peers    Asker
-	API      API
-	Clock    Clock
+	Watcher  *kube.Watcher
+	Keeper   *holder.Holder
+	Peers    peers.Asker
+	API      kube.API
+	Clock    clock.Clock
 	Stopping *Stopping
 	// Source is how to follow an instance.
 	Source func(instance string) (mysql.Source, error)
@@ -46,9 +53,9 @@ type LoopOptions struct {
 // Loop carries out the role of this instance, one step after the other.
 type Loop struct {
 	o    LoopOptions
-	wake signal
+	wake wake.Signal
 	// step lets one step through at a time.
-	step gate
+	step *semaphore.Weighted
 
 	peers     *role.Peers
 	asked     time.Duration
@@ -60,13 +67,13 @@ type Loop struct {
 	wasOne    bool          // whether it ever was
 	misledDue time.Duration // when clients that write to a former primary are looked for again
 	closing   closing
-	silent    since   // the server runs and answers nothing
-	unclosed  since   // a fenced server is not read-only
-	killed    since   // the server was killed and has not ended
-	handover  since   // a fenced primary has given everything back but its server
-	leaving   since   // scaling down takes this instance out
-	attempt   attempt // of the change of primary that is under way
-	acks      stall   // commits wait for acknowledgements
+	silent    clock.Since // the server runs and answers nothing
+	unclosed  clock.Since // a fenced server is not read-only
+	killed    clock.Since // the server was killed and has not ended
+	handover  clock.Since // a fenced primary has given everything back but its server
+	leaving   clock.Since // scaling down takes this instance out
+	attempt   attempt     // of the change of primary that is under way
+	acks      clock.Stall // commits wait for acknowledgements
 	applier   standstill
 	handing   handing // the step-down that is under way
 	reasserts atomic.Int64
@@ -81,12 +88,14 @@ type Loop struct {
 }
 
 // NewLoop makes a Loop.
-func NewLoop(o LoopOptions) *Loop { return &Loop{o: o, wake: newSignal(), step: newGate()} }
+func NewLoop(o LoopOptions) *Loop {
+	return &Loop{o: o, wake: wake.NewSignal(), step: semaphore.NewWeighted(1)}
+}
 
 // Wake makes the loop look at once.
 func (l *Loop) Wake() {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
-	l.wake.set()
+	l.wake.Set()
 }
 
 // Run goes on until ctx ends.
@@ -185,7 +194,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.ServerGone = l.o.Instance.Gone()
 	st := l.o.Instance.State()
 	f.ServerHeld, f.ServerStarting = st.Held && complete, st.Server == protocol.ServerStarting
-	f.ServerKilled = l.killed.lasts(st.Killed, l.o.Clock.Now()) >= leaseTimes.Killed()
+	f.ServerKilled = l.killed.Track(st.Killed, l.o.Clock.Now()) >= lease.DefaultTimes().Killed()
 	runs := !f.ServerGone && l.o.Instance.Running()
 	if runs {
 		readCtx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
@@ -201,13 +210,13 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.Lease = l.o.Keeper.Facts()
 	now := l.o.Clock.Now()
 	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
-	f.ServerStuck = l.silent.lasts(runs && !f.ServerRunning, now) >= pace.HangBound ||
-		l.unclosed.lasts(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
-	f.HandoverOverdue = l.handover.lasts(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
-	f.LeavingOverdue = l.leaving.lasts(m.intent.Leaving, now) >= pace.LeaveBound
+	f.ServerStuck = l.silent.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
+		l.unclosed.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
+	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
+	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
 	f.LetGo = int64(now) < l.letGo.Load()
 	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
-	f.AcksOverdue = l.acks.overdue(f.MySQL, m.intent.AckTimeoutMillis, now)
+	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
 	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent.Transition, now)
 	f.Misled = l.misled(ctx, &f, m.intent, now)
 	f.RetryDue = l.retryDue(f.MySQL, now)
@@ -223,21 +232,6 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.Peers = l.answers(now)
 	m.facts = f
 	return m
-}
-
-// since is from when on something is so; nil while it is not.
-type since struct{ at *time.Duration }
-
-// lasts takes whether it is so now, and returns for how long it has been.
-func (s *since) lasts(so bool, now time.Duration) time.Duration {
-	if !so {
-		s.at = nil
-		return 0
-	}
-	if s.at == nil {
-		s.at = &now
-	}
-	return now - *s.at
 }
 
 // attempt is a change of primary, and when this process first saw it.

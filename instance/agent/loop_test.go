@@ -17,26 +17,26 @@ import (
 )
 
 func TestTheFirstInstanceBecomesThePrimary(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.api.cluster.Status = api.ClusterStatus{InstanceNames: []string{self}}
+		w.api.StoredCluster.Status = api.ClusterStatus{InstanceNames: []string{self}}
 		w.start()
 		w.wantSteps()
 		w.transition(api.TransitionBootstrap, "", self)
 		w.settle()
 		w.wantSteps("open writes")
-		s := w.api.status()
+		s := w.api.Status()
 		if s.CurrentPrimary != self || s.CurrentPrimaryGeneration != 1 || s.CurrentPrimaryServerUUID != uuidB || s.PromotionGTIDExecuted != uuidA+":1-100" || s.CurrentPrimaryTimestamp == nil {
 			t.Errorf("claimed %+v", s)
 		}
-		if w.api.holder() != self+"/1" || !w.server.now().Writable() {
+		if w.api.Holder() != self+"/1" || !w.server.now().Writable() {
 			t.Error("not the holder, or not writable")
 		}
 	})
 }
 
 func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -45,15 +45,15 @@ func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
 		w.wantSteps() // the old primary holds the lease
 
 		// The old primary hands over two transactions that have not arrived yet.
-		w.api.mu.Lock()
-		l := w.api.lease.DeepCopy()
+		w.api.Mu.Lock()
+		l := w.api.StoredLease.DeepCopy()
 		l.Spec.HolderIdentity = nil
 		l.Annotations = map[string]string{api.AnnotationHandoffGTID: uuidA + ":1-102", api.AnnotationHandoffAttempt: "x1"}
-		w.api.storeLease(l)
-		w.api.mu.Unlock()
+		w.api.StoreLease(l)
+		w.api.Mu.Unlock()
 		w.settle()
 		w.wantSteps()
-		if w.api.holder() != self+"/1" {
+		if w.api.Holder() != self+"/1" {
 			t.Fatal("the free lease was not taken")
 		}
 
@@ -68,7 +68,7 @@ func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
 		if d := w.server.at["open writes"] - applied; d > 30*time.Millisecond {
 			t.Errorf("writable %s after the last transaction was applied", d)
 		}
-		if got := w.api.status().PromotionGTIDExecuted; got != uuidA+":1-102" {
+		if got := w.api.Status().PromotionGTIDExecuted; got != uuidA+":1-102" {
 			t.Errorf("recorded %q", got)
 		}
 	})
@@ -76,25 +76,25 @@ func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
 
 // Clients wait for both: the others are asked what they hold while the claim is written.
 func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
 		const call = 200 * time.Millisecond
 		var claimed atomic.Int64
 		w.peers.onAsk = func() { time.Sleep(call) }
-		w.api.mu.Lock()
-		w.api.latency = func() time.Duration {
-			if w.api.status().CurrentPrimary != self {
+		w.api.Mu.Lock()
+		w.api.Latency = func() time.Duration {
+			if w.api.Status().CurrentPrimary != self {
 				claimed.Store(int64(w.clock.Now() + call))
 			}
 			return call
 		}
-		l := w.api.lease.DeepCopy()
+		l := w.api.StoredLease.DeepCopy()
 		l.Spec.HolderIdentity = nil
 		l.Annotations = map[string]string{api.AnnotationHandoffGTID: uuidA + ":1-100", api.AnnotationHandoffAttempt: "x1"}
-		w.api.storeLease(l)
-		w.api.mu.Unlock()
+		w.api.StoreLease(l)
+		w.api.Mu.Unlock()
 		w.transition(api.TransitionSwitchover, "c-1", self)
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
@@ -107,14 +107,14 @@ func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
 
 // A connection that is made only after the old primary has closed is time in which nobody can write.
 func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
 		var calls atomic.Int32
-		w.api.mu.Lock()
-		w.api.latency = func() time.Duration { calls.Add(1); return 0 }
-		w.api.mu.Unlock()
+		w.api.Mu.Lock()
+		w.api.Latency = func() time.Duration { calls.Add(1); return 0 }
+		w.api.Mu.Unlock()
 		w.transition(api.TransitionSwitchover, "c-1", self)
 		time.Sleep(pace.ServeOn)
 		if n := calls.Load(); n != 2 {
@@ -126,14 +126,14 @@ func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T
 func TestAFailoverTakesNoTimeWhenThereIsNothingToApply(t *testing.T) {
 	// With a machine that is gone the receiver may still be trying to connect to it: that and its manager are waited for at once.
 	for _, stop := range []time.Duration{0, 2 * time.Second} {
-		bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.replica()
 			w.server.takes = map[string]time.Duration{"stop receiver": stop}
 			delete(w.peers.reports, "c-1")
 			w.peers.silence = time.Second // the lost node's address is silent
 			w.start()
-			w.api.hold("")
+			w.api.Hold("")
 			decided := w.clock.Now()
 			w.transition(api.TransitionFailover, "c-1", self)
 			time.Sleep(4 * time.Second)
@@ -147,7 +147,7 @@ func TestAFailoverTakesNoTimeWhenThereIsNothingToApply(t *testing.T) {
 }
 
 func TestWritesAreOpenedOnlyAfterTheClaimIsStored(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		var claimed bool
@@ -156,9 +156,9 @@ func TestWritesAreOpenedOnlyAfterTheClaimIsStored(t *testing.T) {
 				t.Error("opened before the claim")
 			}
 		}
-		w.api.onUpdate = func(c *api.Cluster) { claimed = claimed || c.Status.CurrentPrimary == self }
+		w.api.OnUpdate = func(c *api.Cluster) { claimed = claimed || c.Status.CurrentPrimary == self }
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
 		w.wantSteps("stop receiver", "open writes", "reset replica")
@@ -166,44 +166,44 @@ func TestWritesAreOpenedOnlyAfterTheClaimIsStored(t *testing.T) {
 }
 
 func TestAClaimWhoseAnswerWasLostIsFoundInTheCluster(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.server.onStep = func(step string, _ *protocol.MySQL) {
 			if step == "stop receiver" { // the next call that writes is the claim
-				w.api.mu.Lock()
-				w.api.lost = 1
-				w.api.mu.Unlock()
+				w.api.Mu.Lock()
+				w.api.Lost = 1
+				w.api.Mu.Unlock()
 			}
 		}
 		w.transition(api.TransitionFailover, "c-1", self)
 		time.Sleep(time.Second)
 		w.settle()
 		w.wantSteps("stop receiver", "open writes", "reset replica")
-		if s := w.api.status(); s.CurrentPrimaryGeneration != 4 {
+		if s := w.api.Status(); s.CurrentPrimaryGeneration != 4 {
 			t.Errorf("generation %d", s.CurrentPrimaryGeneration)
 		}
 	})
 }
 
 func TestAClaimIsNotHeldUpByAWriteOfSomethingElse(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		tries := 0
-		w.api.onWrite = func() {
+		w.api.OnWrite = func() {
 			if tries++; tries < claimTries {
-				w.api.change(func(s *api.ClusterStatus) { s.PhaseReason = fmt.Sprint(tries) })
+				w.api.Change(func(s *api.ClusterStatus) { s.PhaseReason = fmt.Sprint(tries) })
 			}
 		}
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
 		w.wantSteps("stop receiver", "open writes", "reset replica")
-		if s := w.api.status(); s.PhaseReason != fmt.Sprint(claimTries-1) || s.CurrentPrimary != self {
+		if s := w.api.Status(); s.PhaseReason != fmt.Sprint(claimTries-1) || s.CurrentPrimary != self {
 			t.Errorf("status %+v", s)
 		}
 		if rounds := w.peers.rounds(); rounds != 1 {
@@ -213,27 +213,27 @@ func TestAClaimIsNotHeldUpByAWriteOfSomethingElse(t *testing.T) {
 }
 
 func TestATransitionThatWasWithdrawnIsNotClaimed(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.server.onStep = func(step string, _ *protocol.MySQL) {
 			if step == "stop receiver" { // just before the claim, unseen by the watch
-				w.api.mu.Lock()
-				defer w.api.mu.Unlock()
-				w.api.cluster = w.api.cluster.DeepCopy()
-				w.api.cluster.Status.PrimaryTransition = nil
-				w.api.cluster.ResourceVersion = w.api.next()
+				w.api.Mu.Lock()
+				defer w.api.Mu.Unlock()
+				w.api.StoredCluster = w.api.StoredCluster.DeepCopy()
+				w.api.StoredCluster.Status.PrimaryTransition = nil
+				w.api.StoredCluster.ResourceVersion = w.api.Next()
 			}
 		}
 		w.transition(api.TransitionFailover, "c-1", self)
 		time.Sleep(2 * time.Second)
 		w.settle()
-		if s := w.api.status(); s.CurrentPrimary != "c-1" || s.CurrentPrimaryGeneration != 3 {
+		if s := w.api.Status(); s.CurrentPrimary != "c-1" || s.CurrentPrimaryGeneration != 3 {
 			t.Fatalf("claimed %+v", s)
 		}
-		if w.server.now().Writable() || w.api.holder() == self+"/1" {
+		if w.server.now().Writable() || w.api.Holder() == self+"/1" {
 			t.Error("writable, or still the holder")
 		}
 		w.wantSteps("stop receiver", "start replica") // it follows the old primary again
@@ -241,37 +241,37 @@ func TestATransitionThatWasWithdrawnIsNotClaimed(t *testing.T) {
 }
 
 func TestAPromotionIsRefusedForTheAttemptWhenAnotherHoldsMore(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.peers.say(t, "c-3", uuidC, 3, uuidA+":1-101")
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
 		r := w.reporter.Report().Role
 		if r.PromotionRefusedAttempt != "x1" || !strings.Contains(r.PromotionRefused, "c-3 holds 1 transaction") {
 			t.Fatalf("role %+v", r)
 		}
-		if w.api.holder() != "" {
+		if w.api.Holder() != "" {
 			t.Error("the lease was not given back")
 		}
 		rounds := w.peers.rounds()
 		time.Sleep(time.Minute)
-		if w.peers.rounds() != rounds || w.api.holder() != "" {
+		if w.peers.rounds() != rounds || w.api.Holder() != "" {
 			t.Error("the refused attempt was looked at again")
 		}
 		w.peers.say(t, "c-3", uuidC, 3, uuidA+":1-100")
-		w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = "x2" })
+		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = "x2" })
 		w.settle()
-		if s := w.api.status(); s.CurrentPrimary != self {
+		if s := w.api.Status(); s.CurrentPrimary != self {
 			t.Errorf("another attempt was not taken: %+v", w.reporter.Report().Role)
 		}
 	})
 }
 
 func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -288,15 +288,15 @@ func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 		time.Sleep(pace.ServeOn)
 		w.settle()
 		w.wantSteps("open writes", "demote")
-		a := w.api.annotations()
+		a := w.api.Annotations()
 		if a[api.AnnotationHandoffGTID] != uuidA+":1-100,"+uuidB+":1" || a[api.AnnotationHandoffAttempt] != "x1" {
 			t.Errorf("handoff %v", a)
 		}
-		if d := w.api.renewals[len(w.api.renewals)-1] - asked; w.api.holder() != "" || d < pace.ServeOn || d > pace.ServeOn+10*time.Millisecond {
-			t.Errorf("held by %q; the last write of the lease was %s after the switchover was decided", w.api.holder(), d)
+		if d := w.api.Renewals[len(w.api.Renewals)-1] - asked; w.api.Holder() != "" || d < pace.ServeOn || d > pace.ServeOn+10*time.Millisecond {
+			t.Errorf("held by %q; the last write of the lease was %s after the switchover was decided", w.api.Holder(), d)
 		}
 		w.peers.say(t, "c-3", uuidC, 4, uuidA+":1-100,"+uuidB+":1")
-		w.api.change(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c-3", 4 })
+		w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c-3", 4 })
 		w.settle()
 		w.wantSteps("open writes", "demote", "follow c-3.ns.svc")
 		// Clients of the primary may be led here for a moment.
@@ -308,17 +308,17 @@ func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 }
 
 func TestAnAbortedSwitchoverGivesTheOldPrimaryItsRoleBack(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
 		w.transition(api.TransitionSwitchover, self, "c-3")
 		time.Sleep(pace.ServeOn)
 		w.settle()
-		w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
+		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 		w.settle()
 		w.wantSteps("open writes", "demote", "open writes")
-		if s := w.api.status(); s.CurrentPrimaryGeneration != 3 {
+		if s := w.api.Status(); s.CurrentPrimaryGeneration != 3 {
 			t.Errorf("generation %d", s.CurrentPrimaryGeneration)
 		}
 	})
@@ -326,15 +326,15 @@ func TestAnAbortedSwitchoverGivesTheOldPrimaryItsRoleBack(t *testing.T) {
 
 // The time before the second attempt does not count for it.
 func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
 		for _, attempt := range []string{"x1", "x2"} {
 			w.transition(api.TransitionSwitchover, self, "c-3")
-			w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = attempt })
+			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = attempt })
 			time.Sleep(pace.ServeOn - 100*time.Millisecond)
-			w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
+			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 			time.Sleep(time.Second)
 			w.wantSteps("open writes")
 		}
@@ -345,7 +345,7 @@ func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
 func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 	for name, comes := range map[string]func(*world){
 		"a failover": func(w *world) {
-			w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition.Kind = api.TransitionFailover })
+			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Kind = api.TransitionFailover })
 		},
 		"the end of the Pod": func(w *world) {
 			w.stopping.asked.Store(true)
@@ -353,7 +353,7 @@ func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.primary()
 				w.start()
@@ -369,7 +369,7 @@ func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 }
 
 func TestAPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // judged to be full
 		w.primary()
@@ -381,13 +381,13 @@ func TestAPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
 }
 
 func TestAPrimaryWhoseServerDiedReleasesAndResumes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
 		w.server.become(protocol.ServerDown, 0)
 		w.settle()
-		if w.api.holder() != "" {
+		if w.api.Holder() != "" {
 			t.Error("the lease is kept by a server that is not there")
 		}
 		if r := w.reporter.Report(); r.MySQL != nil || r.Server.State != protocol.ServerDown {
@@ -398,22 +398,22 @@ func TestAPrimaryWhoseServerDiedReleasesAndResumes(t *testing.T) {
 		w.server.become(protocol.ServerRunning, 9)
 		w.settle()
 		w.wantSteps("open writes", "open writes")
-		if s := w.api.status(); s.CurrentPrimaryGeneration != 3 {
+		if s := w.api.Status(); s.CurrentPrimaryGeneration != 3 {
 			t.Errorf("generation %d", s.CurrentPrimaryGeneration)
 		}
 	})
 }
 
 func TestAPrimaryThatLostItsTailDoesNotResume(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.peers.say(t, "c-3", uuidC, 3, uuidA+":1-100,"+uuidB+":1-2")
 		w.start()
 		w.wantSteps()
 		r := w.reporter.Report().Role
-		if !strings.Contains(r.ResumeRefused, "c-3 holds 2 transactions") || w.api.holder() != "" {
-			t.Fatalf("role %+v, holder %q", r, w.api.holder())
+		if !strings.Contains(r.ResumeRefused, "c-3 holds 2 transactions") || w.api.Holder() != "" {
+			t.Fatalf("role %+v, holder %q", r, w.api.Holder())
 		}
 		rounds := w.peers.rounds()
 		time.Sleep(35 * time.Second)
@@ -426,11 +426,11 @@ func TestAPrimaryThatLostItsTailDoesNotResume(t *testing.T) {
 }
 
 func TestAPrimaryResumesAfterItsOwnFence(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.outage(false, true)
+		w.api.Outage(false, true)
 		time.Sleep(15 * time.Second)
 		synctest.Wait()
 		if w.server.now().Writable() {
@@ -442,7 +442,7 @@ func TestAPrimaryResumesAfterItsOwnFence(t *testing.T) {
 		if r := w.reporter.Report(); !r.Lease.Fenced || r.Lease.Held {
 			t.Errorf("lease %+v", r.Lease)
 		}
-		w.api.outage(false, false)
+		w.api.Outage(false, false)
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
 		if !w.server.now().Writable() {
@@ -455,12 +455,12 @@ func TestAPrimaryResumesAfterItsOwnFence(t *testing.T) {
 }
 
 func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.server.errs["open writes"] = errors.New("not now")
 		w.start()
-		w.api.outage(false, true)
+		w.api.Outage(false, true)
 		time.Sleep(8500 * time.Millisecond) // 1.5 s are left
 		w.server.mu.Lock()
 		delete(w.server.errs, "open writes")
@@ -477,28 +477,28 @@ func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
 }
 
 func TestTheAPIServerIsAskedOnceMoreBeforeWritesAreOpened(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.peers.onAsk = func() { // the operator moves the role, and the watch is late
-			w.api.mu.Lock()
-			defer w.api.mu.Unlock()
-			w.api.cluster = w.api.cluster.DeepCopy()
-			w.api.cluster.Status.PrimaryTransition = &api.PrimaryTransition{Attempt: "x1", Kind: api.TransitionSwitchover, From: self, To: "c-3", Generation: 4}
-			w.api.cluster.ResourceVersion = w.api.next()
+			w.api.Mu.Lock()
+			defer w.api.Mu.Unlock()
+			w.api.StoredCluster = w.api.StoredCluster.DeepCopy()
+			w.api.StoredCluster.Status.PrimaryTransition = &api.PrimaryTransition{Attempt: "x1", Kind: api.TransitionSwitchover, From: self, To: "c-3", Generation: 4}
+			w.api.StoredCluster.ResourceVersion = w.api.Next()
 		}
 		w.start()
 		w.wantSteps()
-		if w.api.holder() != "" {
+		if w.api.Holder() != "" {
 			t.Error("the lease was not handed over")
 		}
 	})
 }
 
 func TestAnswersOfBeforeTheLeaseDoNotCountAsLater(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.keeper.observe(w.api.hold(""), 0)
+		w.keeper.Observe(w.api.Hold(""), 0)
 		w.loop.peers, w.loop.asked = &role.Peers{}, w.clock.Now()
 		time.Sleep(time.Second)
 		if err := w.keeper.Acquire(t.Context()); err != nil {
@@ -519,7 +519,7 @@ func TestAnswersOfBeforeTheLeaseDoNotCountAsLater(t *testing.T) {
 }
 
 func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		ask := func(n int, generation int64) error {
@@ -548,11 +548,11 @@ func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) 
 		if s := w.server.now().SemiSync; s.WaitFor != 2 {
 			t.Error("the role loop has put the count back")
 		}
-		w.api.change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 2 })
+		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 2 })
 		if err := ask(1, 3); !errors.Is(err, ErrRefused) {
 			t.Errorf("an operator that stood still asks too late: %v", err)
 		}
-		w.api.change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 1 })
+		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 1 })
 		if err := ask(1, 3); err != nil {
 			t.Error(err)
 		}
@@ -566,7 +566,7 @@ func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) 
 // Commits that wait are let go when the operator asks for it, and the server is open again without anybody having to agree
 // to it.
 func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
@@ -596,7 +596,7 @@ func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
 
 // A step-down that fails leaves the server open. Whoever closes it after that is somebody else still.
 func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
@@ -620,7 +620,7 @@ func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T)
 
 // While a large statement is rolled back, SET GLOBAL super_read_only waits, for up to an hour, and clients are refused.
 func TestAStepDownEndsWithTheChangeOfPrimaryThatItIsFor(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -633,7 +633,7 @@ func TestAStepDownEndsWithTheChangeOfPrimaryThatItIsFor(t *testing.T) {
 		if !w.server.now().Offline {
 			t.Fatal("it does not step down")
 		}
-		w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
+		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if m := w.server.now(); m.Offline || !m.Writable() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-logr/logr/funcr"
@@ -29,7 +30,7 @@ func (w *world) logLines() func(message string) (lines []string) {
 }
 
 func TestTheMessageOfAReassertIsLoggedOncePerReassert(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		lines := w.logLines()
 		w.primary()
@@ -49,10 +50,10 @@ func TestTheMessageOfAReassertIsLoggedOncePerReassert(t *testing.T) {
 }
 
 func TestTheMessageOfARefusedPrimaryIsLoggedWhenItsRecordCannotBeRead(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		lines := w.logLines()
-		w.api.change(func(s *api.ClusterStatus) { s.PromotionGTIDExecuted = "nonsense" })
+		w.api.Change(func(s *api.ClusterStatus) { s.PromotionGTIDExecuted = "nonsense" })
 		w.primary()
 		w.start()
 		if w.opensWithin(20 * time.Second) {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,7 +42,7 @@ func (w *world) opensWithin(d time.Duration) bool {
 }
 
 func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := closed(t)
 		if !w.opensWithin(10 * time.Second) {
 			t.Fatal(w.reporter.Report().Role.Doing)
@@ -49,7 +50,7 @@ func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
 		if r := w.reporter.Report().Role; r.Reasserts != 1 || r.Generation != 3 {
 			t.Errorf("%+v", r)
 		}
-		at, err := time.Parse(time.RFC3339, w.api.annotations()[api.AnnotationReasserted])
+		at, err := time.Parse(time.RFC3339, w.api.Annotations()[api.AnnotationReasserted])
 		if err != nil || time.Since(at) > 15*time.Second {
 			t.Errorf("recorded %s, %v", at, err)
 		}
@@ -68,7 +69,7 @@ func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
 }
 
 func TestTheRecordIsWrittenBeforeTheServerIsOpened(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := closed(t)
 		early := false
 		w.server.mu.Lock()
@@ -113,9 +114,9 @@ func TestTheMinimumTimeIsTheFailoverPolicys(t *testing.T) {
 func TestOwnClosingsAreNoReassert(t *testing.T) {
 	for name, close := range map[string]func(*world){
 		"a fence": func(w *world) {
-			w.api.outage(true, false)
+			w.api.Outage(true, false)
 			time.Sleep(20 * time.Second)
-			w.api.outage(false, false)
+			w.api.Outage(false, false)
 		},
 		"a restart of the server": func(w *world) {
 			w.server.become(protocol.ServerDown, 0)
@@ -125,11 +126,11 @@ func TestOwnClosingsAreNoReassert(t *testing.T) {
 		"a step-down that was ended": func(w *world) {
 			w.transition(api.TransitionSwitchover, self, "c-3")
 			time.Sleep(3 * time.Second)
-			w.api.change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
+			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.primary()
 				w.start()
@@ -141,7 +142,7 @@ func TestOwnClosingsAreNoReassert(t *testing.T) {
 				if !w.opensWithin(15 * time.Second) {
 					t.Fatalf("%s: %s", w.reporter.Report().Role.Doing, w.server.done())
 				}
-				if n := w.reporter.Report().Role.Reasserts; n != 0 || w.api.annotations()[api.AnnotationReasserted] != "" {
+				if n := w.reporter.Report().Role.Reasserts; n != 0 || w.api.Annotations()[api.AnnotationReasserted] != "" {
 					t.Errorf("%d re-asserts", n)
 				}
 			})
@@ -150,7 +151,7 @@ func TestOwnClosingsAreNoReassert(t *testing.T) {
 }
 
 func TestASilentInstanceHoldsUpTheReassert(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()

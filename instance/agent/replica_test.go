@@ -12,7 +12,7 @@ import (
 )
 
 func TestAServerThatBecameWritableIsDemoted(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -24,7 +24,7 @@ func TestAServerThatBecameWritableIsDemoted(t *testing.T) {
 }
 
 func TestAHealthyReplicaIsQuiet(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -37,7 +37,7 @@ func TestAHealthyReplicaIsQuiet(t *testing.T) {
 			w.server.alter(func(m *protocol.MySQL) {
 				m.Replication.HeartbeatAgeMillis++
 			})
-			w.api.hold("c-1/1") // renewals of the primary
+			w.api.Hold("c-1/1") // renewals of the primary
 		}
 		synctest.Wait()
 		w.server.mu.Lock()
@@ -54,7 +54,7 @@ func TestAHealthyReplicaIsQuiet(t *testing.T) {
 }
 
 func TestADivergedReplicaDoesNotSpin(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.server.alter(func(m *protocol.MySQL) {
@@ -80,11 +80,11 @@ func TestADivergedReplicaDoesNotSpin(t *testing.T) {
 }
 
 func TestAFormerPrimaryWithoutThePluginToAcknowledgeFollowsAllTheSame(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
-		w.api.cluster.Spec.MinSyncReplicas = 1
-		w.api.cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		w.api.StoredCluster.Spec.MinSyncReplicas = 1
+		w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
 		w.server.alter(func(m *protocol.MySQL) {
 			m.Replication = nil
 			m.SemiSync.SourceEnabled, m.SemiSync.ReplicaMissing = true, true
@@ -101,7 +101,7 @@ func TestAFormerPrimaryWithoutThePluginToAcknowledgeFollowsAllTheSame(t *testing
 }
 
 func TestAStepThatFailsIsTriedAgainWithPauses(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.server.alter(func(m *protocol.MySQL) { threads(m, false, false) })
@@ -121,7 +121,7 @@ func TestAStepThatFailsIsTriedAgainWithPauses(t *testing.T) {
 }
 
 func TestABrokenChannelIsTriedAgainEveryHalfMinute(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.server.alter(func(m *protocol.MySQL) {
@@ -140,12 +140,12 @@ func TestABrokenChannelIsTriedAgainEveryHalfMinute(t *testing.T) {
 }
 
 func TestAnOutageOfTheAPIServerDoesNotTouchAReplica(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
-		w.api.outage(true, false)
-		w.api.endWatches()
+		w.api.Outage(true, false)
+		w.api.EndWatches()
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
 		w.wantSteps()
@@ -153,7 +153,7 @@ func TestAnOutageOfTheAPIServerDoesNotTouchAReplica(t *testing.T) {
 		if r.Role.Name != "replica" || r.Role.IntentAgeMillis < 290_000 || r.Lease.Fenced {
 			t.Errorf("report %+v %+v", r.Role, r.Lease)
 		}
-		w.api.outage(false, false)
+		w.api.Outage(false, false)
 		w.transition(api.TransitionSwitchover, "c-1", "c-3")
 		time.Sleep(8 * time.Second)
 		if w.watcher.Cluster().Status.PrimaryTransition == nil {

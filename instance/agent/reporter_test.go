@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/agenttest"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -49,7 +50,7 @@ func (w *world) listen() *listener {
 }
 
 func TestAWatchBeginsWithThePresentReport(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -62,7 +63,7 @@ func TestAWatchBeginsWithThePresentReport(t *testing.T) {
 }
 
 func TestAQuietInstanceIsHeardEveryHeartbeat(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -84,7 +85,7 @@ func TestAQuietInstanceIsHeardEveryHeartbeat(t *testing.T) {
 }
 
 func TestTransactionsAloneAreToldOnceASecond(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -105,7 +106,7 @@ func TestTransactionsAloneAreToldOnceASecond(t *testing.T) {
 }
 
 func TestADeadServerIsToldAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -127,7 +128,7 @@ func TestADeadServerIsToldAtOnce(t *testing.T) {
 }
 
 func TestAServerThatDoesNotAnswerHasNoFacts(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -143,7 +144,7 @@ func TestAServerThatDoesNotAnswerHasNoFacts(t *testing.T) {
 }
 
 func TestAFreshReportIsReadForTheQuestion(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -167,9 +168,9 @@ func TestAFreshReportIsReadForTheQuestion(t *testing.T) {
 }
 
 func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		background(t, w.keeper.Run, w.watcher.Run, w.loop.Run, w.reporter.Run)
+		agenttest.Background(t, w.keeper.Run, w.watcher.Run, w.loop.Run, w.reporter.Run)
 		w.settle()
 		w.instance.Progress(&protocol.Provision{Step: "cloning", Percent: 40, Attempts: 2, LastError: "refused"})
 		r := w.reporter.Report()
@@ -187,22 +188,12 @@ func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
 	})
 }
 
-func TestASlowReaderMissesLinesButNotTheLast(t *testing.T) {
-	lines := make(chan []byte, 1)
-	for i := range 5 {
-		offer(lines, []byte{byte(i)})
-	}
-	if got := <-lines; got[0] != 4 {
-		t.Errorf("line %d", got[0])
-	}
-}
-
 // The manager must end although its volume does not answer.
 func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		answer := make(chan struct{})
-		w.reporter.o.Volumes[0] = func() []protocol.Volume {
+		w.readVolumes = func() []protocol.Volume {
 			<-answer
 			return nil
 		}
@@ -225,10 +216,10 @@ func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
 }
 
 func TestAVolumeThatTakesNothingForSecondsHangs(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		disk := make(chan struct{}, 1) // holds something while the disk takes nothing
-		w.reporter.o.Volumes[0] = func() []protocol.Volume {
+		w.readVolumes = func() []protocol.Volume {
 			disk <- struct{}{}
 			<-disk
 			return []protocol.Volume{{Name: protocol.VolumeData, AvailableBytes: 1 << 30}}
@@ -251,32 +242,4 @@ func TestAVolumeThatTakesNothingForSecondsHangs(t *testing.T) {
 		w.settle()
 		says("")
 	})
-}
-
-// The operator is to keep readers from a replica on which somebody wrote.
-func TestThatSomebodyWroteToAReplicaIsToldAtOnce(t *testing.T) {
-	told := func(executed string) string {
-		material, _ := shape(protocol.Report{MySQL: &protocol.MySQL{ServerUUID: uuidB, ReadOnly: true, SuperReadOnly: true, Executed: gtids(t, executed)}})
-		return string(material)
-	}
-	if told(uuidA+":1-10") != told(uuidA+":1-11") {
-		t.Error("so is each transaction of the primary")
-	}
-	if told(uuidA+":1-10") == told(uuidA+":1-10,"+uuidB+":1") {
-		t.Error("it is not")
-	}
-}
-
-// A replica without its source tries for ever.
-func TestAnotherAttemptToConnectIsNoNews(t *testing.T) {
-	trying := func(attempt string) *protocol.MySQL {
-		return &protocol.MySQL{Replication: &protocol.Replication{IORunning: true, IOErrno: 2003, IOError: "This was attempt " + attempt + "/100000000. Message: Can't connect"}}
-	}
-	if !sameShape(trying("7"), trying("8")) {
-		t.Error("it wakes the role loop")
-	}
-	_, before := shape(protocol.Report{MySQL: trying("7")})
-	if _, after := shape(protocol.Report{MySQL: trying("8")}); string(before) != string(after) {
-		t.Error("it is told before the next heartbeat")
-	}
 }

@@ -26,7 +26,7 @@ func TestAnErrorIsNotForgottenBecauseReplicationWasStartedAgain(t *testing.T) {
 		"the server tells it by itself": {func(m *protocol.MySQL) { m.Replication.SQLErrno, m.Replication.SQLRunning = 1062, false }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.replica()
 				w.server.alter(func(m *protocol.MySQL) {

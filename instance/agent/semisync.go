@@ -40,10 +40,10 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 	if want.WaitFor < 1 {
 		return fmt.Errorf("%w: waitFor must be at least 1", ErrRefused)
 	}
-	if err := l.step.enter(ctx); err != nil {
+	if err := l.step.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("waiting for the present step to end: %w", err)
 	}
-	defer l.step.leave()
+	defer l.step.Release(1)
 	if !l.o.Instance.Running() {
 		return fmt.Errorf("%w: the server is not running", ErrRefused)
 	}

@@ -3,20 +3,12 @@ package agent
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
 )
-
-// unwatched changes the Cluster while no watch hears of it.
-func (a *testAPI) unwatched(change func(*api.Cluster)) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.cluster = a.cluster.DeepCopy()
-	change(a.cluster)
-	a.cluster.ResourceVersion = a.next()
-}
 
 func closeByHand(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true }
 
@@ -30,12 +22,12 @@ func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) 
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.acknowledgedPrimary()
-				w.api.cluster.Status.InstanceNames = []string{w.api.cluster.Status.CurrentPrimary} // nobody has to agree to an opening
+				w.api.StoredCluster.Status.InstanceNames = []string{w.api.StoredCluster.Status.CurrentPrimary} // nobody has to agree to an opening
 				w.start()
-				w.api.unwatched(func(c *api.Cluster) { c.Status.SemiSync.Raise = &api.SemiSyncRaise{To: 2, ID: "7"} })
+				w.api.Unwatched(func(c *api.Cluster) { c.Status.SemiSync.Raise = &api.SemiSyncRaise{To: 2, ID: "7"} })
 				if err := w.loop.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 2, Generation: 3}); err != nil {
 					t.Fatal(err)
 				}
@@ -47,14 +39,14 @@ func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) 
 }
 
 func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
-		w.api.cluster.Status.InstanceNames = []string{w.api.cluster.Status.CurrentPrimary}
-		w.api.cluster.Spec.MySQL.SemiSync.Enabled = false
+		w.api.StoredCluster.Status.InstanceNames = []string{w.api.StoredCluster.Status.CurrentPrimary}
+		w.api.StoredCluster.Spec.MySQL.SemiSync.Enabled = false
 		w.start()
 		w.wantSteps("open writes")
-		w.api.unwatched(func(c *api.Cluster) { c.Spec.MySQL.SemiSync.Enabled = true })
+		w.api.Unwatched(func(c *api.Cluster) { c.Spec.MySQL.SemiSync.Enabled = true })
 		w.server.alter(closeByHand)
 		w.wantWaitingFor(1)
 		w.wantSteps("open writes", "semi-sync", "open writes")
@@ -62,19 +54,19 @@ func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T)
 }
 
 func TestASwitchOffThatWasOvertakenIsNotCarriedOut(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
 		w.wantSteps("semi-sync", "open writes")
-		if err := w.loop.step.enter(t.Context()); err != nil { // as a request of the operator does
+		if err := w.loop.step.Acquire(t.Context(), 1); err != nil { // as a request of the operator does
 			t.Fatal(err)
 		}
 		for _, enabled := range []bool{false, true} {
-			w.api.specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = enabled })
+			w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = enabled })
 			w.settle()
 		}
-		w.loop.step.leave()
+		w.loop.step.Release(1)
 		w.wantWaitingFor(1)
 		w.wantSteps("semi-sync", "open writes")
 	})

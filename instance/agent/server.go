@@ -179,8 +179,8 @@ func (i *Instance) Complete() bool {
 // Gone tells that no server process exists.
 func (i *Instance) Gone() bool { return i.State().Pid == 0 }
 
-// stage is the state for the report.
-func (i *Instance) stage() (mysqld.State, *protocol.Provision) {
+// Stage is the state for the report.
+func (i *Instance) Stage() (mysqld.State, *protocol.Provision) {
 	st := i.State()
 	i.mu.Lock()
 	defer i.mu.Unlock()

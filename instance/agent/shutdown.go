@@ -9,9 +9,15 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -28,9 +34,9 @@ type ShutdownOptions struct {
 	Stopping *Stopping
 	Instance *Instance
 	Reader   Reader
-	Keeper   *Keeper
-	Watcher  *Watcher
-	Peers    Asker
+	Keeper   *holder.Holder
+	Watcher  *kube.Watcher
+	Peers    peers.Asker
 	// Wake makes the role loop and the reporter look at once.
 	Wake func()
 	// Abandon ends provisioning.
@@ -77,7 +83,7 @@ func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
 	grace, smart := api.DefaultMaxStopDelay, api.DefaultSmartShutdownTimeout
 	cluster := s.o.Watcher.Cluster()
 	if cluster != nil {
-		grace, smart = cluster.Spec.MaxStopDelay, deref(cluster.Spec.SmartShutdownTimeout)
+		grace, smart = cluster.Spec.MaxStopDelay, ptr.Deref(cluster.Spec.SmartShutdownTimeout, 0)
 	}
 	limit := time.Duration(grace) * time.Second
 	if s.o.Grace > 0 {
@@ -116,7 +122,7 @@ func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
 // signal is sent, so to ask once is enough.
 func (s *Shutdown) orderedBefore(ctx context.Context, ordered chan<- struct{}) {
 	for ctx.Err() == nil {
-		asked, cancel := context.WithTimeout(ctx, callTimeout)
+		asked, cancel := context.WithTimeout(ctx, kube.CallTimeout)
 		stopping, err := s.o.Ordered(asked)
 		cancel()
 		if err == nil {
@@ -141,7 +147,7 @@ func (s *Shutdown) patience(hurry context.Context) (context.Context, context.Can
 	ctx, cancel := context.WithCancel(hurry)
 	go func() {
 		if !s.announced(ctx) {
-			sleep(ctx, pace.Unannounced)
+			wake.Sleep(ctx, pace.Unannounced)
 			cancel()
 		}
 	}()
@@ -159,8 +165,8 @@ func (s *Shutdown) announced(ctx context.Context) bool {
 // giveUpRole returns whether the server is confirmed to take no writes.
 func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, smart time.Duration) bool {
 	writable := s.primary(ctx)
-	peers := cluster != nil && len(others(cluster, s.o.Name)) > 0 && !s.o.Watcher.Deleted()
-	if writable && peers {
+	hasPeers := cluster != nil && len(kube.OtherInstances(cluster, s.o.Name)) > 0 && !s.o.Watcher.Deleted()
+	if writable && hasPeers {
 		s.o.Log.Info("waiting for the role to be moved", "atMost", smart.String())
 		patience, impatient := s.patience(hurry)
 		defer impatient()
@@ -182,7 +188,7 @@ func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, 
 	if readOnly {
 		s.until(ctx, min(releaseBound, bound), func() bool { return s.released() || !s.o.Instance.Running() })
 	}
-	if writable && peers && readOnly && !s.o.Watcher.Deleted() {
+	if writable && hasPeers && readOnly && !s.o.Watcher.Deleted() {
 		s.awaitReplica(hurry, cluster)
 	}
 	return readOnly
@@ -219,7 +225,7 @@ func (s *Shutdown) primary(ctx context.Context) bool {
 }
 
 func (s *Shutdown) read(ctx context.Context) *protocol.MySQL {
-	ctx, cancel := context.WithTimeout(ctx, freshTimeout)
+	ctx, cancel := context.WithTimeout(ctx, report.ReadTimeout)
 	defer cancel()
 	facts, err := s.o.Reader.Read(ctx)
 	if err != nil {
@@ -262,7 +268,7 @@ func (s *Shutdown) awaitReplica(ctx context.Context, cluster *api.Cluster) {
 // missingElsewhere is how many transactions the replica lacks that lacks the fewest.
 func (s *Shutdown) missingElsewhere(ctx context.Context, cluster *api.Cluster, executed gtid.Set) uint64 {
 	least := uint64(math.MaxUint64)
-	for _, p := range peersOf(s.o.Peers.Ask(ctx, others(cluster, s.o.Name)), nil) {
+	for _, p := range peersOf(s.o.Peers.Ask(ctx, kube.OtherInstances(cluster, s.o.Name)), nil) {
 		least = min(least, executed.Minus(p.Held).Count())
 	}
 	return least
@@ -304,6 +310,6 @@ func (s *Shutdown) until(ctx context.Context, bound time.Duration, so func() boo
 	ctx, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()
 	for !so() && ctx.Err() == nil {
-		sleep(ctx, stopPoll)
+		wake.Sleep(ctx, stopPoll)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/watch"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/pace"
@@ -40,7 +40,7 @@ func (w *world) mayStop() *ending {
 	e := &ending{world: w, signals: make(chan os.Signal, 2), ended: make(chan time.Duration, 1)}
 	s := NewShutdown(ShutdownOptions{
 		Name: self, Stopping: w.stopping, Instance: w.instance, Reader: w.server, Keeper: w.keeper, Watcher: w.watcher,
-		NoRoom: w.reporter.NoRoom, Grace: w.grace, Peers: w.peers, Wake: func() { w.wake() }, Abandon: func() {}, AwaitStep: w.loop.AwaitStep, Disconnect: func() {}, Log: discard(),
+		NoRoom: w.reporter.NoRoom, Grace: w.grace, Peers: w.peers, Wake: func() { w.wake() }, Abandon: func() {}, AwaitStep: w.loop.AwaitStep, Disconnect: func() {}, Log: logr.Discard(),
 		Ordered: func(ctx context.Context) (bool, error) { return w.api.PodStopping(ctx, self, "") },
 	})
 	started := w.clock.Now()
@@ -65,7 +65,7 @@ func (e *ending) took() time.Duration {
 }
 
 func TestAReplicaStopsAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
@@ -78,7 +78,7 @@ func TestAReplicaStopsAtOnce(t *testing.T) {
 
 // A server that gets SIGTERM while it starts replication may wait for ever for the thread that it starts.
 func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.server.alter(func(m *protocol.MySQL) { m.Replication.IORunning, m.Replication.SQLRunning = false, false })
@@ -93,18 +93,18 @@ func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
 
 // The kubelet signals once, and what reaches process 1 before it listens is lost.
 func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
-		w.api.outage(false, true)
-		w.api.setPodStopping()
+		w.api.Outage(false, true)
+		w.api.SetPodStopping()
 		e := w.mayStop()
 		time.Sleep(time.Minute)
 		if w.instance.Gone() {
 			t.Fatal("stopped before anybody said so")
 		}
-		w.api.outage(false, false)
+		w.api.Outage(false, false)
 		if d := e.took(); d > time.Minute+15*time.Second {
 			t.Errorf("took %s", d)
 		}
@@ -114,11 +114,11 @@ func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
 
 // Its own signal may still arrive, and is no second one.
 func TestTheSignalOfAStopThatIsUnderWayIsNoHurry(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.setPodStopping()
+		w.api.SetPodStopping()
 		e := w.mayStop()
 		time.Sleep(5 * time.Second)
 		e.signals <- syscall.SIGTERM
@@ -134,7 +134,7 @@ func TestTheSignalOfAStopThatIsUnderWayIsNoHurry(t *testing.T) {
 }
 
 func TestAStoppingPrimaryWaitsForTheOperatorToMoveTheRole(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -148,38 +148,38 @@ func TestAStoppingPrimaryWaitsForTheOperatorToMoveTheRole(t *testing.T) {
 			t.Errorf("took %s", d)
 		}
 		w.wantSteps("open writes", "demote", "stop")
-		if a := w.api.annotations(); a[api.AnnotationHandoffAttempt] != "x1" || w.api.holder() != "" {
-			t.Errorf("handoff %v, holder %q", a, w.api.holder())
+		if a := w.api.Annotations(); a[api.AnnotationHandoffAttempt] != "x1" || w.api.Holder() != "" {
+			t.Errorf("handoff %v, holder %q", a, w.api.Holder())
 		}
 	})
 }
 
 func TestAStoppingPrimaryThatNobodyRelievesStepsDownByItself(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.setPodStopping()
+		w.api.SetPodStopping()
 		if d := w.stop().took(); d < 30*time.Second || d > 32*time.Second {
 			t.Errorf("took %s, want the smart shutdown timeout of 30 s", d)
 		}
 		w.wantSteps("open writes", "demote", "stop")
-		if a := w.api.annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.holder() != "" {
-			t.Errorf("handoff %v, holder %q", a, w.api.holder())
+		if a := w.api.Annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.Holder() != "" {
+			t.Errorf("handoff %v, holder %q", a, w.api.Holder())
 		}
 	})
 }
 
 // The operator, which clears what is over, may be gone as well.
 func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
-		if s := w.api.status(); s.CurrentPrimary != self || s.PrimaryTransition == nil {
+		if s := w.api.Status(); s.CurrentPrimary != self || s.PrimaryTransition == nil {
 			t.Fatalf("status %+v", s)
 		}
 		if d := w.stop().took(); d > 32*time.Second {
@@ -191,26 +191,26 @@ func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.
 
 // It cannot open again, since its Pod is being stopped.
 func TestAStoppingPrimaryThatSomebodyClosedHandsOverAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.setPodStopping()
+		w.api.SetPodStopping()
 		e := w.stop()
 		time.Sleep(3 * time.Second)
 		w.server.alter(func(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true })
 		if d := e.took(); d > 7*time.Second {
 			t.Errorf("took %s", d)
 		}
-		if a := w.api.annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.holder() != "" {
-			t.Errorf("handoff %v, holder %q", a, w.api.holder())
+		if a := w.api.Annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.Holder() != "" {
+			t.Errorf("handoff %v, holder %q", a, w.api.Holder())
 		}
 	})
 }
 
 // A machine that shuts down ends its Pods within a time of its own, and nobody has deleted them.
 func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -227,29 +227,29 @@ func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
 
 // The role stays with it, and a replica gets all that it committed.
 func TestThePrimaryOfAHibernatedClusterDoesNotWait(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.change(func(s *api.ClusterStatus) {
+		w.api.Change(func(s *api.ClusterStatus) {
 			s.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionTrue}}
 		})
-		w.api.setPodStopping()
+		w.api.SetPodStopping()
 		if d := w.stop().took(); d > 2*time.Second {
 			t.Errorf("took %s", d)
 		}
 		w.wantSteps("open writes", "demote", "stop")
-		if a := w.api.annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.holder() != "" {
-			t.Errorf("handoff %v, holder %q", a, w.api.holder())
+		if a := w.api.Annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.Holder() != "" {
+			t.Errorf("handoff %v, holder %q", a, w.api.Holder())
 		}
 	})
 }
 
 func TestAPrimaryWithoutOthersDoesNotWait(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
-		w.api.change(func(s *api.ClusterStatus) { s.InstanceNames = []string{self} })
+		w.api.Change(func(s *api.ClusterStatus) { s.InstanceNames = []string{self} })
 		w.start()
 		if d := w.stop().took(); d > 500*time.Millisecond {
 			t.Errorf("took %s", d)
@@ -259,12 +259,12 @@ func TestAPrimaryWithoutOthersDoesNotWait(t *testing.T) {
 }
 
 func TestALeaseThatCannotBeGivenBackHoldsNoStopUp(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
-		w.api.change(func(s *api.ClusterStatus) { s.InstanceNames = []string{self} })
+		w.api.Change(func(s *api.ClusterStatus) { s.InstanceNames = []string{self} })
 		w.start()
-		w.api.outage(true, false)
+		w.api.Outage(true, false)
 		if d := w.stop().took(); d > releaseBound+pace.HandoffBound+time.Second {
 			t.Errorf("took %s", d)
 		}
@@ -272,14 +272,13 @@ func TestALeaseThatCannotBeGivenBackHoldsNoStopUp(t *testing.T) {
 }
 
 func TestAPodOfADeletedClusterWaitsForNobody(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
-		w.api.outage(true, false) // its Lease is gone
-		if err := w.watcher.take(watch.Event{Type: watch.Deleted, Object: &api.Cluster{}}); err != nil {
-			t.Fatal(err)
-		}
+		w.api.Outage(true, false) // its Lease is gone
+		w.api.DeleteCluster()
+		synctest.Wait()
 		if d := w.stop().took(); d > time.Second {
 			t.Errorf("took %s", d)
 		}
@@ -288,7 +287,7 @@ func TestAPodOfADeletedClusterWaitsForNobody(t *testing.T) {
 }
 
 func TestASecondSignalEndsTheWaiting(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -303,7 +302,7 @@ func TestASecondSignalEndsTheWaiting(t *testing.T) {
 }
 
 func TestAStoppedPrimaryWaitsForOneReplicaToHoldEverything(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.server.onStep = func(step string, m *protocol.MySQL) {
@@ -320,7 +319,7 @@ func TestAStoppedPrimaryWaitsForOneReplicaToHoldEverything(t *testing.T) {
 
 		w = newWorld(t)
 		w.primary()
-		w.api.cluster.Spec.SmartShutdownTimeout = new(int32(0))
+		w.api.StoredCluster.Spec.SmartShutdownTimeout = new(int32(0))
 		w.server.onStep = func(step string, m *protocol.MySQL) {
 			if step == "demote" {
 				m.Executed = gtids(t, uuidA+":1-100,"+uuidB+":1")
@@ -339,7 +338,7 @@ func TestAStoppedPrimaryWaitsForOneReplicaToHoldEverything(t *testing.T) {
 }
 
 func TestAServerThatIsNotReadOnlyIsKilledNotStopped(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -350,14 +349,14 @@ func TestAServerThatIsNotReadOnlyIsKilledNotStopped(t *testing.T) {
 			t.Errorf("took %s", d)
 		}
 		w.wantSteps("open writes", "kill", "stop")
-		if w.api.holder() != "" {
-			t.Errorf("held by %q", w.api.holder())
+		if w.api.Holder() != "" {
+			t.Errorf("held by %q", w.api.Holder())
 		}
 	})
 }
 
 func TestAServerThatAnswersNothingIsKilledSoon(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -369,15 +368,15 @@ func TestAServerThatAnswersNothingIsKilledSoon(t *testing.T) {
 			t.Errorf("took %s", d)
 		}
 		w.wantSteps("open writes", "kill", "stop")
-		if w.api.holder() != "" {
-			t.Errorf("held by %q", w.api.holder())
+		if w.api.Holder() != "" {
+			t.Errorf("held by %q", w.api.Holder())
 		}
 	})
 }
 
 // Commits that wait for room on the volume keep the server from becoming read-only, and nobody is helped by waiting.
 func TestAServerOnAFullVolumeIsKilledSoon(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // judged to be full
@@ -389,22 +388,22 @@ func TestAServerOnAFullVolumeIsKilledSoon(t *testing.T) {
 			t.Errorf("took %s", d)
 		}
 		w.wantSteps("open writes", "kill", "stop")
-		if w.api.holder() != "" {
-			t.Errorf("the lease is held by %q", w.api.holder())
+		if w.api.Holder() != "" {
+			t.Errorf("the lease is held by %q", w.api.Holder())
 		}
 	})
 }
 
 func TestTheShutdownStaysWithinTheGracePeriod(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
-		w.api.cluster.Spec.MaxStopDelay = 20
+		w.api.StoredCluster.Spec.MaxStopDelay = 20
 		w.start()
 		w.server.mu.Lock()
 		w.server.errs["demote"] = errors.New("it hangs")
 		w.server.mu.Unlock()
-		w.api.outage(false, true)
+		w.api.Outage(false, true)
 		if d := w.stop().took(); d > 20*time.Second {
 			t.Errorf("took %s of 20 s", d)
 		}
@@ -412,11 +411,11 @@ func TestTheShutdownStaysWithinTheGracePeriod(t *testing.T) {
 }
 
 func TestTheGraceIsThatOfThePodAndNotWhatTheClusterSaysSince(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.grace = 20 * time.Second
-		w.api.cluster.Spec.MaxStopDelay = 1800 // raised after the Pod was made
+		w.api.StoredCluster.Spec.MaxStopDelay = 1800 // raised after the Pod was made
 		w.start()
 		w.server.mu.Lock()
 		w.server.errs["demote"] = errors.New("it hangs")
@@ -428,23 +427,23 @@ func TestTheGraceIsThatOfThePodAndNotWhatTheClusterSaysSince(t *testing.T) {
 }
 
 func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.server.alter(func(m *protocol.MySQL) { m.Replication.Received = gtids(t, uuidA+":50-200") }) // much to apply
 		w.start()
-		w.api.hold("")
+		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
-		if w.api.holder() != self+"/1" {
+		if w.api.Holder() != self+"/1" {
 			t.Fatal("the lease was not taken")
 		}
 		w.stop().took()
 		synctest.Wait()
-		if w.api.holder() != "" {
-			t.Errorf("held by %q", w.api.holder())
+		if w.api.Holder() != "" {
+			t.Errorf("held by %q", w.api.Holder())
 		}
-		if s := w.api.status(); s.CurrentPrimary != "c-1" {
+		if s := w.api.Status(); s.CurrentPrimary != "c-1" {
 			t.Errorf("claimed %+v", s)
 		}
 	})
@@ -452,7 +451,7 @@ func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
 
 // A server that does not start again must not keep its Pod for the whole grace period, which is half an hour.
 func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.start()
@@ -466,10 +465,10 @@ func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
 
 // Commits that clients were told of are sent as long as somebody receives them.
 func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
-		w.api.cluster.Spec.SmartShutdownTimeout = new(int32(0))
+		w.api.StoredCluster.Spec.SmartShutdownTimeout = new(int32(0))
 		w.server.onStep = func(step string, m *protocol.MySQL) {
 			if step == "demote" {
 				m.Executed = gtids(t, uuidA+":1-100,"+uuidB+":1-10")
@@ -492,13 +491,13 @@ func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
 // The Pod was force-deleted, and the operator never saw it terminating: it waits for the lease and starts no switchover.
 func TestAStoppingPrimaryReleasesTheLeaseThatAFailoverWaitsFor(t *testing.T) {
 	for _, reason := range []string{api.ReasonLeaseHeld, api.ReasonPrimaryFailed} {
-		bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.primary()
 			w.start()
-			w.api.setPodStopping()
+			w.api.SetPodStopping()
 			e := w.stop()
-			w.api.change(func(s *api.ClusterStatus) {
+			w.api.Change(func(s *api.ClusterStatus) {
 				s.PrimaryFailingSince = new(metav1.NowMicro())
 				s.Conditions = []metav1.Condition{{Type: api.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}}
 			})
@@ -506,8 +505,8 @@ func TestAStoppingPrimaryReleasesTheLeaseThatAFailoverWaitsFor(t *testing.T) {
 				t.Errorf("%s: took %s, and the kubelet kills it after a second or two", reason, d)
 			}
 			w.wantSteps("open writes", "demote", "stop")
-			if a := w.api.annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.holder() != "" {
-				t.Errorf("%s: handoff %v, holder %q", reason, a, w.api.holder())
+			if a := w.api.Annotations(); a[api.AnnotationHandoffGTID] != uuidA+":1-100" || w.api.Holder() != "" {
+				t.Errorf("%s: handoff %v, holder %q", reason, a, w.api.Holder())
 			}
 		})
 	}

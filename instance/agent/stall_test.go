@@ -14,7 +14,7 @@ import (
 func (w *world) awaitsTwo() *listener {
 	w.t.Helper()
 	w.acknowledgedPrimary()
-	w.api.change(func(s *api.ClusterStatus) { s.SemiSync = &api.SemiSyncStatus{Configured: 2, Effective: 2} })
+	w.api.Change(func(s *api.ClusterStatus) { s.SemiSync = &api.SemiSyncStatus{Configured: 2, Effective: 2} })
 	w.start()
 	w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive = true })
 	time.Sleep(2 * time.Second)
@@ -26,7 +26,7 @@ func (l *listener) stalled() bool { return l.lines[len(l.lines)-1].MySQL.SemiSyn
 // The operator has the other half of the second in which a lost replica is to be left out.
 func TestCommitsThatWaitInVainAreToldWithinHalfASecond(t *testing.T) {
 	for offset := time.Duration(0); offset < 100*time.Millisecond; offset += 30 * time.Millisecond {
-		bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			l := w.awaitsTwo()
 			time.Sleep(offset)
@@ -52,7 +52,7 @@ func TestCommitsThatWaitInVainAreToldWithinHalfASecond(t *testing.T) {
 }
 
 func TestCommitsThatWaitUnderLoadAreNoStall(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		l := w.awaitsTwo()
 		for range 100 {
@@ -66,7 +66,7 @@ func TestCommitsThatWaitUnderLoadAreNoStall(t *testing.T) {
 }
 
 func TestAPrimaryThatWaitsForOneReplicaDoesNotLook(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		l := w.awaitsTwo()
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.WaitFor = 1 })
@@ -82,13 +82,13 @@ func TestAPrimaryThatWaitsForOneReplicaDoesNotLook(t *testing.T) {
 
 // What is specified while servers run is in effect without a restart, and before a side of semi-sync is switched on.
 func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.RelayLogUnsynced = true })
 		w.start()
 		w.wantSteps("tune semi-sync", "semi-sync", "open writes")
-		w.api.specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 1000 })
+		w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 1000 })
 		time.Sleep(10 * time.Second)
 		w.wantSteps("tune semi-sync", "semi-sync", "open writes", "tune semi-sync")
 		if s := w.server.now().SemiSync; s.TimeoutMillis != 1000 || s.RelayLogUnsynced {
@@ -99,14 +99,14 @@ func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
 
 // In the server they would wait for as long as they were to when they began, and everybody else behind them.
 func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive, m.SemiSync.Waiting = true, 1 })
 		time.Sleep(time.Minute)
 		w.wantSteps("semi-sync", "open writes")
-		w.api.specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 90_000 })
+		w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 90_000 })
 		time.Sleep(20 * time.Second)
 		w.wantSteps("semi-sync", "open writes", "tune semi-sync")
 		time.Sleep(20 * time.Second)
@@ -119,7 +119,7 @@ func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
 
 // Their clients were told that they succeeded, and the server waits again at once. Whoever elects another primary has to know.
 func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
@@ -130,15 +130,15 @@ func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
 		if !active() {
 			t.Error("commits that wait are no lapse")
 		}
-		w.api.specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 1000 })
+		w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.TimeoutMillis = 1000 })
 		time.Sleep(10 * time.Second)
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive, m.SemiSync.Waiting = true, 0 })
 		time.Sleep(time.Hour)
 		if active() {
 			t.Error("it is forgotten before it is on record")
 		}
-		generation := w.api.cluster.Status.CurrentPrimaryGeneration
-		w.api.change(func(s *api.ClusterStatus) { s.SemiSync.Lapse = &api.SemiSyncLapse{Generation: generation} })
+		generation := w.api.StoredCluster.Status.CurrentPrimaryGeneration
+		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Lapse = &api.SemiSyncLapse{Generation: generation} })
 		time.Sleep(5 * time.Second)
 		if !active() {
 			t.Error("it is told again although it is on record")
@@ -148,7 +148,7 @@ func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
 
 // As where somebody switches it off and on again, or the plugin gives up for a reason of its own.
 func TestThatSemiSyncWasOffForAMomentIsTold(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.start()
@@ -168,10 +168,10 @@ func TestThatSemiSyncWasOffForAMomentIsTold(t *testing.T) {
 }
 
 func TestCommitsThatAreAcknowledgedAreNotOverdue(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
-		w.api.cluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000
+		w.api.StoredCluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000
 		w.start()
 		steps := len(w.server.done())
 		for range 100 {
@@ -189,7 +189,7 @@ func TestCommitsThatAreAcknowledgedAreNotOverdue(t *testing.T) {
 func TestClientsDoNotHoldUpAPromotion(t *testing.T) {
 	for name, locked := range map[string]bool{"a table that a client has locked": true, "a large transaction": false} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.replica()
 				w.start()
@@ -197,7 +197,7 @@ func TestClientsDoNotHoldUpAPromotion(t *testing.T) {
 				w.server.mu.Lock()
 				w.server.locked = locked
 				w.server.mu.Unlock()
-				w.api.hold("")
+				w.api.Hold("")
 				w.transition(api.TransitionFailover, "c-1", self)
 				time.Sleep(pace.ApplierBound - time.Second)
 				synctest.Wait()

@@ -24,19 +24,19 @@ var ErrRefused = errors.New("refused")
 
 // AwaitStep waits for the end of the step that is under way.
 func (l *Loop) AwaitStep(ctx context.Context) error {
-	if err := l.step.enter(ctx); err != nil {
+	if err := l.step.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("waiting for the present step of the role to end: %w", err)
 	}
-	l.step.leave()
+	l.step.Release(1)
 	return nil
 }
 
 // carryOut does one step, within bounds, and says so in one line.
 func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
-	if err := l.step.enter(ctx); err != nil {
+	if err := l.step.Acquire(ctx, 1); err != nil {
 		return err
 	}
-	defer l.step.leave()
+	defer l.step.Release(1)
 	if m.facts.ServerRunning && !l.o.Instance.Running() {
 		return fmt.Errorf("%w: the server has ended, or is about to be stopped", errStale)
 	}

@@ -11,3 +11,6 @@ type Stopping struct {
 func (s *Stopping) Facts() (shuttingDown, stepDownDue bool) {
 	return s.asked.Load(), s.stepDown.Load()
 }
+
+// Requested reports whether the Pod is being stopped.
+func (s *Stopping) Requested() bool { return s.asked.Load() }

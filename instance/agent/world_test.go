@@ -9,8 +9,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -35,7 +43,7 @@ func gtids(t testing.TB, text string) gtid.Set {
 // testServer is a process and the server in it.
 type testServer struct {
 	mu      sync.Mutex
-	clock   Clock
+	clock   clock.Clock
 	state   mysqld.State
 	changed chan struct{}
 	facts   protocol.MySQL
@@ -55,9 +63,9 @@ type testServer struct {
 	onStep func(step string, m *protocol.MySQL)
 }
 
-func newTestServer(clock Clock, uuid string) *testServer {
+func newTestServer(c clock.Clock, uuid string) *testServer {
 	return &testServer{
-		clock: clock, changed: make(chan struct{}), at: map[string]time.Duration{}, errs: map[string]error{},
+		clock: c, changed: make(chan struct{}), at: map[string]time.Duration{}, errs: map[string]error{},
 		state: mysqld.State{Server: protocol.ServerRunning, Pid: 7},
 		facts: protocol.MySQL{ServerUUID: uuid, ReadOnly: true, SuperReadOnly: true, SemiSync: started},
 	}
@@ -110,7 +118,7 @@ func (s *testServer) step(ctx context.Context, name string, change func(*protoco
 	if err := s.answer(ctx); err != nil {
 		return err
 	}
-	sleep(ctx, s.takes[name])
+	wake.Sleep(ctx, s.takes[name])
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.errs[name]; err != nil {
@@ -212,7 +220,7 @@ func (s *testServer) Read(ctx context.Context) (*protocol.MySQL, error) {
 	slow := s.slow
 	s.mu.Unlock()
 	if slow > 0 {
-		sleep(ctx, slow)
+		wake.Sleep(ctx, slow)
 	}
 	if err := s.answer(ctx); err != nil {
 		return nil, err
@@ -348,7 +356,7 @@ func (s *testServer) TuneSemiSync(ctx context.Context, timeout time.Duration, re
 // testPeers answers for the other instances.
 type testPeers struct {
 	mu      sync.Mutex
-	clock   Clock
+	clock   clock.Clock
 	reports map[string]protocol.Report
 	silence time.Duration // what an instance without a report costs
 	asked   []time.Duration
@@ -374,7 +382,7 @@ func (p *testPeers) Ask(ctx context.Context, instances []string) []protocol.Repo
 		}
 	}
 	if silence > 0 {
-		sleep(ctx, silence)
+		wake.Sleep(ctx, silence)
 	}
 	return out
 }
@@ -397,30 +405,33 @@ func (p *testPeers) rounds() int {
 // world is instance c-2 with all its runnables, on a fake server, API server and peers. The others are c-1,
 // the primary, and c-3.
 type world struct {
-	t        *testing.T
-	clock    *testClock
-	api      *testAPI
-	server   *testServer
-	peers    *testPeers
-	voters   *testVoters
-	instance *Instance
-	keeper   *Keeper
-	watcher  *Watcher
-	loop     *Loop
-	reporter *Reporter
-	stopping *Stopping
-	wake     func()
-	grace    time.Duration // of the Pod
-	volumes  []protocol.Volume
+	t           *testing.T
+	clock       *agenttest.Clock
+	api         *agenttest.API
+	server      *testServer
+	peers       *testPeers
+	voters      *agenttest.Voters
+	instance    *Instance
+	keeper      *holder.Holder
+	watcher     *kube.Watcher
+	loop        *Loop
+	reporter    *report.Reporter
+	stopping    *Stopping
+	wake        func()
+	grace       time.Duration // of the Pod
+	volumes     []protocol.Volume
+	readVolumes func() []protocol.Volume
 }
 
 const self = "c-2"
 
-func newWorld(t *testing.T) *world {
+var leaseTimes = lease.DefaultTimes()
+
+func newWorld(t *testing.T, options ...func(*holder.Options)) *world {
 	t.Helper()
-	w := &world{t: t, clock: newTestClock(), stopping: &Stopping{}}
-	w.api = newTestAPI(w.clock)
-	w.api.cluster.Status = api.ClusterStatus{
+	w := &world{t: t, clock: agenttest.NewClock(), stopping: &Stopping{}}
+	w.api = agenttest.NewAPI(w.clock)
+	w.api.StoredCluster.Status = api.ClusterStatus{
 		InstanceNames: []string{"c-1", "c-2", "c-3"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 3,
 		PromotionGTIDExecuted: uuidA + ":1-10",
 	}
@@ -432,22 +443,27 @@ func newWorld(t *testing.T) *world {
 		w.loop.Wake()
 	}
 	w.instance = NewInstance(w.server, func() { w.wake() })
-	w.voters = &testVoters{clock: w.clock}
-	w.keeper = NewKeeper(KeeperOptions{
+	w.voters = &agenttest.Voters{Clock: w.clock}
+	o := holder.Options{
 		API: w.api, Clock: w.clock, Instance: self, Holder: self + "/1", Fencer: ServerFencer{w.instance, w.server},
-		Voters: w.voters, View: func() lease.View { return ViewOf(w.watcher.Cluster(), self) },
-		Changed: func() { w.wake() }, Log: discard(),
-	})
-	w.watcher = NewWatcher(w.api, w.clock, w.keeper, func() { w.wake() }, discard())
-	w.reporter = NewReporter(ReporterOptions{
-		Instance: self, PodUID: "1", Server: w.instance, Stopping: w.stopping, Reader: w.server, Watcher: w.watcher, Keeper: w.keeper, Clock: w.clock,
-		Configuration: func() Configuration { return Configuration{} }, Changed: func() { w.loop.Wake() }, Log: discard(),
-		Reasserts: func() int64 { return w.loop.Reasserts() }, Volumes: []func() []protocol.Volume{func() []protocol.Volume { return w.volumes }},
+		Voters: w.voters, View: func() lease.View { return holder.ViewOf(w.watcher.Cluster(), self) },
+		Changed: func() { w.wake() }, Log: logr.Discard(),
+	}
+	for _, change := range options {
+		change(&o)
+	}
+	w.keeper = holder.New(o)
+	w.watcher = kube.NewWatcher(w.api, w.clock, w.keeper, func() { w.wake() }, logr.Discard())
+	w.readVolumes = func() []protocol.Volume { return w.volumes }
+	w.reporter = report.New(report.Options{
+		Instance: self, PodUID: "1", Server: w.instance, Stopping: w.stopping.Requested, Reader: w.server, Watcher: w.watcher, Lease: w.keeper.Report, Clock: w.clock,
+		Configuration: func() report.Configuration { return report.Configuration{} }, Changed: func() { w.loop.Wake() }, Log: logr.Discard(),
+		Reasserts: func() int64 { return w.loop.Reasserts() }, Volumes: []func() []protocol.Volume{func() []protocol.Volume { return w.readVolumes() }},
 		Acknowledgements: w.server.Acknowledgements,
 	})
 	w.loop = NewLoop(LoopOptions{
 		Name: self, Instance: w.instance, Server: w.server, Watcher: w.watcher, Keeper: w.keeper, Peers: w.peers, API: w.api,
-		Clock: w.clock, Stopping: w.stopping, Publish: w.reporter.Publish, NoRoom: w.reporter.NoRoom, Log: discard(),
+		Clock: w.clock, Stopping: w.stopping, Publish: w.reporter.Publish, NoRoom: w.reporter.NoRoom, Log: logr.Discard(),
 		Source: func(i string) (mysql.Source, error) { return mysql.Source{Host: i + ".ns.svc"}, nil },
 	})
 	return w
@@ -458,21 +474,21 @@ func (w *world) replica() {
 	w.server.alter(func(m *protocol.MySQL) {
 		m.Replication = &protocol.Replication{SourceHost: "c-1.ns.svc", IORunning: true, SQLRunning: true, Received: gtids(w.t, uuidA+":50-100")}
 	})
-	w.api.hold("c-1/1")
+	w.api.Hold("c-1/1")
 	w.peers.say(w.t, "c-1", uuidA, 3, uuidA+":1-100")
 	w.peers.say(w.t, "c-3", uuidC, 3, uuidA+":1-99")
 }
 
 // primary makes it the primary in generation 3, before its lease.
 func (w *world) primary() {
-	w.api.change(func(s *api.ClusterStatus) { s.CurrentPrimary = self })
+	w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary = self })
 	w.peers.say(w.t, "c-1", uuidA, 3, uuidA+":1-100")
 	w.peers.say(w.t, "c-3", uuidC, 3, uuidA+":1-100")
 }
 
 func (w *world) start() {
 	w.instance.Provisioned()
-	background(w.t, w.keeper.Run, w.watcher.Run, w.loop.Run, w.reporter.Run)
+	agenttest.Background(w.t, w.keeper.Run, w.watcher.Run, w.loop.Run, w.reporter.Run)
 	w.settle()
 }
 
@@ -483,16 +499,16 @@ func (w *world) settle() {
 }
 
 func (w *world) transition(kind api.TransitionKind, from, to string) {
-	w.api.change(func(s *api.ClusterStatus) {
+	w.api.Change(func(s *api.ClusterStatus) {
 		s.PrimaryTransition = &api.PrimaryTransition{Attempt: "x1", Kind: kind, From: from, To: to, Generation: s.CurrentPrimaryGeneration + 1}
 	})
 }
 
 // acknowledgedPrimary is a primary whose commits wait for one replica.
 func (w *world) acknowledgedPrimary() {
-	w.api.cluster.Spec.MinSyncReplicas = 1
-	w.api.cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
-	w.api.cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
+	w.api.StoredCluster.Spec.MinSyncReplicas = 1
+	w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	w.api.StoredCluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 	w.primary()
 }
 

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -20,13 +21,13 @@ import (
 const confirmTimeout = 5 * time.Second
 
 // assembleArchiving creates the parts of continuous archiving. They idle in a Cluster without it.
-func (m *manager) assembleArchiving(kube agent.API, peers *agent.Peers) {
+func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 	m.archiving = &archiving{
-		Config: m.Config, cluster: m.watcher.Cluster, read: m.server.Read, fetch: peers.Binlog,
+		Config: m.Config, cluster: m.watcher.Cluster, read: m.server.Read, fetch: others.Binlog,
 		liveCluster: func(ctx context.Context) (*api.Cluster, error) {
 			ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 			defer cancel()
-			return kube.Cluster(ctx)
+			return client.Cluster(ctx)
 		},
 		binlogDir: func() string { return m.configurer.layout().Binlog },
 		changed:   func() { m.reporter.Wake() },
@@ -36,7 +37,7 @@ func (m *manager) assembleArchiving(kube agent.API, peers *agent.Peers) {
 		writable: func() bool { return m.instance.Running() && m.reporter.Report().MySQL.Writable() },
 	}
 	m.purger = &purger{
-		archiving: m.archiving, execute: m.server.Execute, asker: peers, usage: volumeUsage,
+		archiving: m.archiving, execute: m.server.Execute, asker: others, usage: volumeUsage,
 		readRetention: m.readRetention, configure: m.configurer.setArchiving, log: m.log.WithName("purge"),
 		serverSince: func() time.Time {
 			if !m.instance.Running() {

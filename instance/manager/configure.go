@@ -19,6 +19,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -47,8 +49,8 @@ type configurer struct {
 	silent  bool      // the server that was started last has not answered
 	waitEnd time.Time // of the one wait for the Cluster
 	server  *flavor.Server
-	version string              // of the Cluster that is about to be judged, or was
-	now     agent.Configuration // of that version
+	version string               // of the Cluster that is about to be judged, or was
+	now     report.Configuration // of that version
 	trial   trial
 }
 
@@ -196,7 +198,7 @@ func (c *configurer) stage() provision.Stage {
 }
 
 // configuration is of the my.cnf in use and of the one that the present Cluster wants; empty where not known.
-func (c *configurer) configuration() agent.Configuration {
+func (c *configurer) configuration() report.Configuration {
 	cluster := c.cluster()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -307,7 +309,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 		DataDir: layout.Data, BinlogDir: layout.Binlog, SocketPath: c.Paths.socket(),
 		PidFile: filepath.Join(c.Paths.Run, "mysqld.pid"), TmpDir: c.Paths.tmpDir(),
 		TLS: mycnf.TLS{
-			CA:   c.Paths.trusted(agent.TrustedClients),
+			CA:   c.Paths.trusted(certs.TrustedClients),
 			Cert: filepath.Join(c.Paths.MySQLTLS, "tls.crt"),
 			Key:  filepath.Join(c.Paths.MySQLTLS, "tls.key"),
 		},

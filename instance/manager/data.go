@@ -9,7 +9,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/provision"
 )
@@ -93,7 +93,7 @@ func (d *data) source(instance string) (mysql.Source, error) {
 	}
 	return mysql.Source{
 		Host: api.InstanceHost(d.Namespace, instance), Port: api.PortMySQL, User: user, Password: password,
-		CA:   d.Paths.trusted(agent.TrustedServers),
+		CA:   d.Paths.trusted(certs.TrustedServers),
 		Cert: filepath.Join(d.Paths.Replication, "tls.crt"),
 		Key:  filepath.Join(d.Paths.Replication, "tls.key"),
 	}, nil

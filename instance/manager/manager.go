@@ -20,6 +20,14 @@ import (
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/exporter"
 	"cnmsql.co/operator/instance/internal/accounts"
+	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/heartbeat"
+	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/internal/settings"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
@@ -45,13 +53,13 @@ type manager struct {
 	configurer   *configurer
 	settings     *settings.Watcher
 	data         *data
-	keeper       *agent.Keeper
-	watcher      *agent.Watcher
-	certificates *agent.Certificates
+	keeper       *holder.Holder
+	watcher      *kube.Watcher
+	certificates *certs.Reloader
 	loop         *agent.Loop
-	heartbeat    *agent.Heartbeat
-	events       *agent.ScheduledEvents
-	reporter     *agent.Reporter
+	heartbeat    *heartbeat.Heartbeat
+	events       *scheduler.Scheduler
+	reporter     *report.Reporter
 	shutdown     *agent.Shutdown
 	watchdog     *watchdog.Guard // nil for none
 	archiving    *archiving
@@ -66,7 +74,7 @@ type manager struct {
 // Run is the instance manager, until a signal has ended it and the server is gone. The API server is reached
 // by kubernetes.
 func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.Logger) error {
-	kube, err := agent.NewKube(kubernetes, c.Namespace, c.Cluster)
+	client, err := kube.NewClient(kubernetes, c.Namespace, c.Cluster)
 	if err != nil {
 		return err
 	}
@@ -76,7 +84,7 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 	if err != nil {
 		return err
 	}
-	m := assemble(c, kube, reaper, guard, log)
+	m := assemble(c, client, reaper, guard, log)
 	defer m.server.Close()
 	words, err := leaveWords(terminationLog, os.Getpid(), m.boot)
 	if err != nil {
@@ -89,9 +97,8 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 }
 
 // assemble makes the parts and ties them together. Nothing runs yet.
-func assemble(c Config, kube agent.API, reaper *mysqld.Reaper, guard *watchdog.Guard, log logr.Logger) *manager {
+func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.Guard, log logr.Logger) *manager {
 	m := &manager{Config: c, boot: uuid.NewString(), log: log, reaper: reaper, watchdog: guard}
-	clock := agent.BootClock{}
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
 	m.configurer = &configurer{Config: c, reaper: reaper, cluster: cluster, changed: func() { m.reporter.Wake() }, log: log}
@@ -112,50 +119,50 @@ func assemble(c Config, kube agent.API, reaper *mysqld.Reaper, guard *watchdog.G
 		m.loop.Wake()
 	}
 	m.instance = agent.NewInstance(m.supervisor, wake)
-	m.certificates = agent.NewCertificates(agent.CertificateOptions{
+	m.certificates = certs.New(certs.Options{
 		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.Paths.trusted(""),
 		Reload: m.reloadTLS, Changed: func() { m.reporter.Wake() }, Log: log.WithName("certificates"),
 	})
-	peers := agent.NewPeers(m.certificates, func(instance string) string {
+	others := peers.New(m.certificates, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
-	var deadMansSwitch agent.Switch
+	var deadMansSwitch holder.Switch
 	if guard != nil {
 		deadMansSwitch = guard
 	}
-	m.keeper = agent.NewKeeper(agent.KeeperOptions{
-		API: kube, Clock: clock, Instance: c.Instance, Holder: api.LeaseHolder(c.Instance, c.PodUID), Boot: m.boot,
-		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: peers,
-		View:     func() lease.View { return agent.ViewOf(cluster(), c.Instance) },
+	m.keeper = holder.New(holder.Options{
+		API: client, Clock: clock.Boot{}, Instance: c.Instance, Holder: api.LeaseHolder(c.Instance, c.PodUID), Boot: m.boot,
+		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: others,
+		View:     func() lease.View { return holder.ViewOf(cluster(), c.Instance) },
 		Attached: m.attached, Switch: deadMansSwitch, Changed: wake, Log: log.WithName("lease"),
 	})
-	m.watcher = agent.NewWatcher(kube, clock, m.keeper, func() {
+	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.keeper, func() {
 		wake()
 		m.configurer.retryOn(m.instance)
 	}, log.WithName("watcher"))
-	m.assembleArchiving(kube, peers)
+	m.assembleArchiving(client, others)
 	stopping := &agent.Stopping{}
-	m.reporter = agent.NewReporter(agent.ReporterOptions{
+	m.reporter = report.New(report.Options{
 		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
-		Server: m.instance, Stopping: stopping, Reader: m.server, Acknowledgements: m.server.Acknowledgements, Watcher: m.watcher, Keeper: m.keeper, Clock: clock,
+		Server: m.instance, Stopping: stopping.Requested, Reader: m.server, Acknowledgements: m.server.Acknowledgements, Watcher: m.watcher, Lease: m.keeper.Report, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Heartbeat: func() *protocol.Heartbeat { return m.heartbeat.State() },
 		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report,
 		Settings: m.settings.Report, Reasserts: func() int64 { return m.loop.Reasserts() }, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	})
-	m.heartbeat = agent.NewHeartbeat(agent.HeartbeatOptions{
-		Server: m.server, Cluster: cluster, Report: m.reporter.Report, Clock: clock, Log: log.WithName("heartbeat"),
+	m.heartbeat = heartbeat.New(heartbeat.Options{
+		Server: m.server, Cluster: cluster, Report: m.reporter.Report, Clock: clock.Boot{}, Log: log.WithName("heartbeat"),
 	})
-	m.events = agent.NewScheduledEvents(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
+	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
 	m.loop = agent.NewLoop(agent.LoopOptions{
-		Name: c.Instance, Instance: m.instance, Server: m.server, Watcher: m.watcher, Keeper: m.keeper, Peers: peers,
-		API: kube, Clock: clock, Stopping: stopping, Source: m.data.source, Publish: m.publish, NoRoom: m.reporter.NoRoom, Log: log.WithName("role"),
+		Name: c.Instance, Instance: m.instance, Server: m.server, Watcher: m.watcher, Keeper: m.keeper, Peers: others,
+		API: client, Clock: clock.Boot{}, Stopping: stopping, Source: m.data.source, Publish: m.publish, NoRoom: m.reporter.NoRoom, Log: log.WithName("role"),
 	})
 	abandoned, abandon := context.WithCancel(context.Background())
 	m.abandoned = abandoned
 	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{
 		Name: c.Instance, Stopping: stopping, Instance: m.instance, Reader: m.server, Keeper: m.keeper, Watcher: m.watcher,
-		Ordered: func(ctx context.Context) (bool, error) { return kube.PodStopping(ctx, c.Instance, c.PodUID) },
-		NoRoom:  m.reporter.NoRoom, Grace: c.Grace, Peers: peers, Wake: wake, Abandon: abandon, AwaitStep: m.loop.AwaitStep, Disconnect: m.disconnect, Log: log.WithName("shutdown"),
+		Ordered: func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, c.Instance, c.PodUID) },
+		NoRoom:  m.reporter.NoRoom, Grace: c.Grace, Peers: others, Wake: wake, Abandon: abandon, AwaitStep: m.loop.AwaitStep, Disconnect: m.disconnect, Log: log.WithName("shutdown"),
 	})
 	return m
 }

@@ -20,8 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/apitest"
+	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/pki/pkitest"
@@ -142,12 +142,12 @@ func (c *cluster) start(n int) *member {
 		},
 	}
 	c.api.SetPod(metav1.ObjectMeta{Name: name, UID: types.UID(e.PodUID)})
-	kube, err := agent.NewKube(c.api.Config(), e.Namespace, e.Cluster)
+	client, err := kube.NewClient(c.api.Config(), e.Namespace, e.Cluster)
 	c.must(err)
 	m := &member{c: c, signals: make(chan os.Signal, 2), ended: make(chan error, 1)}
 	guard, err := newWatchdog(e, mysqltest.Reaper(), mysqltest.Log(c.t, name))
 	c.must(err)
-	m.manager = assemble(e, kube, mysqltest.Reaper(), guard, mysqltest.Log(c.t, name))
+	m.manager = assemble(e, client, mysqltest.Reaper(), guard, mysqltest.Log(c.t, name))
 	go func() { m.ended <- m.run(m.signals) }()
 	c.t.Cleanup(func() {
 		m.signals <- syscall.SIGTERM

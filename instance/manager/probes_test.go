@@ -19,8 +19,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/apitest"
+	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -41,11 +41,11 @@ func managerOf(t *testing.T, s *apitest.Server, listen string) *manager {
 	if err := os.Mkdir(c.Paths.Data, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	kube, err := agent.NewKube(s.Config(), c.Namespace, c.Cluster)
+	client, err := kube.NewClient(s.Config(), c.Namespace, c.Cluster)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := assemble(c, kube, mysqltest.Reaper(), nil, logr.Discard())
+	m := assemble(c, client, mysqltest.Reaper(), nil, logr.Discard())
 	t.Cleanup(m.server.Close)
 	return m
 }

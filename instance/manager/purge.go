@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -30,7 +30,7 @@ const (
 type purger struct {
 	*archiving
 	execute func(ctx context.Context, statement string) error
-	asker   agent.Asker
+	asker   peers.Asker
 	usage   func(dir string) (archiver.Usage, error)
 	// readRetention reads the running server's settings.
 	readRetention func(context.Context) (mycnf.BinlogRetention, error)

@@ -1,0 +1,42 @@
+package agenttest
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// Clock is the time of the bubble that a test runs in, plus what a machine slept meanwhile.
+type Clock struct {
+	start time.Time
+	slept atomic.Int64
+}
+
+func NewClock() *Clock { return &Clock{start: time.Now().Add(-time.Hour)} }
+
+func (c *Clock) Now() time.Duration {
+	return time.Since(c.start) + time.Duration(c.slept.Load())
+}
+
+// Suspend is a machine that sleeps: no timer advances, the clock does.
+func (c *Clock) Suspend(d time.Duration) { c.slept.Add(int64(d)) }
+
+// Background runs something until the test ends.
+func Background(t *testing.T, runs ...func(context.Context) error) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	var group sync.WaitGroup
+	for _, run := range runs {
+		group.Go(func() {
+			if err := run(ctx); err != nil {
+				t.Errorf("a part has ended: %v", err)
+			}
+		})
+	}
+	t.Cleanup(func() {
+		cancel()
+		group.Wait()
+	})
+}

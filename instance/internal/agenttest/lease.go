@@ -1,0 +1,99 @@
+package agenttest
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Voters answers for the other instances; without answers nobody does.
+type Voters struct {
+	Mu       sync.Mutex
+	Clock    clock.Clock
+	Answers  map[string]protocol.VouchAnswer
+	Known    []string // beyond a, b and c
+	Attached []string
+	Latency  time.Duration
+	Asked    []time.Duration
+	// live, when set, answers instead; reached is for its use.
+	Reached atomic.Bool
+	Live    func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool)
+}
+
+func (v *Voters) Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error) {
+	v.Mu.Lock()
+	v.Asked = append(v.Asked, v.Clock.Now())
+	a, ok := v.Answers[instance]
+	latency, live := v.Latency, v.Live
+	v.Mu.Unlock()
+	wake.Sleep(ctx, latency)
+	if live != nil {
+		a, ok = live(instance, q)
+	}
+	if !ok {
+		<-ctx.Done()
+	}
+	return a, ctx.Err()
+}
+
+// Confirm makes the given instances vouch from now on, and no other.
+func (v *Voters) Confirm(instances ...string) {
+	v.Mu.Lock()
+	defer v.Mu.Unlock()
+	v.Answers = map[string]protocol.VouchAnswer{}
+	for _, i := range instances {
+		v.Answers[i] = protocol.VouchAnswer{From: i, Vouches: true}
+	}
+}
+
+// Say makes one instance answer so.
+func (v *Voters) Say(a protocol.VouchAnswer) {
+	v.Mu.Lock()
+	defer v.Mu.Unlock()
+	v.Answers[a.From] = a
+}
+
+func (v *Voters) View() lease.View {
+	v.Mu.Lock()
+	defer v.Mu.Unlock()
+	return lease.View{Known: true, Generation: 4, Primary: "b", Instances: append([]string{"b", "a", "c"}, v.Known...)}
+}
+
+func (v *Voters) Replicas(context.Context) ([]string, error) {
+	v.Mu.Lock()
+	defer v.Mu.Unlock()
+	return v.Attached, nil
+}
+
+// Switch is a dead man's switch that only remembers.
+type Switch struct {
+	Mu     sync.Mutex
+	at     time.Duration // 0 when disarmed
+	Broken bool
+}
+
+func (s *Switch) Arm(at time.Duration) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	s.at = at
+}
+
+func (s *Switch) Disarm() { s.Arm(0) }
+
+func (s *Switch) Trusted() bool {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	return !s.Broken
+}
+
+func (s *Switch) Deadline() time.Duration {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	return s.at
+}

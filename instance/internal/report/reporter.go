@@ -1,0 +1,334 @@
+package report
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
+)
+
+// ReadTimeout bounds the reading of facts that were asked for.
+const ReadTimeout = pace.AskTimeout - 500*time.Millisecond
+
+// Configuration is what is known of the server's my.cnf.
+type Configuration struct {
+	// Running is the hash of the one that the server runs with, Wanted of the one that the Cluster asks for, or
+	// protocol.ConfigInvalid when there can be none.
+	Running, Wanted string
+	// Refused is why the server would not start with what is wanted, Generation the latest generation of the Cluster for
+	// which that is known; 0 when it never was.
+	Refused    string
+	Generation int64
+}
+
+// Server is the mysqld process and its provisioning stage.
+type Server interface {
+	// Watch returns the process state and a channel that is closed when it changes.
+	Watch() (mysqld.State, <-chan struct{})
+	// Running reports whether mysqld accepts connections and is fully provisioned.
+	Running() bool
+	// Stage returns the process state and, while provisioning, its progress.
+	Stage() (mysqld.State, *protocol.Provision)
+}
+
+// Reader queries mysqld.
+type Reader interface {
+	Read(ctx context.Context) (*protocol.MySQL, error)
+	Version(ctx context.Context) (string, error)
+}
+
+// Options are what a Reporter works with.
+type Options struct {
+	// Instance, PodUID and ClusterUID are who speaks, Boot identifies this process, Version is the manager's.
+	Instance, PodUID, ClusterUID, Boot, Version string
+
+	Server Server
+	// Stopping reports whether the Pod is being stopped.
+	Stopping func() bool
+	Reader   Reader
+	Watcher  *kube.Watcher
+	// Lease returns the state of the primary lease.
+	Lease         func() protocol.Lease
+	Clock         clock.Clock
+	Configuration func() Configuration
+	// Volumes read the file systems that the server writes to, each by itself, once a second. What they return was read and
+	// written to: one whose disk hangs does not return.
+	Volumes []func() []protocol.Volume
+	// Acknowledgements reads whether commits are acknowledged; nil when nobody is to look.
+	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
+	// Heartbeat is what is known by the heartbeat; nil for nothing.
+	Heartbeat func() *protocol.Heartbeat
+	// Certificates are those in use; nil for none.
+	Certificates func() *protocol.Certificates
+	// Backup returns Report.Archive and Report.Recovered; nil for neither.
+	Backup func() (*protocol.Archive, *protocol.Recovered)
+	// Accounts returns Report.Accounts; nil for none.
+	Accounts func() *protocol.Accounts
+	// Settings returns Report.Settings; nil for none.
+	Settings func() *protocol.Settings
+	// LoginRefused tells that a server that starts does not let its manager in; nil for never.
+	LoginRefused func() bool
+	// Reasserts is how often a server was opened that somebody else had made read-only; nil for never.
+	Reasserts func() int64
+	// Changed is called when the server's facts or its state have changed in more than its transactions.
+	Changed func()
+	Log     logr.Logger
+}
+
+// Reporter says what this instance is: to whoever asks, and to those who watch.
+type Reporter struct {
+	o    Options
+	wake wake.Signal
+
+	mu       sync.Mutex
+	facts    *protocol.MySQL
+	readAt   time.Duration // start of the read
+	readWall time.Time
+	version  string
+	decision role.Decision
+	volumes  []gauge
+	stalled  bool // commits wait in vain
+	lapse    *lapse
+	// lapses is how often semi-sync had gone off in the server when it was last read.
+	lapses   uint64
+	sequence uint64
+	watchers map[chan []byte]struct{}
+	line     []byte        // the last line that was sent
+	material []byte        // what of it is told at once when it changes
+	content  []byte        // what of it is told within readEvery
+	sentAt   time.Duration // when it was sent
+}
+
+// New makes a Reporter.
+func New(o Options) *Reporter {
+	return &Reporter{o: o, wake: wake.NewSignal(), readAt: -1, watchers: map[chan []byte]struct{}{}, volumes: make([]gauge, len(o.Volumes))}
+}
+
+// Wake makes the reporter look at once for what has changed.
+func (r *Reporter) Wake() { r.wake.Set() }
+
+// Publish takes a decision of the role loop with the facts it was made from.
+func (r *Reporter) Publish(m *protocol.MySQL, readAt time.Duration, d role.Decision) {
+	r.mu.Lock()
+	r.decision = d
+	if d.Step.Kind == role.EndWait {
+		r.lapsed()
+	}
+	r.take(m, readAt)
+	r.mu.Unlock()
+	r.wake.Set()
+}
+
+// lapsed notes that commits may have been answered without acknowledgements.
+func (r *Reporter) lapsed() {
+	if c := r.o.Watcher.Cluster(); c != nil {
+		r.lapse = &lapse{generation: c.Status.CurrentPrimaryGeneration, at: r.o.Clock.Now()}
+	}
+}
+
+// take keeps facts unless those it has were read later.
+func (r *Reporter) take(m *protocol.MySQL, readAt time.Duration) {
+	if m == nil || readAt < r.readAt {
+		return
+	}
+	if m.Writable() && m.SemiSync.Lapses > r.lapses {
+		r.lapsed() // however short it was, and whoever did it
+	}
+	r.lapses = m.SemiSync.Lapses
+	r.facts, r.readAt, r.readWall = m, readAt, time.Now()
+}
+
+// Run reads, and tells those who watch, until ctx ends.
+func (r *Reporter) Run(ctx context.Context) error {
+	var group sync.WaitGroup
+	group.Go(func() { r.watchServer(ctx) })
+	group.Go(func() { r.watchCommits(ctx) })
+	// Not waited for at the end: a file system that does not answer would keep the manager from ending.
+	for n := range r.volumes {
+		go r.measure(ctx, n)
+	}
+	for ctx.Err() == nil {
+		r.refresh(ctx)
+		wait := r.tell()
+		timer := time.NewTimer(wait)
+		select {
+		case <-ctx.Done():
+		case <-r.wake:
+		case <-timer.C:
+		}
+		timer.Stop()
+	}
+	group.Wait()
+	return nil
+}
+
+// watchServer makes the end of a server known at once.
+func (r *Reporter) watchServer(ctx context.Context) {
+	last := protocol.ServerState("")
+	for {
+		st, changed := r.o.Server.Watch()
+		if st.Server != last {
+			last = st.Server
+			r.mu.Lock()
+			r.facts, r.version = nil, ""
+			r.readAt = -1
+			r.mu.Unlock()
+			r.wake.Set()
+			r.o.Changed()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		}
+	}
+}
+
+// refresh reads the server's facts when those it has are old.
+func (r *Reporter) refresh(ctx context.Context) {
+	if !r.o.Server.Running() {
+		return
+	}
+	r.mu.Lock()
+	old := r.o.Clock.Now()-r.readAt >= pace.FactsEvery || r.facts == nil
+	before, version := r.facts, r.version
+	r.mu.Unlock()
+	if !old {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
+	defer cancel()
+	if version == "" {
+		if v, err := r.o.Reader.Version(ctx); err == nil {
+			r.mu.Lock()
+			r.version = v
+			r.mu.Unlock()
+		}
+	}
+	after := r.read(ctx)
+	if !sameShape(before, after) {
+		r.o.Changed()
+	}
+}
+
+// read reads the facts. A server that does not answer has none.
+func (r *Reporter) read(ctx context.Context) *protocol.MySQL {
+	started := r.o.Clock.Now()
+	facts, err := r.o.Reader.Read(ctx)
+	if err != nil {
+		r.o.Log.V(1).Info("cannot read the server", "error", err.Error())
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		r.take(facts, started)
+	} else if ctx.Err() == nil && started >= r.readAt || r.o.Clock.Now()-r.readAt > ReadTimeout {
+		r.facts, r.readAt = nil, started
+	}
+	return r.facts
+}
+
+// Fresh reads the server's facts now and returns the report.
+func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
+	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
+	defer cancel()
+	started := r.o.Clock.Now()
+	if r.o.Server.Running() {
+		r.read(ctx)
+	}
+	report := r.Report()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.readAt < started {
+		// What was read before the question is no answer to it.
+		report.MySQL = nil
+	}
+	return report
+}
+
+// Report is the present report, with the facts as last read.
+func (r *Reporter) Report() protocol.Report {
+	st, making := r.o.Server.Stage()
+	lease := r.o.Lease()
+	cluster := r.o.Watcher.Cluster()
+	config := r.o.Configuration()
+	stopping := r.o.Stopping()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sequence++
+	d := r.decision
+	out := protocol.Report{
+		Instance: r.o.Instance, PodUID: r.o.PodUID, ClusterUID: r.o.ClusterUID,
+		Boot: r.o.Boot, Sequence: r.sequence, ReadAt: r.readWall, ManagerVersion: r.o.Version, Stopping: stopping,
+		Server:    serverOf(st, r.version),
+		Volumes:   r.measured(),
+		Provision: making,
+		Role: protocol.Role{
+			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
+			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,
+			Errant: d.Errant, IntentAgeMillis: r.o.Watcher.Age().Milliseconds(),
+		},
+		Lease: lease,
+	}
+	if r.o.Heartbeat != nil {
+		out.Heartbeat = r.o.Heartbeat()
+	}
+	if r.o.Certificates != nil {
+		out.Certificates = r.o.Certificates()
+	}
+	if r.o.Backup != nil {
+		out.Archive, out.Recovered = r.o.Backup()
+	}
+	if r.o.Accounts != nil {
+		out.Accounts = r.o.Accounts()
+	}
+	if r.o.Settings != nil {
+		out.Settings = r.o.Settings()
+	}
+	if r.o.Reasserts != nil {
+		out.Role.Reasserts = r.o.Reasserts()
+	}
+	out.Server.ConfigHash, out.Server.WantedConfigHash = config.Running, config.Wanted
+	out.Server.ConfigError, out.Server.ConfigGeneration = config.Refused, config.Generation
+	out.Server.LoginRefused = r.o.LoginRefused != nil && out.Server.State == protocol.ServerStarting && r.o.LoginRefused()
+	if out.Role.Name == "" {
+		out.Role.Name = role.None
+	}
+	out.Role.Attempt = new("")
+	if cluster != nil {
+		out.Role.Generation = cluster.Status.CurrentPrimaryGeneration
+		if t := cluster.Status.PrimaryTransition; t != nil {
+			out.Role.Attempt = &t.Attempt
+		}
+	}
+	if r.o.Server.Running() {
+		if r.lapse.recorded(cluster, r.o.Clock.Now()) {
+			r.lapse = nil
+		}
+		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
+	}
+	return out
+}
+
+func serverOf(st mysqld.State, version string) protocol.Server {
+	return protocol.Server{
+		State: st.Server, Since: st.Since, Version: version,
+		Restarts: st.Restarts, EndsInARow: st.InARow, FailedStarts: st.FailedStarts,
+		LastExit: st.LastExit, LastError: st.LastError,
+	}
+}
+
+// WritablePrimary tells whether an instance is one that stamps.
+func WritablePrimary(r protocol.Report) bool {
+	return r.Role.Name == role.Primary && r.MySQL.Writable()
+}
