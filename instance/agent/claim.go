@@ -9,6 +9,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -51,7 +52,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 			return fmt.Errorf("claiming the role: %w", err)
 		}
 		if why := role.Claimable(l.o.Name, m.intent, intentOf(cluster, l.o.Name), d, l.o.Keeper.Remaining()); why != "" {
-			return fmt.Errorf("%w: %s", errStale, why)
+			return fmt.Errorf("%w: %s", loop.ErrStale, why)
 		}
 		if err = l.writeClaim(ctx, cluster.DeepCopy(), m, d); !apierrors.IsConflict(err) {
 			break
@@ -61,7 +62,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	case err == nil:
 		return nil
 	case apierrors.IsConflict(err):
-		return fmt.Errorf("%w: %w", errStale, err)
+		return fmt.Errorf("%w: %w", loop.ErrStale, err)
 	}
 	// Whether it was stored is seen in the object.
 	_, _ = l.o.Watcher.Live(ctx)

@@ -38,7 +38,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		}
 	}
 	if text := s.PromotionGTIDExecuted; text != "" {
-		if set, err := gtid.Parse(text); err == nil {
+		if set, err := i.Timeline.Parse(text); err == nil {
 			i.PromotionExecuted = &set
 		} else {
 			i.PromotionUnreadable = true
@@ -56,16 +56,17 @@ func whom(c *api.Cluster, i role.Intent, instance string) []string {
 }
 
 // peersOf is what the reports of others say. Of one whose mark cannot be read all that it holds counts.
-func peersOf(reports []protocol.Report, marks []api.Divergence) []role.Peer {
+func peersOf(reports []protocol.Report, marks []api.Divergence, timeline gtid.Timeline) []role.Peer {
 	errant := map[string]gtid.Set{}
 	for _, m := range marks {
-		if set, err := gtid.Parse(m.GTIDSet); err == nil {
+		if set, err := timeline.Parse(m.GTIDSet); err == nil {
 			errant[m.Instance] = set
 		}
 	}
 	var out []role.Peer
-	for i := range reports {
-		if p, ok := role.PeerOf(&reports[i], errant[reports[i].Instance]); ok {
+	for _, r := range reports {
+		r.MySQL = r.MySQL.Resolved(timeline)
+		if p, ok := role.PeerOf(&r, errant[r.Instance]); ok {
 			out = append(out, p)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )
@@ -14,7 +15,7 @@ func TestWhatTheOperatorHasMarkedOfAPeerIsKnown(t *testing.T) {
 		return protocol.Report{Instance: instance, MySQL: &protocol.MySQL{Executed: gtids(t, uuidA+":1-9,"+uuidB+":1")}}
 	}
 	marks := []api.Divergence{{Instance: "c1-2", GTIDSet: uuidB + ":1"}, {Instance: "c1-3", GTIDSet: "nonsense"}}
-	got := peersOf([]protocol.Report{held("c1-2"), held("c1-3"), held("c1-4"), {Instance: "c1-5"}}, marks)
+	got := peersOf([]protocol.Report{held("c1-2"), held("c1-3"), held("c1-4"), {Instance: "c1-5"}}, marks, gtid.Timeline{})
 	if len(got) != 3 || !got[0].Errant.Equal(gtids(t, uuidB+":1")) || !got[1].Errant.IsEmpty() || !got[2].Errant.IsEmpty() {
 		t.Errorf("peers %+v", got)
 	}

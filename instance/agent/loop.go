@@ -3,20 +3,21 @@ package agent
 import (
 	"context"
 	"errors"
+	"iter"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
-	"golang.org/x/sync/semaphore"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/wake"
-	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -52,10 +53,8 @@ type LoopOptions struct {
 
 // Loop carries out the role of this instance, one step after the other.
 type Loop struct {
-	o    LoopOptions
-	wake wake.Signal
-	// step lets one step through at a time.
-	step *semaphore.Weighted
+	o      LoopOptions
+	runner *loop.Loop
 
 	peers     *role.Peers
 	asked     time.Duration
@@ -80,37 +79,23 @@ type Loop struct {
 	letGo     atomic.Int64 // until when commits are to be let go that nobody can acknowledge
 	waitKey   string       // what is waited for, without its figures
 	waitSince time.Duration
-	waitPause time.Duration
-	repeat    time.Duration // pause after a step that failed
-	outdated  time.Duration // pause after one that was decided from what is not so any more
-	failure   string        // the last one that was logged
-	failureAt time.Duration
+	waitPause wait.Backoff
 }
 
-// NewLoop makes a Loop.
+// NewLoop returns a Loop that is not running yet.
 func NewLoop(o LoopOptions) *Loop {
-	return &Loop{o: o, wake: wake.NewSignal(), step: semaphore.NewWeighted(1)}
+	l := &Loop{o: o}
+	l.runner = loop.New(l.steps, o.Clock, o.Log)
+	return l
 }
+
+// Run runs the role until ctx is done.
+func (l *Loop) Run(ctx context.Context) error { return l.runner.Run(ctx) }
 
 // Wake makes the loop look at once.
 func (l *Loop) Wake() {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
-	l.wake.Set()
-}
-
-// Run goes on until ctx ends.
-func (l *Loop) Run(ctx context.Context) error {
-	for ctx.Err() == nil {
-		pause := l.turn(ctx)
-		timer := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-		case <-l.wake:
-		case <-timer.C:
-		}
-		timer.Stop()
-	}
-	return nil
+	l.runner.Wake()
 }
 
 // moment is what one decision is made from.
@@ -119,32 +104,38 @@ type moment struct {
 	facts   role.Facts
 	intent  role.Intent
 	readAt  time.Duration
+	// reported is facts.MySQL as the server returned it, before its GTID sets were resolved.
+	reported *protocol.MySQL
 }
 
-// turn carries out steps until there is nothing to do now, and returns when to look again.
-func (l *Loop) turn(ctx context.Context) time.Duration {
-	var ahead <-chan live
-	for range pace.MaxSteps {
-		m := l.observe(ctx)
-		d, err := l.decide(ctx, &m, ahead)
-		if ctx.Err() != nil {
-			return 0
-		}
-		if err == nil {
-			l.o.Publish(m.facts.MySQL, m.readAt, d)
-			if d.Step.Kind == role.Rest || d.Step.Kind == role.Wait {
-				return l.idle(&m, d)
+// steps implements loop.Steps: it observes, decides and publishes before each step.
+func (l *Loop) steps(ctx context.Context) iter.Seq2[loop.Step, error] {
+	return func(yield func(loop.Step, error) bool) {
+		var ahead <-chan live
+		for {
+			m := l.observe(ctx)
+			d, err := l.decide(ctx, &m, ahead)
+			if ctx.Err() != nil {
+				return
 			}
-			err = l.carryOut(ctx, &m, d)
+			step := loop.Step{Name: string(d.Step.Kind), Why: d.Why}
+			if err != nil {
+				yield(step, err)
+				return
+			}
+			l.o.Publish(m.reported, m.readAt, d)
+			if d.Step.Kind == role.Rest || d.Step.Kind == role.Wait {
+				step.Pause = l.idle(&m, d)
+			} else {
+				step.Run = func(ctx context.Context) error { return l.carryOut(ctx, &m, d) }
+				step.Done = func() { l.remember(&m, d) }
+			}
+			if !yield(step, nil) {
+				return
+			}
+			ahead = l.readAhead(ctx, &m, d)
 		}
-		if err != nil && ctx.Err() == nil {
-			return l.failed(d, err)
-		}
-		l.repeat, l.outdated, l.failure = 0, 0, ""
-		ahead = l.readAhead(ctx, &m, d)
 	}
-	l.o.Log.Info("the role does not come to rest; pausing")
-	return pace.LastWait
 }
 
 // live is a reading of the Cluster and the Lease from the API server.
@@ -181,100 +172,6 @@ func (l *Loop) live(ctx context.Context, ahead <-chan live) (*api.Cluster, error
 	return l.o.Watcher.Live(ctx)
 }
 
-// observe reads everything anew.
-func (l *Loop) observe(ctx context.Context) moment {
-	m := moment{readAt: l.o.Clock.Now(), cluster: l.o.Watcher.Cluster()}
-	m.intent = intentOf(m.cluster, l.o.Name)
-	// Who makes the data looks at the fence himself.
-	complete := l.o.Instance.Complete()
-	m.intent.Fenced = m.intent.Fenced && complete
-	f := role.Facts{Instance: l.o.Name, SemiSync: m.cluster != nil && m.cluster.SemiSyncEnabled()}
-	f.ShuttingDown, f.StepDownDue = l.o.Stopping.Facts()
-	// In this order: a server that went between the two looks is seen as neither running nor gone.
-	f.ServerGone = l.o.Instance.Gone()
-	st := l.o.Instance.State()
-	f.ServerHeld, f.ServerStarting = st.Held && complete, st.Server == protocol.ServerStarting
-	f.ServerKilled = l.killed.Track(st.Killed, l.o.Clock.Now()) >= lease.DefaultTimes().Killed()
-	runs := !f.ServerGone && l.o.Instance.Running()
-	if runs {
-		readCtx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
-		facts, err := l.o.Server.Read(readCtx)
-		cancel()
-		if err == nil {
-			f.ServerRunning, f.MySQL = true, facts
-		} else {
-			l.o.Log.V(1).Info("cannot read the server", "error", err.Error())
-		}
-	}
-	f.Closed = l.closedByOther(m.cluster, f.MySQL)
-	f.Lease = l.o.Keeper.Facts()
-	now := l.o.Clock.Now()
-	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
-	f.ServerStuck = l.silent.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
-		l.unclosed.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
-	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
-	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
-	f.LetGo = int64(now) < l.letGo.Load()
-	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
-	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
-	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent.Transition, now)
-	f.Misled = l.misled(ctx, &f, m.intent, now)
-	f.RetryDue = l.retryDue(f.MySQL, now)
-	l.retried.mark(f.MySQL)
-	if m.intent.CurrentPrimary == l.o.Name {
-		l.wasOne, l.primaryAt = true, now
-	}
-	f.LatelyPrimary = l.wasOne && now-l.primaryAt < pace.RoutesLag
-	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
-		l.refusal = nil
-	}
-	f.Refusal = l.refusal
-	f.Peers = l.answers(now)
-	m.facts = f
-	return m
-}
-
-// attempt is a change of primary, and when this process first saw it.
-type attempt struct {
-	id string
-	at time.Duration
-}
-
-// known takes the one that is under way, and returns for how long it has been known.
-func (a *attempt) known(t *role.Transition, now time.Duration) time.Duration {
-	if t == nil {
-		*a = attempt{}
-		return 0
-	}
-	if a.id != t.Attempt {
-		*a = attempt{id: t.Attempt, at: now}
-	}
-	return now - a.at
-}
-
-// retryDue starts the timer of a channel that has broken, and tells whether it has passed.
-func (l *Loop) retryDue(m *protocol.MySQL, now time.Duration) bool {
-	switch {
-	case m == nil || !m.Replication.Broken():
-		l.retryAt = 0
-		return false
-	case l.retryAt == 0:
-		l.retryAt = now + pace.RetryBroken
-	}
-	return now >= l.retryAt
-}
-
-// answers is what the peers last said, unless that is too old. Whether it was said under the lease is
-// judged by the acquisition that holds now.
-func (l *Loop) answers(now time.Duration) *role.Peers {
-	if l.peers == nil || now-l.asked > pace.AnswersLast {
-		l.peers = nil
-		return nil
-	}
-	acquired, holding := l.o.Keeper.AcquiredAt()
-	return &role.Peers{SinceLease: holding && l.asked >= acquired, Answers: l.peers.Answers, Silent: l.peers.Silent}
-}
-
 // decide asks for the step. Peers are asked, and the API server is, without reading the own facts again:
 // what the others say then is later than what this instance compares it with. ahead is a reading that has begun already; nil for none.
 func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.Decision, error) {
@@ -307,7 +204,7 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 // ask asks those that the next decision depends on.
 func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
 	names := whom(m.cluster, m.intent, l.o.Name)
-	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence)}
+	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
 	p.Silent = silent(names, p.Answers)
 	return p
 }
@@ -328,10 +225,9 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 		if d.ResumeRefused != "" && m.intent.PromotionUnreadable {
 			l.o.Log.Info(api.LogReassertRefused, "site", l.o.Name)
 		}
-		l.waitKey, l.waitSince, l.waitPause = key, now, pace.FirstWait
+		l.waitKey, l.waitSince, l.waitPause = key, now, wake.Backoff(pace.FirstWait, pace.LastWait)
 	}
-	pause := l.waitPause
-	l.waitPause = min(2*l.waitPause, pace.LastWait)
+	pause := l.waitPause.Step()
 	waited := now - l.waitSince
 	switch {
 	case d.Again > 0:
@@ -352,23 +248,6 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 func clientsWait(m *moment, name string) bool {
 	t := m.intent.Transition
 	return t != nil && (t.To == name && m.facts.Lease.Mine || t.Generation == m.intent.Generation && m.facts.TransitionKnown < time.Minute)
-}
-
-// failed says that a step failed, and returns when to try again.
-func (l *Loop) failed(d role.Decision, err error) time.Duration {
-	if errors.Is(err, errStale) {
-		l.repeat, l.outdated = 0, min(max(2*l.outdated, time.Millisecond), pace.LastRepeat)
-		l.o.Log.Info("deciding again", "step", string(d.Step.Kind), "reason", err.Error())
-		return l.outdated
-	}
-	l.repeat = min(max(2*l.repeat, pace.FirstRepeat), pace.LastRepeat)
-	// One that goes on is said once a minute.
-	now, failure := l.o.Clock.Now(), string(d.Step.Kind)+": "+err.Error()
-	if failure != l.failure || now-l.failureAt >= time.Minute {
-		l.o.Log.Error(err, "step failed", "step", string(d.Step.Kind), "why", d.Why)
-		l.failure, l.failureAt = failure, now
-	}
-	return l.repeat
 }
 
 // withoutDigits is a sentence without its figures.

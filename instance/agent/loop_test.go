@@ -11,6 +11,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -465,7 +466,7 @@ func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
 		w.server.mu.Lock()
 		delete(w.server.errs, "open writes")
 		w.server.mu.Unlock()
-		if err := w.loop.open(context.Background()); !errors.Is(err, errStale) {
+		if err := w.loop.open(context.Background()); !errors.Is(err, loop.ErrStale) {
 			t.Errorf("error %v", err)
 		}
 		time.Sleep(10 * time.Second)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -19,7 +20,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.SourceSemiSync:
 		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
 			// SetSemiSync may have granted a number since this was decided.
-			return fmt.Errorf("%w: commits are to wait for acknowledgements again", errStale)
+			return fmt.Errorf("%w: commits are to wait for acknowledgements again", loop.ErrStale)
 		}
 		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:
@@ -40,10 +41,10 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 	if want.WaitFor < 1 {
 		return fmt.Errorf("%w: waitFor must be at least 1", ErrRefused)
 	}
-	if err := l.step.Acquire(ctx, 1); err != nil {
+	if err := l.runner.Lock(ctx); err != nil {
 		return fmt.Errorf("waiting for the present step to end: %w", err)
 	}
-	defer l.step.Release(1)
+	defer l.runner.Unlock()
 	if !l.o.Instance.Running() {
 		return fmt.Errorf("%w: the server is not running", ErrRefused)
 	}

@@ -59,14 +59,14 @@ func TestASwitchOffThatWasOvertakenIsNotCarriedOut(t *testing.T) {
 		w.acknowledgedPrimary()
 		w.start()
 		w.wantSteps("semi-sync", "open writes")
-		if err := w.loop.step.Acquire(t.Context(), 1); err != nil { // as a request of the operator does
+		if err := w.loop.runner.Lock(t.Context()); err != nil { // as a request of the operator does
 			t.Fatal(err)
 		}
 		for _, enabled := range []bool{false, true} {
 			w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = enabled })
 			w.settle()
 		}
-		w.loop.step.Release(1)
+		w.loop.runner.Unlock()
 		w.wantWaitingFor(1)
 		w.wantSteps("semi-sync", "open writes")
 	})

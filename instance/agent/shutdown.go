@@ -132,12 +132,7 @@ func (s *Shutdown) orderedBefore(ctx context.Context, ordered chan<- struct{}) {
 			return
 		}
 		s.o.Log.V(1).Info("cannot ask whether the Pod is being stopped", "error", err.Error())
-		timer := time.NewTimer(pace.LastRepeat)
-		select {
-		case <-ctx.Done():
-		case <-timer.C:
-		}
-		timer.Stop()
+		wake.Sleep(ctx, pace.LastRepeat)
 	}
 }
 
@@ -268,8 +263,9 @@ func (s *Shutdown) awaitReplica(ctx context.Context, cluster *api.Cluster) {
 // missingElsewhere is how many transactions the replica lacks that lacks the fewest.
 func (s *Shutdown) missingElsewhere(ctx context.Context, cluster *api.Cluster, executed gtid.Set) uint64 {
 	least := uint64(math.MaxUint64)
-	for _, p := range peersOf(s.o.Peers.Ask(ctx, kube.OtherInstances(cluster, s.o.Name)), nil) {
-		least = min(least, executed.Minus(p.Held).Count())
+	timeline := intentOf(cluster, s.o.Name).Timeline
+	for _, p := range peersOf(s.o.Peers.Ask(ctx, kube.OtherInstances(cluster, s.o.Name)), nil, timeline) {
+		least = min(least, timeline.Resolve(executed).Minus(p.Held).Count())
 	}
 	return least
 }

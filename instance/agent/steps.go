@@ -8,6 +8,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/role"
@@ -16,38 +17,28 @@ import (
 // stopPrepareTimeout is for ending the connections to a server that is about to be stopped.
 const stopPrepareTimeout = 5 * time.Second
 
-// errStale tells that what was decided from is not so any more. Nothing was done that a later decision would not see.
-var errStale = errors.New("the state has changed meanwhile")
-
 // ErrRefused tells that this instance does not do what it was asked for; the message says why.
 var ErrRefused = errors.New("refused")
 
 // AwaitStep waits for the end of the step that is under way.
 func (l *Loop) AwaitStep(ctx context.Context) error {
-	if err := l.step.Acquire(ctx, 1); err != nil {
+	if err := l.runner.Lock(ctx); err != nil {
 		return fmt.Errorf("waiting for the present step of the role to end: %w", err)
 	}
-	l.step.Release(1)
+	l.runner.Unlock()
 	return nil
 }
 
 // carryOut does one step, within bounds, and says so in one line.
 func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
-	if err := l.step.Acquire(ctx, 1); err != nil {
-		return err
-	}
-	defer l.step.Release(1)
 	if m.facts.ServerRunning && !l.o.Instance.Running() {
-		return fmt.Errorf("%w: the server has ended, or is about to be stopped", errStale)
+		return fmt.Errorf("%w: the server has ended, or is about to be stopped", loop.ErrStale)
 	}
 	l.waitKey = ""
-	started := l.o.Clock.Now()
 	if err := l.do(ctx, m, d); err != nil {
 		l.peers = nil
 		return err
 	}
-	l.o.Log.Info(d.Why, "step", string(d.Step.Kind), "took", (l.o.Clock.Now() - started).Round(time.Millisecond).String())
-	l.remember(m, d)
 	return nil
 }
 
@@ -71,10 +62,10 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.StopReplica:
 		return s.StopReplica(ctx)
 	case role.StartReplica:
-		l.retried.begin(m.facts.MySQL)
+		l.retried.begin(m.reported)
 		return s.StartReplica(ctx)
 	case role.StartApplier:
-		l.retried.begin(m.facts.MySQL)
+		l.retried.begin(m.reported)
 		return s.StartReplicaSQL(ctx)
 	case role.ApplyAtOnce:
 		return s.ApplyAtOnce(ctx)
@@ -140,7 +131,7 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	err := l.demote(asked, s.Reads)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
-		return fmt.Errorf("%w: the change of primary was withdrawn", errStale)
+		return fmt.Errorf("%w: the change of primary was withdrawn", loop.ErrStale)
 	}
 	return err
 }
@@ -192,7 +183,7 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 	}
 	err = l.o.Server.Follow(ctx, source, *d.Step.Executed)
 	if errors.Is(err, mysql.ErrReceivedMore) {
-		return fmt.Errorf("%w: %w", errStale, err)
+		return fmt.Errorf("%w: %w", loop.ErrStale, err)
 	}
 	return err
 }
@@ -202,7 +193,7 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 func (l *Loop) open(ctx context.Context) error {
 	left := l.o.Keeper.Remaining()
 	if left <= pace.OpenTimeout {
-		return fmt.Errorf("%w: the primary lease is in force for %s only", errStale, left.Round(time.Millisecond))
+		return fmt.Errorf("%w: the primary lease is in force for %s only", loop.ErrStale, left.Round(time.Millisecond))
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.OpenTimeout)
 	defer cancel()

@@ -9,6 +9,8 @@ type Due struct {
 	// Fence is a fence to begin now; Why is its reason. Kill is a server to kill now.
 	Fence, Kill bool
 	Why         string
+	// Missed reports that the fence is due because the renewal deadline has passed, not because the lease was lost.
+	Missed bool
 	// Next is when something else becomes due, if nothing happens before; Never when nothing will.
 	Next time.Duration
 }
@@ -39,7 +41,7 @@ func (s State) Due(now time.Duration) Due {
 	}
 	at(s.Confirmed()+s.times.Fence, &d.Fence)
 	if d.Fence {
-		d.Why = MissedDeadline
+		d.Why, d.Missed = MissedDeadline, true
 		return d
 	}
 	at(s.VouchAt(), &d.Vouch)

@@ -22,19 +22,15 @@ import (
 	"cnmsql.co/operator/instance/internal/accounts"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/heartbeat"
-	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/internal/settings"
-	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
-	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/instance/server"
 	"cnmsql.co/operator/instance/watchdog"
 )
@@ -42,6 +38,7 @@ import (
 // manager is all parts of one running instance manager.
 type manager struct {
 	Config
+	async
 	// boot identifies this process.
 	boot         string
 	log          logr.Logger
@@ -53,15 +50,10 @@ type manager struct {
 	configurer   *configurer
 	settings     *settings.Watcher
 	data         *data
-	keeper       *holder.Holder
 	watcher      *kube.Watcher
 	certificates *certs.Reloader
-	loop         *agent.Loop
-	heartbeat    *heartbeat.Heartbeat
 	events       *scheduler.Scheduler
 	reporter     *report.Reporter
-	shutdown     *agent.Shutdown
-	watchdog     *watchdog.Guard // nil for none
 	archiving    *archiving
 	archiver     *archiverProcess
 	purger       *purger
@@ -69,6 +61,8 @@ type manager struct {
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
 	abandoned context.Context //nolint:containedctx // ends provisioning
+	abandon   context.CancelFunc
+	stopping  agent.Stopping
 }
 
 // Run is the instance manager, until a signal has ended it and the server is gone. The API server is reached
@@ -98,7 +92,7 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 
 // assemble makes the parts and ties them together. Nothing runs yet.
 func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.Guard, log logr.Logger) *manager {
-	m := &manager{Config: c, boot: uuid.NewString(), log: log, reaper: reaper, watchdog: guard}
+	m := &manager{Config: c, boot: uuid.NewString(), log: log, reaper: reaper}
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
 	m.configurer = &configurer{Config: c, reaper: reaper, cluster: cluster, changed: func() { m.reporter.Wake() }, log: log}
@@ -114,11 +108,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
 	m.settings = m.newSettingsWatcher()
-	wake := func() {
-		m.reporter.Wake()
-		m.loop.Wake()
-	}
-	m.instance = agent.NewInstance(m.supervisor, wake)
+	m.instance = agent.NewInstance(m.supervisor, m.wake)
 	m.certificates = certs.New(certs.Options{
 		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.Paths.trusted(""),
 		Reload: m.reloadTLS, Changed: func() { m.reporter.Wake() }, Log: log.WithName("certificates"),
@@ -126,52 +116,33 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	others := peers.New(m.certificates, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
-	var deadMansSwitch holder.Switch
-	if guard != nil {
-		deadMansSwitch = guard
-	}
-	m.keeper = holder.New(holder.Options{
-		API: client, Clock: clock.Boot{}, Instance: c.Instance, Holder: api.LeaseHolder(c.Instance, c.PodUID), Boot: m.boot,
-		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: others,
-		View:     func() lease.View { return holder.ViewOf(cluster(), c.Instance) },
-		Attached: m.attached, Switch: deadMansSwitch, Changed: wake, Log: log.WithName("lease"),
-	})
-	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.keeper, func() {
-		wake()
+	m.assembleLease(client, others, guard)
+	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, func() {
+		m.wake()
 		m.configurer.retryOn(m.instance)
 	}, log.WithName("watcher"))
 	m.assembleArchiving(client, others)
-	stopping := &agent.Stopping{}
-	m.reporter = report.New(report.Options{
+	m.reporter = report.New(m.withAsyncState(report.Options{
 		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
-		Server: m.instance, Stopping: stopping.Requested, Reader: m.server, Acknowledgements: m.server.Acknowledgements, Watcher: m.watcher, Lease: m.keeper.Report, Clock: clock.Boot{},
-		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Heartbeat: func() *protocol.Heartbeat { return m.heartbeat.State() },
-		Certificates: m.certificates.InUse, LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report,
-		Settings: m.settings.Report, Reasserts: func() int64 { return m.loop.Reasserts() }, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
-	})
-	m.heartbeat = heartbeat.New(heartbeat.Options{
-		Server: m.server, Cluster: cluster, Report: m.reporter.Report, Clock: clock.Boot{}, Log: log.WithName("heartbeat"),
-	})
+		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.server, Watcher: m.watcher, Clock: clock.Boot{},
+		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
+		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
+		Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
+	}))
 	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
-	m.loop = agent.NewLoop(agent.LoopOptions{
-		Name: c.Instance, Instance: m.instance, Server: m.server, Watcher: m.watcher, Keeper: m.keeper, Peers: others,
-		API: client, Clock: clock.Boot{}, Stopping: stopping, Source: m.data.source, Publish: m.publish, NoRoom: m.reporter.NoRoom, Log: log.WithName("role"),
-	})
-	abandoned, abandon := context.WithCancel(context.Background())
-	m.abandoned = abandoned
-	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{
-		Name: c.Instance, Stopping: stopping, Instance: m.instance, Reader: m.server, Keeper: m.keeper, Watcher: m.watcher,
-		Ordered: func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, c.Instance, c.PodUID) },
-		NoRoom:  m.reporter.NoRoom, Grace: c.Grace, Peers: others, Wake: wake, Abandon: abandon, AwaitStep: m.loop.AwaitStep, Disconnect: m.disconnect, Log: log.WithName("shutdown"),
-	})
+	m.abandoned, m.abandon = context.WithCancel(context.Background())
+	m.assembleRole(client, others)
 	return m
 }
 
-// publish takes a decision of the role loop with the facts it was made from.
-func (m *manager) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
-	m.reporter.Publish(facts, readAt, d)
-	m.heartbeat.Wake()
-	m.events.Wake()
+// wake makes the reporter and the role loop check for changes now.
+func (m *manager) wake() {
+	m.reporter.Wake()
+	m.loop.Wake()
+}
+
+func (m *manager) probes() *server.Probes {
+	return &server.Probes{Present: m.reporter, Fenced: m.selfFencedFor, Readiness: m.asyncReadiness}
 }
 
 // answers waits until the server does.
@@ -217,10 +188,9 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		}
 		return m.control(ctx).Run(ctx)
 	})
-	for _, part := range []func(context.Context) error{
-		m.watch, m.keeper.Run, m.watcher.Run, m.reporter.Run, m.loop.Run, m.heartbeat.Run, m.events.Run, m.certificates.Run,
-		m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
-	} {
+	for _, part := range append(m.asyncParts(),
+		m.watcher.Run, m.reporter.Run, m.events.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
+	) {
 		group.Go(func() error { return part(ctx) })
 	}
 	provisioned := make(chan struct{})
@@ -284,28 +254,6 @@ func (m *manager) provision(ctx context.Context) {
 	m.instance.Provisioned()
 }
 
-// probes go by the Cluster as last seen: what it said stands through an outage of the API server.
-func (m *manager) probes() *server.Probes {
-	return &server.Probes{
-		Present: m.reporter,
-		Fenced: func() time.Duration {
-			return m.keeper.State().FencedFor
-		},
-		Primary: func() string {
-			if c := m.watcher.Cluster(); c != nil {
-				return c.Status.CurrentPrimary
-			}
-			return ""
-		},
-		MaxLag: func() time.Duration {
-			if c := m.watcher.Cluster(); c != nil {
-				return c.MaxReadyLag()
-			}
-			return 0
-		},
-	}
-}
-
 func (m *manager) metrics() *server.Listener {
 	mysqld := exporter.New(exporter.Options{
 		Server: m.server, Heartbeat: func() bool { return m.heartbeat.State() != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
@@ -330,7 +278,7 @@ func (m *manager) configured() any {
 
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
-		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.keeper, Refused: agent.ErrRefused, Done: ctx.Done(),
+		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
 		Binlogs: m.archiving,
 	}
 	l := m.listener(api.PortControl, c.Handler())

@@ -23,7 +23,7 @@ func newWatchdog(c Config, reaper *mysqld.Reaper, log logr.Logger) (*watchdog.Gu
 
 // mayOpen says why the server must not be opened for writes now.
 func (m *manager) mayOpen() error {
-	if m.keeper.Remaining() <= 0 {
+	if m.holder.Remaining() <= 0 {
 		return errors.New("the primary lease is not in force")
 	}
 	if m.watchdog != nil {

@@ -68,7 +68,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 		}
 		s.o.Log.Error(err, "starting the server")
 		s.forget()
-		s.ended(protocol.NotStarted+err.Error(), 0, true)
+		s.ended(protocol.NotStarted+err.Error(), 0, 0, true)
 		s.failedToStart()
 		return 0, false
 	}
@@ -98,7 +98,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 	everAnswered := <-answered
 	again = again || exit.Code == exitRestart && everAnswered
 	intended := again || ctx.Err() != nil || isClosed(held)
-	s.ended(exit.String(), ran, !intended)
+	s.ended(exit.String(), int(exit.Signal), ran, !intended)
 	p.output.drain()
 	switch {
 	case intended:
@@ -203,11 +203,11 @@ func (s *Supervisor) stopProcess(by context.Context, p *Process) {
 }
 
 // ended tells of an end at once; the last lines of the log may still be on their way.
-func (s *Supervisor) ended(how string, ran time.Duration, unintended bool) {
+func (s *Supervisor) ended(how string, signal int, ran time.Duration, unintended bool) {
 	s.update(func(st *State) {
 		s.process = nil
 		st.Pid = 0
-		st.LastExit = how
+		st.LastExit, st.LastSignal = how, signal
 		st.Server = protocol.ServerDown
 		if st.Held {
 			st.Server = protocol.ServerFenced

@@ -59,6 +59,8 @@ type State struct {
 	Held bool
 	// LastExit is how the server last ended, or why it could not be started.
 	LastExit string
+	// LastSignal is the number of the signal that last killed the server; 0 if it exited by itself.
+	LastSignal int
 	// LastError is the first error line of the last server that did not start; without one, the last error line of the
 	// present server, or of one that ended unintended before it. What was logged before a server answered, or was ended on
 	// purpose, did not keep it from that and is forgotten.

@@ -180,6 +180,9 @@ type Server struct {
 	// answer or was ended on purpose.
 	LastExit  string `json:"lastExit,omitempty"`
 	LastError string `json:"lastError,omitempty"`
+	// LastSignal is the number of the signal that last killed the server. It is 0 if the server exited by itself, and
+	// in the reports of older managers.
+	LastSignal int `json:"lastSignal,omitempty"`
 	// LoginRefused reports whether a server that starts answers, and does not let its manager in: the password in the Secret is
 	// another than the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`
@@ -312,10 +315,7 @@ func (m *MySQL) Held() gtid.Set {
 // Strays are the transactions that a server which cannot be written to has made itself. They stay the same unless somebody
 // writes there in spite of that.
 func (m *MySQL) Strays() gtid.Set {
-	if m == nil || m.Writable() {
-		return gtid.Set{}
-	}
-	return m.Executed.BySource(m.ServerUUID)
+	return m.StraysIn(gtid.Timeline{})
 }
 
 // Steady is the facts without what changes while nothing happens.
@@ -370,8 +370,7 @@ func (m *MySQL) ReceivedFrom(serverUUID string) gtid.Set {
 // what this server received from it, whoever is the author. Who replays a binary log through the primary keeps the
 // numbers that are in it.
 func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
-	held := m.Held()
-	return held.Minus(executed).Minus(held.BySource(serverUUID)).Minus(m.ReceivedFrom(serverUUID))
+	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
 }
 
 // SemiSync is the running server's semi-synchronous replication.

@@ -222,6 +222,8 @@ type Intent struct {
 	// AcksBeginWith is how many replicas must be able to acknowledge before the commits of a primary that takes writes
 	// begin to wait for them; 0 once they have waited, from when on they always do.
 	AcksBeginWith int
+	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.
+	Timeline gtid.Timeline `json:"-"`
 	// RelayLogChosen tells that the user has chosen when a relay log is written to disk.
 	RelayLogChosen bool
 }

@@ -69,7 +69,7 @@ func MayMislead(f Facts, i Intent) bool {
 		return false
 	}
 	follows := m.Replication != nil && m.Replication.IORunning && protocol.HostInstance(m.Replication.SourceHost) == i.CurrentPrimary
-	return follows && !m.Executed.BySource(m.ServerUUID).IsEmpty()
+	return follows && !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty()
 }
 
 // notLoaded says why a side of semi-synchronous replication cannot be switched on, and what helps.
@@ -150,7 +150,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	case p.Generation != i.Generation:
 		return wait(Replica, i.CurrentPrimary+" speaks of another generation")
 	}
-	if errant := m.Errant(p.Executed, p.ServerUUID); !errant.IsEmpty() {
+	if errant := m.ErrantIn(i.Timeline, p.Executed, p.ServerUUID); !errant.IsEmpty() {
 		d := wait(Replica, fmt.Sprintf("holds %s that %s does not, and stays out until it is re-initialised: %s", transactions(errant), i.CurrentPrimary, errant))
 		d.Errant = errant
 		return d
@@ -179,7 +179,7 @@ func stayOut(f Facts, i Intent) Decision {
 	p, answered := f.Peers.find(i.CurrentPrimary)
 	d := wait(Replica, "diverged from the primary: it stays out until it is re-initialised")
 	if answered {
-		d.Errant = f.MySQL.Errant(p.Executed, p.ServerUUID)
+		d.Errant = f.MySQL.ErrantIn(i.Timeline, p.Executed, p.ServerUUID)
 	}
 	return d
 }

@@ -34,7 +34,7 @@ func resume(f Facts, i Intent) Decision {
 	for _, p := range f.Peers.Answers {
 		// Its own numbers would be given out a second time, and whoever has the first ones would skip the second. What else it
 		// sent, and lost, would be errant from now on where it is, and nobody would see that: see protocol.MySQL.Errant.
-		if lost := p.Held.BySource(m.ServerUUID).Union(p.sentBy(m.ServerUUID)).Minus(m.Executed); !lost.IsEmpty() {
+		if lost := i.Timeline.BySource(p.Held, m.ServerUUID).Union(p.sentBy(m.ServerUUID)).Minus(m.Executed); !lost.IsEmpty() {
 			return refuseResume(f, fmt.Sprintf("%s holds %s that this server had and lost: %s", p.Instance, transactions(lost), lost))
 		}
 	}

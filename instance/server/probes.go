@@ -8,14 +8,10 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/role"
 )
 
 // fencedTooLong is when a fenced former holder's container is restarted.
 const fencedTooLong = 30 * time.Second
-
-// factsTooOld is when a report's facts say nothing about now.
-const factsTooOld = 10 * time.Second
 
 // Present is what the probes and metrics look at: reports without asking the server anew.
 type Present interface {
@@ -27,6 +23,9 @@ type Probes struct {
 	Present Present
 	// Fenced is for how long the server has been fenced, negative when it is not.
 	Fenced func() time.Duration
+	// Readiness returns why the instance is not ready, or "" if it is. Each replication mode has its own. If it is
+	// nil, Ready is called with Primary and MaxLag.
+	Readiness func(protocol.Report) string
 	// Primary is the instance that a replica should follow; empty when there is none.
 	Primary func() string
 	// MaxLag is how far behind a replica may be and be ready; 0 for however far.
@@ -41,9 +40,17 @@ func (p *Probes) Handler() http.Handler {
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { say(w, p.Alive()) })
 	mux.HandleFunc("GET /startupz", func(w http.ResponseWriter, _ *http.Request) { say(w, p.Started()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		say(w, Ready(p.Present.Report(), p.Primary(), p.MaxLag(), time.Now()))
+		say(w, p.ready())
 	})
 	return mux
+}
+
+func (p *Probes) ready() string {
+	r := p.Present.Report()
+	if p.Readiness != nil {
+		return p.Readiness(r)
+	}
+	return Ready(r, p.Primary(), p.MaxLag(), time.Now())
 }
 
 // Alive says why the container is to be restarted; empty when it is not.
@@ -68,66 +75,6 @@ func (p *Probes) Started() string {
 		return ""
 	}
 	return state(r)
-}
-
-// Ready says why an instance is not ready; empty when it is.
-func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Time) string {
-	m := r.MySQL
-	switch {
-	case r.Server.State != protocol.ServerRunning || m == nil:
-		return state(r)
-	case now.Sub(r.ReadAt) > factsTooOld:
-		return "the server has not answered for " + now.Sub(r.ReadAt).Round(time.Second).String()
-	case r.Role.Name == role.Primary || r.Instance == primary:
-		if !m.Writable() {
-			return "the primary is not writable: " + r.Role.Doing
-		}
-		return admits(r)
-	case m.Writable():
-		return "writable without being the primary"
-	}
-	if why := replicaReady(m.Replication, primary); why != "" {
-		return why
-	}
-	if why := tooFarBehind(&r, maxLag); why != "" {
-		return why
-	}
-	return admits(r)
-}
-
-// tooFarBehind says that a replica is not to be read from yet. One whose lag is not known may be hours behind.
-func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
-	switch lag, known := r.Lag(); {
-	case maxLag <= 0:
-		return ""
-	case !known:
-		return fmt.Sprintf("the replication lag is not known: no heartbeat of the primary was read yet, and maxReadyLag is %s", maxLag)
-	case lag > maxLag:
-		return fmt.Sprintf("replication lag %s exceeds maxReadyLag %s", lag.Round(time.Second), maxLag)
-	}
-	return ""
-}
-
-// admits says why clients cannot connect to a server that is as it should be otherwise.
-func admits(r protocol.Report) string {
-	if r.MySQL.Offline {
-		return "clients are not let in yet: " + r.Role.Doing
-	}
-	return ""
-}
-
-func replicaReady(r *protocol.Replication, primary string) string {
-	switch {
-	case r == nil:
-		return "not replicating"
-	case protocol.HostInstance(r.SourceHost) != primary:
-		return fmt.Sprintf("replicates from %q, not from the primary %q", protocol.HostInstance(r.SourceHost), primary)
-	case !r.SQLRunning:
-		return "the applier does not run: " + r.SQLError
-	case !r.IORunning:
-		return "the receiver does not run: " + r.IOError
-	}
-	return ""
 }
 
 // state says what the server does instead of running.

@@ -84,13 +84,7 @@ func (h *Heartbeat) State() *protocol.Heartbeat {
 // Run goes on until ctx ends.
 func (h *Heartbeat) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		timer := time.NewTimer(h.beat(ctx))
-		select {
-		case <-ctx.Done():
-		case <-h.wake:
-		case <-timer.C:
-		}
-		timer.Stop()
+		h.wake.Wait(ctx, h.beat(ctx))
 	}
 	h.running.Wait()
 	return nil

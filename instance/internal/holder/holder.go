@@ -40,6 +40,8 @@ type Options struct {
 	Attached func(ctx context.Context) ([]string, error)
 	// Switch is told until when the server may be writable; nil when nobody is to be told.
 	Switch Switch
+	// Timeline interprets the GTID set of a handoff.
+	Timeline gtid.Timeline
 	// Changed is called after each change of the state, without locks.
 	Changed func()
 	Log     logr.Logger
@@ -129,7 +131,7 @@ func (k *Holder) Facts() role.LeaseFacts {
 	f.PromisedTo, _ = k.state.Promised(now)
 	f.Unwatched = k.o.Switch != nil && !k.o.Switch.Trusted()
 	if text, ok := k.seen.Annotations[api.AnnotationHandoffGTID]; ok {
-		if set, err := gtid.Parse(text); err == nil {
+		if set, err := k.o.Timeline.Parse(text); err == nil {
 			f.Handoff = &set
 		}
 	}

@@ -101,7 +101,7 @@ func (k *Holder) guard(ctx context.Context) {
 			continue
 		case d.Fence:
 			end()
-			confirmed, end = k.fence(ctx, d.Why, &tries)
+			confirmed, end = k.fence(ctx, d, &tries)
 			continue
 		}
 		var tick <-chan time.Time
@@ -127,18 +127,18 @@ func (k *Holder) harmless() {
 
 // fence begins to make the server read-only. The channel is closed when that is confirmed; the function gives
 // it up.
-func (k *Holder) fence(ctx context.Context, why string, tries *sync.WaitGroup) (<-chan struct{}, func()) {
+func (k *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup) (<-chan struct{}, func()) {
 	k.with(func(s lease.State, now time.Duration) lease.State {
 		k.fences++
 		return s.FenceBegun(now)
 	})
-	k.log.Info("fencing the server", "reason", why)
+	k.log.Info("fencing the server", "reason", due.Why)
 	k.o.Changed()
 	ctx, cancel := context.WithCancel(ctx)
 	confirmed := make(chan struct{})
 	// While the role has not moved, reads are better than nothing. Once it has, whoever came back would keep a session with a
 	// server that takes no writes.
-	admit := why == lease.MissedDeadline
+	admit := due.Missed
 	tries.Go(func() {
 		for ctx.Err() == nil {
 			if k.o.Fencer.Gone() || k.o.Fencer.Demote(ctx, pace.FenceDrain, admit) == nil {

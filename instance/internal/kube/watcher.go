@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -130,7 +129,10 @@ func (w *Watcher) Accept(cluster *api.Cluster, asked time.Duration) *api.Cluster
 
 // follow keeps one watch open. Each begins with the present object, so nothing is missed between two.
 func (w *Watcher) follow(ctx context.Context, what string, open func(context.Context) (watch.Interface, error)) {
-	pause, failing := firstRewatch, false
+	// Each pause is between half and one and a half times its nominal length, to spread the load.
+	first := wake.Backoff(firstRewatch/2, lastRewatch/2)
+	first.Jitter = 2
+	backoff, failing := first, false
 	for ctx.Err() == nil {
 		started := w.clock.Now()
 		err := w.watchOnce(ctx, open)
@@ -139,13 +141,12 @@ func (w *Watcher) follow(ctx context.Context, what string, open func(context.Con
 		}
 		switch {
 		case w.clock.Now()-started > lastRewatch:
-			pause, failing = firstRewatch, false
+			backoff, failing = first, false
 		case err != nil && !failing:
 			w.log.Info("cannot watch; going on with what was last seen", "kind", what, "error", err.Error())
 			failing = true
 		}
-		wake.Sleep(ctx, pause/2+rand.N(pause)) //nolint:gosec // spreading load needs no secrecy
-		pause = min(2*pause, lastRewatch)
+		wake.Sleep(ctx, backoff.Step())
 	}
 }
 

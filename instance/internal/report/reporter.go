@@ -159,14 +159,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		r.refresh(ctx)
-		wait := r.tell()
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-		case <-r.wake:
-		case <-timer.C:
-		}
-		timer.Stop()
+		r.wake.Wait(ctx, r.tell())
 	}
 	group.Wait()
 	return nil
@@ -324,7 +317,7 @@ func serverOf(st mysqld.State, version string) protocol.Server {
 	return protocol.Server{
 		State: st.Server, Since: st.Since, Version: version,
 		Restarts: st.Restarts, EndsInARow: st.InARow, FailedStarts: st.FailedStarts,
-		LastExit: st.LastExit, LastError: st.LastError,
+		LastExit: st.LastExit, LastSignal: st.LastSignal, LastError: st.LastError,
 	}
 }
 

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"time"
 
 	"github.com/go-logr/logr"
 
@@ -32,15 +31,15 @@ func (e *Scheduler) Wake() { e.wake.Set() }
 
 // Run goes on until ctx ends. Nobody waits for it, and it may wait for acknowledgements: who closes the server ends that.
 func (e *Scheduler) Run(ctx context.Context) error {
-	var pause time.Duration // after a failure; 0 when there was none
-	told := false
+	first := wake.Backoff(pace.FirstRepeat, pace.LastRepeat)
+	backoff, logged := first, false
 	for ctx.Err() == nil {
 		var err error
 		if report.WritablePrimary(e.current()) {
 			err = e.keep(ctx)
 		}
 		if err == nil {
-			pause, told = 0, false
+			backoff, logged = first, false
 			select {
 			case <-ctx.Done():
 			case <-e.wake:
@@ -48,11 +47,11 @@ func (e *Scheduler) Run(ctx context.Context) error {
 			continue
 		}
 		// What passes by itself is not told: after a promotion replicas have yet to come, and a step-down ends what is under way.
-		pause = min(max(2*pause, pace.FirstRepeat), pace.LastRepeat)
-		if pause == pace.LastRepeat && !told {
+		pause := backoff.Step()
+		if pause == pace.LastRepeat && !logged {
 			e.log.Error(err, "cannot keep the scheduled events as they were on the former primary; trying on. "+
 				"One that is to run now can be enabled by hand: ALTER EVENT ... ENABLE")
-			told = true
+			logged = true
 		}
 		wake.Sleep(ctx, pause)
 	}

@@ -2,7 +2,10 @@ package wake
 
 import (
 	"context"
+	"math"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // Signal wakes one waiting goroutine. Signals that nobody has waited for yet are one.
@@ -27,4 +30,20 @@ func Sleep(ctx context.Context, d time.Duration) {
 	case <-ctx.Done():
 	case <-t.C:
 	}
+}
+
+// Wait blocks until the signal is set, d has passed or ctx is done.
+func (s Signal) Wait(ctx context.Context, d time.Duration) {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-s:
+	case <-t.C:
+	}
+}
+
+// Backoff returns pauses that start at first and double up to limit.
+func Backoff(first, limit time.Duration) wait.Backoff {
+	return wait.Backoff{Duration: first, Factor: 2, Cap: limit, Steps: math.MaxInt32}
 }

@@ -1,0 +1,105 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
+)
+
+// observe reads everything anew.
+func (l *Loop) observe(ctx context.Context) moment {
+	m := moment{readAt: l.o.Clock.Now(), cluster: l.o.Watcher.Cluster()}
+	m.intent = intentOf(m.cluster, l.o.Name)
+	// Who makes the data looks at the fence himself.
+	complete := l.o.Instance.Complete()
+	m.intent.Fenced = m.intent.Fenced && complete
+	f := role.Facts{Instance: l.o.Name, SemiSync: m.cluster != nil && m.cluster.SemiSyncEnabled()}
+	f.ShuttingDown, f.StepDownDue = l.o.Stopping.Facts()
+	// In this order: a server that went between the two looks is seen as neither running nor gone.
+	f.ServerGone = l.o.Instance.Gone()
+	st := l.o.Instance.State()
+	f.ServerHeld, f.ServerStarting = st.Held && complete, st.Server == protocol.ServerStarting
+	f.ServerKilled = l.killed.Track(st.Killed, l.o.Clock.Now()) >= lease.DefaultTimes().Killed()
+	runs := !f.ServerGone && l.o.Instance.Running()
+	if runs {
+		readCtx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
+		facts, err := l.o.Server.Read(readCtx)
+		cancel()
+		if err == nil {
+			l.retried.mark(facts)
+			f.ServerRunning, f.MySQL, m.reported = true, facts.Resolved(m.intent.Timeline), facts
+		} else {
+			l.o.Log.V(1).Info("cannot read the server", "error", err.Error())
+		}
+	}
+	f.Closed = l.closedByOther(m.cluster, f.MySQL)
+	f.Lease = l.o.Keeper.Facts()
+	now := l.o.Clock.Now()
+	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
+	f.ServerStuck = l.silent.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
+		l.unclosed.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
+	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
+	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
+	f.LetGo = int64(now) < l.letGo.Load()
+	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
+	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
+	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent.Transition, now)
+	f.Misled = l.misled(ctx, &f, m.intent, now)
+	f.RetryDue = l.retryDue(f.MySQL, now)
+	if m.intent.CurrentPrimary == l.o.Name {
+		l.wasOne, l.primaryAt = true, now
+	}
+	f.LatelyPrimary = l.wasOne && now-l.primaryAt < pace.RoutesLag
+	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
+		l.refusal = nil
+	}
+	f.Refusal = l.refusal
+	f.Peers = l.answers(now)
+	m.facts = f
+	return m
+}
+
+// attempt is a change of primary, and when this process first saw it.
+type attempt struct {
+	id string
+	at time.Duration
+}
+
+// known takes the one that is under way, and returns for how long it has been known.
+func (a *attempt) known(t *role.Transition, now time.Duration) time.Duration {
+	if t == nil {
+		*a = attempt{}
+		return 0
+	}
+	if a.id != t.Attempt {
+		*a = attempt{id: t.Attempt, at: now}
+	}
+	return now - a.at
+}
+
+// retryDue starts the timer of a channel that has broken, and tells whether it has passed.
+func (l *Loop) retryDue(m *protocol.MySQL, now time.Duration) bool {
+	switch {
+	case m == nil || !m.Replication.Broken():
+		l.retryAt = 0
+		return false
+	case l.retryAt == 0:
+		l.retryAt = now + pace.RetryBroken
+	}
+	return now >= l.retryAt
+}
+
+// answers is what the peers last said, unless that is too old. Whether it was said under the lease is
+// judged by the acquisition that holds now.
+func (l *Loop) answers(now time.Duration) *role.Peers {
+	if l.peers == nil || now-l.asked > pace.AnswersLast {
+		l.peers = nil
+		return nil
+	}
+	acquired, holding := l.o.Keeper.AcquiredAt()
+	return &role.Peers{SinceLease: holding && l.asked >= acquired, Answers: l.peers.Answers, Silent: l.peers.Silent}
+}

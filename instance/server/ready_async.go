@@ -1,0 +1,72 @@
+package server
+
+import (
+	"fmt"
+	"time"
+
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
+)
+
+// factsTooOld is when a report's facts say nothing about now.
+const factsTooOld = 10 * time.Second
+
+// Ready says why an instance is not ready; empty when it is.
+func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Time) string {
+	m := r.MySQL
+	switch {
+	case r.Server.State != protocol.ServerRunning || m == nil:
+		return state(r)
+	case now.Sub(r.ReadAt) > factsTooOld:
+		return "the server has not answered for " + now.Sub(r.ReadAt).Round(time.Second).String()
+	case r.Role.Name == role.Primary || r.Instance == primary:
+		if !m.Writable() {
+			return "the primary is not writable: " + r.Role.Doing
+		}
+		return admits(r)
+	case m.Writable():
+		return "writable without being the primary"
+	}
+	if why := replicaReady(m.Replication, primary); why != "" {
+		return why
+	}
+	if why := tooFarBehind(&r, maxLag); why != "" {
+		return why
+	}
+	return admits(r)
+}
+
+// tooFarBehind says that a replica is not to be read from yet. One whose lag is not known may be hours behind.
+func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
+	switch lag, known := r.Lag(); {
+	case maxLag <= 0:
+		return ""
+	case !known:
+		return fmt.Sprintf("the replication lag is not known: no heartbeat of the primary was read yet, and maxReadyLag is %s", maxLag)
+	case lag > maxLag:
+		return fmt.Sprintf("replication lag %s exceeds maxReadyLag %s", lag.Round(time.Second), maxLag)
+	}
+	return ""
+}
+
+// admits says why clients cannot connect to a server that is as it should be otherwise.
+func admits(r protocol.Report) string {
+	if r.MySQL.Offline {
+		return "clients are not let in yet: " + r.Role.Doing
+	}
+	return ""
+}
+
+func replicaReady(r *protocol.Replication, primary string) string {
+	switch {
+	case r == nil:
+		return "not replicating"
+	case protocol.HostInstance(r.SourceHost) != primary:
+		return fmt.Sprintf("replicates from %q, not from the primary %q", protocol.HostInstance(r.SourceHost), primary)
+	case !r.SQLRunning:
+		return "the applier does not run: " + r.SQLError
+	case !r.IORunning:
+		return "the receiver does not run: " + r.IOError
+	}
+	return ""
+}
