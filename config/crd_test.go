@@ -150,18 +150,18 @@ func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
 		{"the default flavor instead of another", []string{`{spec: {flavor: mariadb}}`}, nil, "spec", "flavor is immutable"},
 		{"another mode", []string{`{spec: {replication: {mode: async}}}`}, []string{`{spec: {replication: {mode: groupReplication}}}`}, "spec", "replication.mode is immutable"},
 		{"another mode than the default", nil, []string{`{spec: {replication: {mode: groupReplication}}}`}, "spec", "replication.mode is immutable"},
-		{"another database", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {database: other}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"no database of its own any more", []string{established, `{spec: {bootstrap: {initdb: {database: other}}}}`}, []string{established}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"another owner", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {owner: me}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"another Secret of the owner", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {secret: {name: mine}}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"other statements", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {postInitSQL: [SELECT 1]}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"another character set", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {characterSet: latin1}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
-		{"another collation", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {collation: utf8mb4_bin}}}}`}, "spec.bootstrap", "was used when the Cluster was made"},
+		{"another database", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {database: other}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"no database of its own any more", []string{established, `{spec: {bootstrap: {initdb: {database: other}}}}`}, []string{established}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"another owner", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {owner: me}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"another Secret of the owner", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {secret: {name: mine}}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"other statements", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {postInitSQL: [SELECT 1]}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"another character set", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {characterSet: latin1}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
+		{"another collation", []string{established}, []string{established, `{spec: {bootstrap: {initdb: {collation: utf8mb4_bin}}}}`}, "spec.bootstrap", "immutable once the Cluster is initialized"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			errs := c.update(t.Context(), manifest(t, tc.before...), manifest(t, tc.after...))
 			for _, err := range errs {
-				if err.Field == tc.field && strings.Contains(err.Detail, tc.says) && strings.Contains(err.Detail, "set it back") {
+				if err.Field == tc.field && strings.Contains(err.Detail, tc.says) && strings.Contains(err.Detail, "revert the change") {
 					return
 				}
 			}
@@ -284,7 +284,7 @@ func TestTheCRDRefusesWhatCannotBeCarriedOut(t *testing.T) {
 		`{podSecurityContext: {runAsUser: 0}}`:                                                     "spec.podSecurityContext.runAsUser",
 		`{securityContext: {runAsUser: 0}}`:                                                        "spec.securityContext.runAsUser",
 		`{podSecurityContext: {runAsUser: 0}, securityContext: {runAsUser: 999}}`:                  "",
-		`{envFrom: [{}]}`: "either a ConfigMap",
+		`{envFrom: [{}]}`: "either configMapRef or secretRef",
 		`{envFrom: [{configMapRef: {name: a}}, {secretRef: {name: a}}]}`:       "",
 		`{smartShutdownTimeout: 1800}`:                                         "spec.smartShutdownTimeout",
 		`{smartShutdownTimeout: 59, maxStopDelay: 60}`:                         "",
@@ -295,9 +295,9 @@ func TestTheCRDRefusesWhatCannotBeCarriedOut(t *testing.T) {
 		`{managed: {services: {additional: [{name: ro, selectorType: rw}]}}}`:  "choose another name",
 		`{managed: {services: {additional: [{name: "2", selectorType: rw}]}}}`: "additional[0].name",
 		`{managed: {services: {additional: [{name: a, selectorType: all}]}}}`:  "additional[0].selectorType",
-		`{managed: {services: {template: {spec: {type: ExternalName}}}}}`:      "use ExternalName for an additional Service",
+		`{managed: {services: {template: {spec: {type: ExternalName}}}}}`:      "use ExternalName only for an additional Service",
 		`{managed: {services: {template: {spec: {type: LoadBalancer}}}}}`:      "",
-		`{managed: {services: {template: {spec: {healthCheckNodePort: 1}}}}}`:  "set it for an additional Service",
+		`{managed: {services: {template: {spec: {healthCheckNodePort: 1}}}}}`:  "set it on an additional Service",
 	} {
 		errs := c.update(t.Context(), nil, manifest(t, `{spec: `+manifested+`}`))
 		switch {

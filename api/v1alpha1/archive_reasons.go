@@ -11,26 +11,44 @@ const (
 // Reasons of a Cluster's backup conditions, and of the events that report their changes. The reason of a failure is its
 // cause, such as StoreUnreachable.
 const (
-	ReasonArchiving         = "Archiving"
-	ReasonArchiverStarting  = "ArchiverStarting"
-	ReasonArchiverOutdated  = "RestartRequired"
-	ReasonArchiveForked     = "TransactionsDisowned"
-	ReasonArchiveLinear     = "NotForked"
-	ReasonBaseBackupExists  = "BackupAvailable"
-	ReasonNoBaseBackup      = "NoBaseBackup"
-	ReasonArchiveGap        = "ArchiveGap"
-	ReasonVerifying         = "Verifying"
-	ReasonVerified          = "Verified"
+	// ReasonArchiving: the primary is archiving its binary log.
+	ReasonArchiving = "Archiving"
+	// ReasonArchiverStarting: the primary has not reported the state of the archive yet.
+	ReasonArchiverStarting = "ArchiverStarting"
+	// ReasonArchiverOutdated: the primary's Pod must be restarted before it can archive.
+	ReasonArchiverOutdated = "RestartRequired"
+	// ReasonArchiveForked: the archive has transactions that a failover left behind, which recovery skips.
+	ReasonArchiveForked = "TransactionsDisowned"
+	// ReasonArchiveLinear: the archive has a single history.
+	ReasonArchiveLinear = "NotForked"
+	// ReasonBaseBackupExists: a base backup exists and, with archiving, reaches the end of the archive.
+	ReasonBaseBackupExists = "BackupAvailable"
+	// ReasonNoBaseBackup: no usable base backup exists.
+	ReasonNoBaseBackup = "NoBaseBackup"
+	// ReasonArchiveGap: transactions are missing from the archive, so recovery past them needs a newer base backup.
+	ReasonArchiveGap = "ArchiveGap"
+	// ReasonVerifying: the first backup verification is running.
+	ReasonVerifying = "Verifying"
+	// ReasonVerified: the last backup verification passed.
+	ReasonVerified = "Verified"
+	// ReasonRecoveryCompleted: the first instance was recovered to the requested target.
 	ReasonRecoveryCompleted = "RecoveryCompleted"
 )
 
 // Reasons of the other events about a Cluster's archive.
 const (
-	EventAutomaticBackup      = "AutomaticBackup"
-	EventBackupsExpired       = "BackupsExpired"
-	EventRetentionIncomplete  = "RetentionIncomplete"
-	EventUnarchivedPurged     = "UnarchivedBinlogsPurged"
-	EventArchiveDeleted       = "ArchiveDeleted"
-	EventArchiveRetained      = "ArchiveRetained"
+	// EventAutomaticBackup: the operator created a Backup because no base backup reaches the end of the archive.
+	EventAutomaticBackup = "AutomaticBackup"
+	// EventBackupsExpired: the operator deleted Backup objects whose data is no longer kept.
+	EventBackupsExpired = "BackupsExpired"
+	// EventRetentionIncomplete: the retention Job finished with a warning.
+	EventRetentionIncomplete = "RetentionIncomplete"
+	// EventUnarchivedPurged: an instance purged binary logs that were not archived, because its volume was almost full.
+	EventUnarchivedPurged = "UnarchivedBinlogsPurged"
+	// EventArchiveDeleted: the deleted Cluster's archive was removed from the store.
+	EventArchiveDeleted = "ArchiveDeleted"
+	// EventArchiveRetained: the deleted Cluster's archive stays in the store despite reclaimPolicy Delete.
+	EventArchiveRetained = "ArchiveRetained"
+	// EventArchiveDeletionWaits: the archive cannot be removed yet, which blocks the deletion of the Cluster.
 	EventArchiveDeletionWaits = "ArchiveDeletionBlocked"
 )

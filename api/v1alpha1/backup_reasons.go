@@ -5,32 +5,52 @@ const ConditionReclaimed = "Reclaimed"
 
 // Reasons of a Backup's conditions and events. A failure of the Job or the store has its cause as the reason.
 const (
-	ReasonBackupClusterNotFound   = "ClusterNotFound"
+	// ReasonBackupClusterNotFound: the Cluster does not exist or is being deleted.
+	ReasonBackupClusterNotFound = "ClusterNotFound"
+	// ReasonBackupClusterRecovering: the backup is waiting for the Cluster's recovery to finish.
 	ReasonBackupClusterRecovering = "ClusterRecovering"
-	ReasonBackupInstanceJoining   = "InstanceJoining"
-	ReasonBackupQueued            = "Queued"
-	ReasonBackupStarting          = "Starting"
-	ReasonBackupJobPending        = "JobPending"
-	ReasonBackupRunning           = "Running"
-	ReasonBackupCompleted         = "Completed"
-	ReasonBackupCanceled          = "Canceled"
+	// ReasonBackupInstanceJoining: the backup is waiting for an instance to finish joining the Cluster.
+	ReasonBackupInstanceJoining = "InstanceJoining"
+	// ReasonBackupQueued: the backup is waiting for another Backup of the same Cluster.
+	ReasonBackupQueued = "Queued"
+	// ReasonBackupStarting: the backup's Job is being created.
+	ReasonBackupStarting = "Starting"
+	// ReasonBackupJobPending: the backup's Job exists but is not running yet.
+	ReasonBackupJobPending = "JobPending"
+	// ReasonBackupRunning: the backup's Job is running.
+	ReasonBackupRunning = "Running"
+	// ReasonBackupCompleted: the backup is in the store.
+	ReasonBackupCompleted = "Completed"
+	// ReasonBackupCanceled: the Cluster, the Job or the Backup was deleted before the backup finished.
+	ReasonBackupCanceled = "Canceled"
+	// ReasonBackupMethodUnsupported: the requested backup method is not supported.
 	ReasonBackupMethodUnsupported = "MethodUnsupported"
-	ReasonBackupDeleting          = "Deleting"
+	// ReasonBackupDeleting: the backup's data is being deleted from the store.
+	ReasonBackupDeleting = "Deleting"
 )
 
 // Reasons of a ScheduledBackup's condition Scheduled.
 const (
-	ReasonScheduleActive          = "Active"
-	ReasonScheduleInvalid         = "InvalidSchedule"
-	ReasonScheduleSuspended       = "Suspended"
+	// ReasonScheduleActive: Backups are created as scheduled.
+	ReasonScheduleActive = "Active"
+	// ReasonScheduleInvalid: the schedule or its settings are invalid.
+	ReasonScheduleInvalid = "InvalidSchedule"
+	// ReasonScheduleSuspended: spec.suspend is true.
+	ReasonScheduleSuspended = "Suspended"
+	// ReasonSchedulePreviousRunning: the next Backup is waiting for the previous one to finish.
 	ReasonSchedulePreviousRunning = "PreviousBackupUnfinished"
 )
 
 // Reasons of events about backups that are not also the reason of a condition.
 const (
-	EventBackupCreated      = "BackupCreated"
-	EventBackupIncomplete   = "TablesNotCopied"
-	EventBackupDataDeleted  = "BackupDataDeleted"
-	EventBackupDataKept     = "BackupDataKept"
+	// EventBackupCreated: a ScheduledBackup created a Backup.
+	EventBackupCreated = "BackupCreated"
+	// EventBackupIncomplete: the backup completed, but does not include the data of some tables.
+	EventBackupIncomplete = "TablesNotCopied"
+	// EventBackupDataDeleted: the backup's data was deleted from the store.
+	EventBackupDataDeleted = "BackupDataDeleted"
+	// EventBackupDataKept: the Backup was deleted, but its data stays in the store despite reclaimPolicy Delete.
+	EventBackupDataKept = "BackupDataKept"
+	// EventBackupsUnavailable: the Cluster configures backups, but this operator installation cannot run them.
 	EventBackupsUnavailable = "BackupsUnavailable"
 )

@@ -5,7 +5,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Backup is one physical base backup of a Cluster. Whoever can create one has access to the Cluster's data.
+// Backup is one physical base backup of a Cluster. Permission to create one gives access to the Cluster's data.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=mybackup
@@ -151,7 +151,7 @@ type BackupStatus struct {
 	// Error is why the backup failed.
 	// +optional
 	Error string `json:"error,omitempty"`
-	// Conditions has Completed, whose reason tells what the backup waits for or why it failed.
+	// Conditions has Completed, whose reason shows what the backup is waiting for or why it failed.
 	// +listType=map
 	// +listMapKey=type
 	// +optional

@@ -2,58 +2,58 @@ package v1alpha1
 
 import corev1 "k8s.io/api/core/v1"
 
-// CertificatesConfiguration is how the servers and their replicas prove who they are. By default cert-manager issues all
-// certificates from a certificate authority of the Cluster's own. What is set here concerns connections to the servers; the
-// managers' control API always keeps to that authority. Another Secret reaches a server when its Pod is made anew
-// (kubectl cnmsql restart), another content of a Secret within about a minute by itself. A Secret may be written as a plain
-// name, which is stored as {name: ...}; server-side apply needs the stored form.
-// +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || has(self.serverCASecret)",message="serverTLSSecret needs serverCASecret, the authority by which replicas know the servers"
-// +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || !has(self.issuerRef)",message="serverTLSSecret and issuerRef exclude each other: either the certificate is yours or it is issued"
-// +kubebuilder:validation:XValidation:rule="!has(self.replicationTLSSecret) || has(self.clientCASecret)",message="replicationTLSSecret needs clientCASecret, the authority by which servers know the replicas"
+// CertificatesConfiguration configures TLS for MySQL connections and replication. By default cert-manager issues all
+// certificates from the Cluster's own CA; the instance managers' control API always uses that CA. Naming another Secret
+// takes effect when the Pod is recreated (kubectl cnmsql restart). New content in the same Secret is reloaded within
+// about a minute. A Secret may be written as a plain name, which is stored as {name: ...}; server-side apply needs the
+// stored form.
+// +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || has(self.serverCASecret)",message="serverTLSSecret needs serverCASecret, the CA that replicas verify the servers with"
+// +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || !has(self.issuerRef)",message="serverTLSSecret and issuerRef are mutually exclusive: set only one"
+// +kubebuilder:validation:XValidation:rule="!has(self.replicationTLSSecret) || has(self.clientCASecret)",message="replicationTLSSecret needs clientCASecret, the CA that servers verify the replicas with"
 type CertificatesConfiguration struct {
-	// ServerCASecret names a Secret with the authority of the servers' certificates. With serverTLSSecret or issuerRef, its
-	// ca.crt is trusted. Without them cert-manager issues the servers' certificates from it, for which it holds the
-	// authority's tls.crt and tls.key.
+	// ServerCASecret names a Secret with the CA of the server certificates. With serverTLSSecret or issuerRef, its
+	// ca.crt is trusted. Without them, cert-manager issues the server certificates from it, so it must contain the CA's
+	// tls.crt and tls.key.
 	// +optional
 	ServerCASecret *corev1.LocalObjectReference `json:"serverCASecret,omitempty"`
 
-	// ServerTLSSecret names a Secret with the certificate that every server shows, tls.crt and tls.key. It is valid for the
-	// host names of all instances, by which replicas reach them.
+	// ServerTLSSecret names a Secret with the certificate (tls.crt and tls.key) that every server presents. It must be
+	// valid for the host names of all instances, because replicas connect to them.
 	// +optional
 	ServerTLSSecret *corev1.LocalObjectReference `json:"serverTLSSecret,omitempty"`
 
-	// ClientCASecret names a Secret with an authority whose client certificates the servers accept for accounts that need one.
-	// With replicationTLSSecret, its ca.crt is trusted. Without, cert-manager issues the replicas' certificate from it, for
-	// which it holds the authority's tls.crt and tls.key.
+	// ClientCASecret names a Secret with a CA whose client certificates the servers accept for accounts that require
+	// one. With replicationTLSSecret, its ca.crt is trusted. Without it, cert-manager issues the replication
+	// certificate from this CA, so the Secret must contain the CA's tls.crt and tls.key.
 	// +optional
 	ClientCASecret *corev1.LocalObjectReference `json:"clientCASecret,omitempty"`
 
-	// ReplicationTLSSecret names a Secret with the certificate by which replicas log in, tls.crt and tls.key. Its subject is
-	// the common name cnmsql-replication and nothing else.
+	// ReplicationTLSSecret names a Secret with the client certificate (tls.crt and tls.key) that replicas log in with.
+	// Its subject must be exactly CN=cnmsql-replication.
 	// +optional
 	ReplicationTLSSecret *corev1.LocalObjectReference `json:"replicationTLSSecret,omitempty"`
 
-	// ServerAltDNSNames are further host names for which the servers' certificates are valid.
+	// ServerAltDNSNames are additional host names for the server certificates.
 	// +optional
 	ServerAltDNSNames []string `json:"serverAltDNSNames,omitempty"`
 
-	// IssuerRef is the issuer of cert-manager's that the servers' certificates come from. It signs for host names inside the
-	// Kubernetes cluster. One that does not tell its authority (ca.crt of what it issues) needs serverCASecret.
+	// IssuerRef is the cert-manager issuer of the server certificates. It must sign in-cluster host names. If it does
+	// not put a ca.crt into the Secrets that it issues, set serverCASecret too.
 	// +optional
 	IssuerRef *IssuerReference `json:"issuerRef,omitempty"`
 }
 
-// IssuerReference names an issuer of certificates.
+// IssuerReference names a cert-manager issuer.
 type IssuerReference struct {
 	// Name of the issuer.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
 
-	// Kind is Issuer (the default), in the Cluster's namespace, or ClusterIssuer, or that of an external issuer.
+	// Kind is Issuer (in the Cluster's namespace), ClusterIssuer, or the kind of an external issuer. Default: Issuer.
 	// +optional
 	Kind string `json:"kind,omitempty"`
 
-	// Group of the kind. Default: cert-manager.io.
+	// Group is the API group of the issuer. Default: cert-manager.io.
 	// +optional
 	Group string `json:"group,omitempty"`
 }

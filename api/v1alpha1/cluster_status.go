@@ -6,10 +6,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ClusterStatus is what was last seen and decided. Each field has one writer; targetPrimary alone is shared
-// between topology and the user.
+// ClusterStatus is the observed state of a Cluster and the operator's decisions. Each field has one writer, except
+// targetPrimary, which both the operator and the user write.
 type ClusterStatus struct {
-	// ObservedGeneration is the metadata.generation that the phase and conditions speak of.
+	// ObservedGeneration is the metadata.generation that the phase and conditions describe.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
@@ -20,106 +20,108 @@ type ClusterStatus struct {
 	// +optional
 	Image string `json:"image,omitempty"`
 
-	// ServerVersion is that of the current primary's server, as it was last seen: the data are of that version.
+	// ServerVersion is the last observed server version of the current primary, and so the version of the data.
 	// +optional
 	ServerVersion string `json:"serverVersion,omitempty"`
 
-	// Instances is how many instances exist. The API server fills in a
-	// 0 that a writer leaves out: so it is shown, and no writer sends a field that is another's.
+	// Instances is the number of instances that exist. The API server defaults it to 0, so that it is always shown and
+	// writers of other fields need not send it.
 	// +kubebuilder:default=0
 	// +optional
 	Instances int32 `json:"instances,omitempty"`
-	// ReadyInstances is how many of the instances are Ready.
+	// ReadyInstances is the number of Ready instances.
 	// +kubebuilder:default=0
 	// +optional
 	ReadyInstances int32 `json:"readyInstances,omitempty"`
 	// LabelSelector selects the instances' Pods, for the scale subresource.
 	// +optional
 	LabelSelector string `json:"labelSelector,omitempty"`
-	// PrimaryKnows are the instances that the current primary is known to know of, itself among them. While the API
-	// server cannot be reached it may go on by their word that none of them takes its lease; whoever is not among them
-	// was not asked, and is not promoted while the lease has merely expired. Absent: all instances.
+	// PrimaryKnows lists the instances that the current primary is known to be aware of, including itself. While the
+	// API server is unreachable, the primary stays writable if they confirm that none of them will take its lease. An
+	// instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. Absent: all
+	// instances.
 	// +optional
 	// +listType=set
 	PrimaryKnows []string `json:"primaryKnows,omitempty"`
 	// InstanceNames are the instances that exist, by ordinal.
 	// +optional
 	InstanceNames []string `json:"instanceNames,omitempty"`
-	// LeavingInstance is the one that scaling down is taking out. It receives nothing more, and belongs to the Cluster until
-	// enough of the others hold all that it holds.
+	// LeavingInstance is the instance that a scale-down is removing. It has stopped receiving transactions, and stays
+	// in the Cluster until enough other instances have all of its transactions.
 	// +optional
 	LeavingInstance string `json:"leavingInstance,omitempty"`
-	// LatestGeneratedNode is the highest ordinal ever given to an instance.
+	// LatestGeneratedNode is the highest ordinal ever assigned to an instance.
 	// +optional
 	LatestGeneratedNode int32 `json:"latestGeneratedNode,omitempty"`
 
-	// CurrentPrimary is the instance that holds the role. The promoted instance writes it, in one update
-	// with the generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
+	// CurrentPrimary is the instance that has the primary role. The promoted instance writes it, in one update with the
+	// generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
 	// +optional
 	CurrentPrimary string `json:"currentPrimary,omitempty"`
-	// CurrentPrimaryTimestamp is when it claimed the role, by its own machine's date.
+	// CurrentPrimaryTimestamp is when the primary recorded its promotion, by its node's clock.
 	// +optional
 	CurrentPrimaryTimestamp *metav1.MicroTime `json:"currentPrimaryTimestamp,omitempty"`
 	// CurrentPrimaryGeneration counts promotions.
 	// +optional
 	CurrentPrimaryGeneration int64 `json:"currentPrimaryGeneration,omitempty"`
-	// PromotionGTIDExecuted is what the primary had executed when it was promoted.
+	// PromotionGTIDExecuted is the primary's gtid_executed at its promotion.
 	// +optional
 	PromotionGTIDExecuted string `json:"promotionGTIDExecuted,omitempty"`
-	// CurrentPrimaryServerUUID is the author of the transactions that the current primary commits.
+	// CurrentPrimaryServerUUID is the server_uuid in the GTIDs that the current primary commits.
 	// +optional
 	CurrentPrimaryServerUUID string `json:"currentPrimaryServerUUID,omitempty"`
 
-	// TargetPrimary is the instance that should be the primary. A user asks for a switchover by writing it
-	// (kubectl patch --subresource=status, or kubectl cnmsql promote). The operator fills the timestamp.
+	// TargetPrimary is the instance that should be the primary. Set it to request a switchover (kubectl cnmsql promote,
+	// or kubectl patch --subresource=status). The operator sets the timestamp.
 	// +optional
 	TargetPrimary string `json:"targetPrimary,omitempty"`
-	// TargetPrimaryTimestamp is when the operator last began a change of primary.
+	// TargetPrimaryTimestamp is when the operator last started a change of primary.
 	// +optional
 	TargetPrimaryTimestamp *metav1.MicroTime `json:"targetPrimaryTimestamp,omitempty"`
-	// PrimaryTransition is the one change of primary that is under way.
+	// PrimaryTransition is the change of primary in progress. There is at most one.
 	// +optional
 	PrimaryTransition *PrimaryTransition `json:"primaryTransition,omitempty"`
 
-	// PrimaryFailingSince is when the current primary was first seen to have failed; cleared only by a
-	// healthy, writable primary.
+	// PrimaryFailingSince is when the current primary was first observed as failed. Only a healthy, writable primary
+	// clears it.
 	// +optional
 	PrimaryFailingSince *metav1.MicroTime `json:"primaryFailingSince,omitempty"`
-	// PrimaryOpening is the run of the server that a failed primary was last seen with; cleared with
-	// primaryFailingSince. Each run has its own time to open for writes.
+	// PrimaryOpening is the mysqld process last observed on a failed primary. Each new process gets its own timeout to
+	// become writable. It is cleared with primaryFailingSince.
 	// +optional
 	PrimaryOpening *PrimaryOpening `json:"primaryOpening,omitempty"`
-	// PrimaryUnroutedSince is since when no client is led to a primary that lives, because its Pod is not Ready or was never
-	// shown as the primary's.
+	// PrimaryUnroutedSince is when -rw stopped routing to a running primary, because its Pod is not Ready or never got
+	// the primary label.
 	// +optional
 	PrimaryUnroutedSince *metav1.MicroTime `json:"primaryUnroutedSince,omitempty"`
-	// PrimaryHealthySince is the start of the present primary's last healthy stretch without a break.
+	// PrimaryHealthySince is since when the current primary has been continuously healthy.
 	// +optional
 	PrimaryHealthySince *metav1.MicroTime `json:"primaryHealthySince,omitempty"`
-	// LastFailoverTimestamp is when the last automatic promotion was completed. With its target and generation it is kept
-	// a second time in annotations of the Cluster.
+	// LastFailoverTimestamp is when the last automatic failover completed. Annotations on the Cluster keep a second
+	// copy of it, with the target and the generation.
 	// +optional
 	LastFailoverTimestamp *metav1.Time `json:"lastFailoverTimestamp,omitempty"`
-	// LastFailoverTarget is the instance that was promoted then.
+	// LastFailoverTarget is the instance that the last failover promoted.
 	// +optional
 	LastFailoverTarget string `json:"lastFailoverTarget,omitempty"`
-	// LastFailoverGeneration is the generation that began then.
+	// LastFailoverGeneration is the primary generation that the last failover started.
 	// +optional
 	LastFailoverGeneration int64 `json:"lastFailoverGeneration,omitempty"`
-	// LastFailoverSettled is when that failover had settled (failoverPolicy.primaryStabilityWindow), if a later
-	// break of the primary's health would hide it.
+	// LastFailoverSettled is when the last failover settled (failoverPolicy.primaryStabilityWindow). It is recorded
+	// only if the primary became unhealthy afterwards, which resets primaryHealthySince.
 	// +optional
 	LastFailoverSettled *metav1.Time `json:"lastFailoverSettled,omitempty"`
-	// LastElection tells who was considered for the last automatic promotion, and why not chosen.
+	// LastElection lists the candidates for the last automatic promotion, and why each was or was not chosen.
 	// +optional
 	LastElection *Election `json:"lastElection,omitempty"`
 
-	// Failback tells of a move of the role to a preferred instance, or away from a cordoned node, that had to be
-	// ended; it is tried again later.
+	// Failback records an aborted automatic switchover to a preferred instance or away from a cordoned node. The
+	// operator retries it later.
 	// +optional
 	Failback *FailbackStatus `json:"failback,omitempty"`
 
-	// PrimaryLease is the holder of the Lease <cluster>-primary; written when it changes, some 2 s later while the role of primary moves.
+	// PrimaryLease is the holder of the Lease <cluster>-primary. It is updated when the holder changes, about 2 s later
+	// during a change of primary.
 	// +optional
 	PrimaryLease *PrimaryLeaseStatus `json:"primaryLease,omitempty"`
 
@@ -127,66 +129,69 @@ type ClusterStatus struct {
 	// +optional
 	SemiSync *SemiSyncStatus `json:"semiSync,omitempty"`
 
-	// DivergedInstances hold transactions that the primary does not. They are kept read-only and out of
-	// every Service, with their data, until a person has them re-initialised (mysql.cnmsql.co/reinit).
+	// DivergedInstances have errant transactions, which the primary does not have. They keep their data and stay
+	// read-only and out of every Service until you re-clone them (kubectl cnmsql reinit, or the annotation
+	// mysql.cnmsql.co/reinit).
 	// +optional
 	DivergedInstances []string `json:"divergedInstances,omitempty"`
-	// Divergence names those transactions.
+	// Divergence lists the errant transactions of each diverged instance.
 	// +listType=map
 	// +listMapKey=instance
 	// +optional
 	Divergence []Divergence `json:"divergence,omitempty"`
-	// FencedInstances are those that a person asked to fence, by the annotation mysql.cnmsql.co/fencing or kubectl cnmsql
-	// fence: they are in no Service, their servers are stopped or about to be, their Pods run on, and none is promoted.
+	// FencedInstances were fenced with kubectl cnmsql fence or the annotation mysql.cnmsql.co/fencing. Their Pods keep
+	// running, but mysqld is stopped or stopping. They are in no Service and are never promoted.
 	// +listType=set
 	// +optional
 	FencedInstances []string `json:"fencedInstances,omitempty"`
-	// StoppedInstances are the fenced ones whose manager reports that the server has ended: nothing changes their files.
+	// StoppedInstances are the fenced instances whose mysqld is reported to have exited, so nothing changes their
+	// files.
 	// +listType=set
 	// +optional
 	StoppedInstances []string `json:"stoppedInstances,omitempty"`
-	// Reinit are the instances whose data are being discarded, as a person asked by the annotation mysql.cnmsql.co/reinit or
-	// kubectl cnmsql reinit. No volume claim is deleted that is not named here.
+	// Reinit lists the instances whose data is being deleted for a re-clone, as requested with kubectl cnmsql reinit or
+	// the annotation mysql.cnmsql.co/reinit. Only the PVCs named here are deleted.
 	// +listType=map
 	// +listMapKey=instance
 	// +optional
 	Reinit []ReinitStatus `json:"reinit,omitempty"`
-	// ReplicationBrokenInstances are reachable replicas whose replication stopped with an error or does not get to the primary,
-	// or which need transactions that the binary logs of the primary have no more.
+	// ReplicationBrokenInstances are reachable replicas whose replication stopped with an error, that cannot connect to
+	// the primary, or that need transactions which the primary has purged from its binary logs.
 	// +optional
 	ReplicationBrokenInstances []string `json:"replicationBrokenInstances,omitempty"`
-	// ReplicationErrorByInstance is the error at which the replication of each of these stopped, in its server's words.
+	// ReplicationErrorByInstance is the error that stopped replication on each of these instances, as mysqld reported
+	// it.
 	// +optional
 	ReplicationErrorByInstance map[string]string `json:"replicationErrorByInstance,omitempty"`
 	// FailedInstances are instances whose Pod or server is not running.
 	// +optional
 	FailedInstances []string `json:"failedInstances,omitempty"`
-	// Provisioning is the progress of instances that are being initialised or cloned.
+	// Provisioning is the progress of instances that are being initialized or cloned.
 	// +listType=map
 	// +listMapKey=instance
 	// +optional
 	Provisioning []InstanceProvisioning `json:"provisioning,omitempty"`
 
-	// EstablishedAt is when all instances were ready for the first time. Never cleared.
+	// EstablishedAt is when all instances were first Ready. It is never cleared.
 	// +optional
 	EstablishedAt *metav1.Time `json:"establishedAt,omitempty"`
 
-	// GTIDExecutedByInstance is the last executed set seen of each instance, refreshed now and then.
+	// GTIDExecutedByInstance is the last observed gtid_executed of each instance. It is refreshed periodically.
 	// +optional
 	GTIDExecutedByInstance map[string]string `json:"gtidExecutedByInstance,omitempty"`
 	// GTIDExecutedUpdatedAt is when gtidExecutedByInstance was last refreshed.
 	// +optional
 	GTIDExecutedUpdatedAt *metav1.Time `json:"gtidExecutedUpdatedAt,omitempty"`
 
-	// ReplicationLagByInstance is how many milliseconds each replica was last seen to be behind the primary, by the
-	// heartbeat, refreshed now and then; 0 for less than can be measured. Instances of which it is not known are absent.
+	// ReplicationLagByInstance is the last observed heartbeat lag of each replica, in milliseconds; 0 means too small
+	// to measure. It is refreshed periodically. Instances with unknown lag are omitted.
 	// +optional
 	ReplicationLagByInstance map[string]int64 `json:"replicationLagByInstance,omitempty"`
 	// ReplicationLagUpdatedAt is when replicationLagByInstance was last refreshed.
 	// +optional
 	ReplicationLagUpdatedAt *metav1.Time `json:"replicationLagUpdatedAt,omitempty"`
 
-	// Certificates is what cert-manager issued for this Cluster, and what the user gives.
+	// Certificates describes the certificates in use, both issued and user-provided.
 	// +optional
 	Certificates *CertificatesStatus `json:"certificates,omitempty"`
 
@@ -203,37 +208,38 @@ type ClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
-	// Phase is the state of the whole in one word. Ready: a writable primary and all instances. Degraded: something is
-	// missing. Provisioning: instances are being made. Switchover and FailingOver: the primary is being changed. Blocked: a person must decide,
-	// or wait for what the reason names. Hibernated, Deleting.
+	// Phase summarizes the state. Ready: the primary is writable and all instances are Ready. Provisioning: instances
+	// are being created, or a healthy Cluster is scaling up or down. Degraded: an instance is missing or unhealthy.
+	// Switchover and FailingOver: the primary is changing. Blocked: the operator needs your decision, or is waiting for
+	// what phaseReason names. Hibernated: all instances are stopped on request. Deleting: the Cluster is being deleted.
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
-	// PhaseReason is the state in a sentence: what is missing, or waited for.
+	// PhaseReason explains the phase: what is wrong, or what the operator is waiting for.
 	// +optional
 	PhaseReason string `json:"phaseReason,omitempty"`
 
-	// Conditions are Ready, Progressing, Degraded, FailoverBlocked and those of single reconcilers.
+	// Conditions are Ready, Progressing, Degraded, FailoverBlocked, and conditions for individual features.
 	// +listType=map
 	// +listMapKey=type
 	// +optional
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// TransitionKind says why the primary changes.
+// TransitionKind is the kind of a change of primary.
 // +kubebuilder:validation:Enum=bootstrap;switchover;failover
 type TransitionKind string
 
 // The kinds of transition.
 const (
-	// TransitionBootstrap makes the first primary of a Cluster.
+	// TransitionBootstrap promotes the first primary of a Cluster.
 	TransitionBootstrap TransitionKind = "bootstrap"
-	// TransitionSwitchover moves the role from a living primary, which hands over what it executed.
+	// TransitionSwitchover moves the primary role from a running primary, which hands off its executed GTID set.
 	TransitionSwitchover TransitionKind = "switchover"
-	// TransitionFailover replaces a primary that has failed; there is no handoff to wait for.
+	// TransitionFailover replaces a failed primary; there is no handoff to wait for.
 	TransitionFailover TransitionKind = "failover"
 )
 
-// TransitionCause says what led to a change of primary.
+// TransitionCause is what triggered a change of primary.
 // +kubebuilder:validation:Enum=bootstrap;asked;failed;unreachable;fenced;stopping;cordoned;preferred;restart;acceptedLoss;statusLost
 type TransitionCause string
 
@@ -241,61 +247,61 @@ type TransitionCause string
 const (
 	// CauseBootstrap: the Cluster's first primary.
 	CauseBootstrap TransitionCause = "bootstrap"
-	// CauseAsked: somebody wrote status.targetPrimary.
+	// CauseAsked: a user set status.targetPrimary.
 	CauseAsked TransitionCause = "asked"
 	// CauseFailed: the primary has failed.
 	CauseFailed TransitionCause = "failed"
-	// CauseUnreachable: the primary lives, and no client reaches it.
+	// CauseUnreachable: the primary is running, but clients cannot reach it.
 	CauseUnreachable TransitionCause = "unreachable"
-	// CauseFenced: a person fenced the primary, and its server has stopped.
+	// CauseFenced: a user fenced the primary, and its server has stopped.
 	CauseFenced TransitionCause = "fenced"
 	// CauseStopping: the primary's Pod is being stopped.
 	CauseStopping TransitionCause = "stopping"
-	// CauseCordoned: no Pod may be placed any more on the primary's node.
+	// CauseCordoned: the primary's node is cordoned.
 	CauseCordoned TransitionCause = "cordoned"
-	// CauseRestart: the primary is to be restarted.
+	// CauseRestart: the primary must be restarted.
 	CauseRestart TransitionCause = "restart"
-	// CausePreferred: a more preferred instance is fit (failoverPolicy.preferredPrimary).
+	// CausePreferred: a more preferred instance is eligible (failoverPolicy.preferredPrimary).
 	CausePreferred TransitionCause = "preferred"
-	// CauseAcceptedLoss: a person accepted a stated loss (the annotation mysql.cnmsql.co/accept-loss).
+	// CauseAcceptedLoss: a user accepted a stated loss (the annotation mysql.cnmsql.co/accept-loss).
 	CauseAcceptedLoss TransitionCause = "acceptedLoss"
-	// CauseStatusLost: the status named no primary any more, and the instances showed who is to be it.
+	// CauseStatusLost: the status lost its primary, and the operator chose one from the instances' state.
 	CauseStatusLost TransitionCause = "statusLost"
 )
 
 // PrimaryTransition is one change of primary. Instances act on it, never on a raw targetPrimary.
 type PrimaryTransition struct {
-	// Attempt is a fresh id: a handoff recorded for another attempt does not count.
+	// Attempt is a unique ID. A handoff recorded for another attempt is ignored.
 	Attempt string         `json:"attempt"`
 	Kind    TransitionKind `json:"kind"`
-	// From is the primary that gives the role up; empty for the first one.
+	// From is the old primary; empty for the first promotion.
 	// +optional
 	From string `json:"from,omitempty"`
-	// To is the instance that is to be promoted; empty while the primary has still to stop, so that another can be elected.
+	// To is the instance to promote; empty while the old primary must stop before an election can be held.
 	To string `json:"to"`
-	// Generation is what currentPrimaryGeneration becomes.
+	// Generation is the next value of currentPrimaryGeneration.
 	Generation int64 `json:"generation"`
-	// StartedAt is when it was written.
+	// StartedAt is when the transition started.
 	StartedAt metav1.MicroTime `json:"startedAt"`
-	// Deadline is when it is ended at the latest.
+	// Deadline is when the transition is aborted if it has not completed.
 	// +optional
 	Deadline *metav1.MicroTime `json:"deadline,omitempty"`
-	// Cause is what led to it.
+	// Cause is what triggered the transition.
 	// +optional
 	Cause TransitionCause `json:"cause,omitempty"`
-	// Reason is the cause in a sentence.
+	// Reason describes the cause.
 	// +optional
 	Reason string `json:"reason,omitempty"`
 }
 
-// Leaves tells that scaling down takes an instance out, or has: its Pod may go on for a while, and what it acknowledged then would
-// go with it.
+// Leaves reports whether a scale-down is removing or has removed an instance. Its Pod may run for a while longer, but
+// commits that it acknowledges would be lost with it.
 func (s *ClusterStatus) Leaves(instance string) bool {
 	return s.LeavingInstance == instance || len(s.InstanceNames) > 0 && !slices.Contains(s.InstanceNames, instance)
 }
 
-// PendingTransition is the change of primary that is under way; nil when there is none. One is over once its target has claimed the
-// role, which begins the generation that it is for, or somebody else has.
+// PendingTransition is the change of primary in progress, or nil. A transition is over once its target, or any other
+// instance, has recorded a promotion for its generation.
 func (s *ClusterStatus) PendingTransition() *PrimaryTransition {
 	t := s.PrimaryTransition
 	if t == nil || t.Generation != s.CurrentPrimaryGeneration+1 {
@@ -304,45 +310,46 @@ func (s *ClusterStatus) PendingTransition() *PrimaryTransition {
 	return t
 }
 
-// Unserved tells that clients are not led to the old primary any more, whatever it does: its Pod is leaving the Services by
-// itself, or they do not reach it.
+// Unserved reports whether clients can no longer reach the old primary, whatever it does: its Pod is terminating, or
+// the Services do not route to it.
 func (t *PrimaryTransition) Unserved() bool {
 	return t.Cause == CauseStopping || t.Cause == CauseUnreachable
 }
 
-// PrimaryOpening is one run of the server of a primary that does not serve.
+// PrimaryOpening is one mysqld process of a primary that is not serving.
 type PrimaryOpening struct {
-	// Server identifies the run; empty while there is none.
+	// Server identifies the mysqld process; empty while none is running.
 	// +optional
 	Server string `json:"server,omitempty"`
-	// Since is when this run was first seen.
+	// Since is when this process was first observed.
 	Since metav1.MicroTime `json:"since"`
 }
 
-// FailbackStatus is a move of the role that nobody asked for and that had to be ended.
+// FailbackStatus is an automatic switchover that was aborted.
 type FailbackStatus struct {
-	// Instance is where the role was to go, or the primary if that did not let go of it.
+	// Instance is the target of the switchover, or the primary if it did not step down.
 	Instance string `json:"instance"`
-	// Reason is why it was ended.
+	// Reason is why the switchover was aborted.
 	Reason string `json:"reason"`
-	// Attempts counts the tries in this generation.
+	// Attempts counts the attempts in this primary generation.
 	Attempts int32 `json:"attempts"`
-	// EndedAt is when the last try was ended.
+	// EndedAt is when the last attempt was aborted.
 	EndedAt metav1.Time `json:"endedAt"`
 }
 
-// Election is who was considered for a promotion.
+// Election is the result of choosing an instance to promote.
 type Election struct {
-	// At is when it was held, or when the first of several in a row came to this verdict without a winner.
+	// At is when the election was held. For consecutive elections with the same verdict and no winner, it is the time
+	// of the first.
 	At metav1.Time `json:"at"`
-	// Verdict is why the winner may have the role and what may be lost by that, or why nobody won.
+	// Verdict explains why the winner may be promoted and what may be lost, or why there is no winner.
 	Verdict string `json:"verdict"`
-	// WaitingSince is since when it has waited for instances that are expected back and may hold more than those that
-	// answer, also while nobody could be promoted meanwhile; absent when it has waited for none. It goes on without them after 45 s, or
-	// 10 minutes where all went down together.
+	// WaitingSince is when the election started waiting for unreachable instances that are expected back and may have
+	// more transactions than the reachable ones. Time without an eligible candidate counts too. The election proceeds
+	// without them after 45 s, or after 10 minutes if all instances went down together. Absent if it has not waited.
 	// +optional
 	WaitingSince *metav1.MicroTime `json:"waitingSince,omitempty"`
-	// Winner is the instance that was chosen; absent when none was.
+	// Winner is the chosen instance; absent if there is none.
 	// +optional
 	Winner string `json:"winner,omitempty"`
 	// Candidates are the instances that were considered.
@@ -352,91 +359,94 @@ type Election struct {
 
 // Candidate is one instance in an election.
 type Candidate struct {
-	// Instance is its name.
+	// Instance is the candidate's name.
 	Instance string `json:"instance"`
-	// Eligible tells that it could be promoted: it was chosen, or another comes first that holds as much.
+	// Eligible is true if the instance could be promoted: it won, or an instance with the same transactions ranks
+	// higher.
 	Eligible bool `json:"eligible"`
-	// Reason is why it was not eligible or not chosen.
+	// Reason is why the instance was ineligible or not chosen.
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// Refused tells that it was elected for this failover and did not take the role. The others come first, then it is tried again.
+	// Refused is true if the instance was elected in this failover but did not take over. It is retried after the other
+	// candidates.
 	// +optional
 	Refused bool `json:"refused,omitempty"`
-	// Missing counts transactions that the primary was last known to have and this instance does not hold; absent when that was not read.
+	// Missing counts the primary's last known transactions that this instance does not have; absent if unknown.
 	// +optional
 	Missing *int64 `json:"missing,omitempty"`
-	// Lag is how far behind the primary it was when that failed, by the heartbeat; absent where nobody can say.
+	// Lag is the instance's heartbeat lag when the primary failed; absent if unknown.
 	// +optional
 	Lag *metav1.Duration `json:"lag,omitempty"`
 }
 
-// PrimaryLeaseStatus is who holds the primary lease.
+// PrimaryLeaseStatus is the holder of the primary lease.
 type PrimaryLeaseStatus struct {
 	// Holder is <instance>/<Pod UID>; empty when the lease is free.
 	// +optional
 	Holder string `json:"holder"` // always written: an empty object, applied, would become null, which is refused
-	// Since is when the holder took it; absent while it is free.
+	// Since is when the holder acquired the lease; absent while it is free.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 }
 
-// Divergence is what an instance holds that the primary does not.
+// Divergence is the errant transactions of one instance.
 type Divergence struct {
-	// Instance is the one that has diverged.
+	// Instance is the diverged instance.
 	Instance string `json:"instance"`
 	// GTIDSet holds the errant transactions.
 	GTIDSet string `json:"gtidSet"`
-	// Count is how many they are.
+	// Count is the number of errant transactions.
 	Count int64 `json:"count"`
-	// Since is when it was marked.
+	// Since is when the instance was marked as diverged.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 }
 
-// ReinitStatus is the discarding of one instance's data. It ends when all that it names is gone.
+// ReinitStatus tracks the deletion of one instance's data for a re-clone. It is removed once the Pod and PVCs that it
+// names are gone.
 type ReinitStatus struct {
-	// Instance is the one that is made anew.
+	// Instance is the instance being re-cloned.
 	Instance string `json:"instance"`
-	// PodUID is of the Pod that goes; empty when there was none.
+	// PodUID is the UID of the Pod to delete; empty if there was no Pod.
 	// +optional
 	PodUID string `json:"podUID,omitempty"`
-	// Claims are the volume claims that go.
+	// Claims are the PVCs to delete.
 	// +listType=map
 	// +listMapKey=name
 	// +optional
 	Claims []DiscardedClaim `json:"claims,omitempty"`
-	// StartedAt is when it was written.
+	// StartedAt is when the deletion started.
 	StartedAt metav1.Time `json:"startedAt"`
 }
 
-// DiscardedClaim is a volume claim that goes: no other of its name.
+// DiscardedClaim identifies exactly one PVC to delete.
 type DiscardedClaim struct {
-	// Name is the claim's.
+	// Name is the PVC's name.
 	Name string `json:"name"`
-	// UID tells it from a later claim of that name.
+	// UID distinguishes the PVC from a later one with the same name.
 	UID string `json:"uid"`
 }
 
-// InstanceProvisioning is how far the making of an instance's data is.
+// InstanceProvisioning is the progress of initializing or cloning an instance.
 type InstanceProvisioning struct {
-	// Instance is the one whose data are being made.
+	// Instance is the instance being provisioned.
 	Instance string `json:"instance"`
-	// Step is what is being done: initialising, joining, cloning.
+	// Step is the current step: initialising, joining or cloning.
 	Step string `json:"step"`
-	// Percent is how much of a clone is copied.
+	// Percent is how much of the clone has been copied.
 	// +optional
 	Percent int32 `json:"percent,omitempty"`
-	// Attempts counts the tries.
+	// Attempts counts the attempts.
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
-	// LastError is why the last try failed.
+	// LastError is why the last attempt failed.
 	// +optional
 	LastError string `json:"lastError,omitempty"`
 }
 
-// CertificatesStatus is the certificates in use: what cert-manager issued, and what the user gives.
+// CertificatesStatus describes the certificates in use, both issued and user-provided.
 type CertificatesStatus struct {
-	// Expirations are the ends of validity (RFC 3339) by Secret.
+	// Expirations maps each Secret to the expiry time of its certificate (RFC 3339).
 	// +optional
 	Expirations map[string]string `json:"expirations,omitempty"`
 }

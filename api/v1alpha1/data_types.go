@@ -5,29 +5,30 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// StorageConfiguration is a volume of each instance. What of it cannot change once there are data is among the rules of Cluster.
+// StorageConfiguration is a volume of each instance. The validation rules on Cluster define what is immutable once
+// there is data.
 type StorageConfiguration struct {
-	// Size of the volume, for example 10Gi. Once there are data it never shrinks. A larger size is that of volumes made
-	// from then on; volumes that exist keep theirs, and nothing grows them yet.
+	// Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
+	// PVCs: the operator does not expand existing ones.
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).isGreaterThan(quantity('0'))",message="size must be above zero"
 	Size resource.Quantity `json:"size"`
 
-	// StorageClass of the volume. Default: the Kubernetes cluster's default class. Immutable once there are data.
+	// StorageClass of the volume. Immutable once the Cluster has data. Default: the default StorageClass.
 	// +optional
 	StorageClass *string `json:"storageClass,omitempty"`
 
-	// PVCTemplate is the rest of the claim's specification; size and storageClass win over it. Default
-	// access mode: ReadWriteOnce. A change concerns volumes made from then on.
-	// +kubebuilder:validation:XValidation:rule="self.?volumeMode.orValue('Filesystem') == 'Filesystem'",fieldPath=".volumeMode",message="volumeMode can only be Filesystem, which the server needs: remove it"
-	// +kubebuilder:validation:XValidation:rule="self.?volumeName.orValue('') == ''",fieldPath=".volumeName",message="volumeName has no place here, because one volume cannot serve several instances: remove it"
-	// +kubebuilder:validation:XValidation:rule="!has(self.dataSource) && !has(self.dataSourceRef)",fieldPath=".dataSource",message="dataSource has no place here, because volumes begin empty and the operator fills them: remove it"
+	// PVCTemplate is the rest of the PVC spec; size and storageClass override it. A change applies only to new PVCs.
+	// Default access mode: ReadWriteOnce.
+	// +kubebuilder:validation:XValidation:rule="self.?volumeMode.orValue('Filesystem') == 'Filesystem'",fieldPath=".volumeMode",message="volumeMode must be Filesystem: remove it"
+	// +kubebuilder:validation:XValidation:rule="self.?volumeName.orValue('') == ''",fieldPath=".volumeName",message="volumeName is not allowed, because instances cannot share a volume: remove it"
+	// +kubebuilder:validation:XValidation:rule="!has(self.dataSource) && !has(self.dataSourceRef)",fieldPath=".dataSource",message="dataSource is not allowed, because volumes must start empty: remove it"
 	// +optional
 	PVCTemplate *corev1.PersistentVolumeClaimSpec `json:"pvcTemplate,omitempty"`
 }
 
 // BootstrapConfiguration is how the first instance gets its data.
 type BootstrapConfiguration struct {
-	// InitDB makes a new, empty server.
+	// InitDB initializes a new, empty server.
 	// +optional
 	InitDB *InitDBConfiguration `json:"initdb,omitempty"`
 	// Recovery restores a backup and replays archived binary logs. It excludes initdb.
@@ -35,18 +36,18 @@ type BootstrapConfiguration struct {
 	Recovery *RecoveryConfiguration `json:"recovery,omitempty"`
 }
 
-// InitDBConfiguration is what a new server contains.
+// InitDBConfiguration is the initial content of a new server.
 type InitDBConfiguration struct {
-	// Database that is created. Default: app.
+	// Database is the application database to create. Default: app.
 	// +kubebuilder:validation:MaxLength=64
-	// +kubebuilder:validation:XValidation:rule="!(self.lowerAscii() in ['mysql', 'sys', 'performance_schema', 'information_schema', 'heartbeat'])",message="database: this name is the server's own"
+	// +kubebuilder:validation:XValidation:rule="!(self.lowerAscii() in ['mysql', 'sys', 'performance_schema', 'information_schema', 'heartbeat'])",message="database: this name is reserved for a system schema"
 	// +optional
 	Database string `json:"database,omitempty"`
 
 	// Owner is the account with all privileges on that database. Default: the user name in the secret,
 	// else the database's name.
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.lowerAscii() != 'root' && !self.lowerAscii().startsWith('mysql.') && !self.lowerAscii().startsWith('cnmsql_')",message="owner: this account is the server's or the operator's own"
+	// +kubebuilder:validation:XValidation:rule="self.lowerAscii() != 'root' && !self.lowerAscii().startsWith('mysql.') && !self.lowerAscii().startsWith('cnmsql_')",message="owner: this account name is reserved by MySQL or the operator"
 	// +optional
 	Owner string `json:"owner,omitempty"`
 
@@ -55,9 +56,8 @@ type InitDBConfiguration struct {
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 
 	// PostInitSQL are scripts that root runs once, in order, after the server is initialized. An item may hold several
-	// statements and DELIMITER blocks, as in the mysql client. They are
-	// replicated. A statement that fails makes the initialisation fail and be done again. At most 128, of
-	// 65536 characters each.
+	// statements and DELIMITER blocks, as in the mysql client. They are replicated. If a statement fails,
+	// initialization fails and is retried. At most 128 items of 65536 characters each.
 	// +kubebuilder:validation:MaxItems=128
 	// +kubebuilder:validation:items:MaxLength=65536
 	// +optional

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Defaults of the specification.
+// Defaults of the spec.
 const (
 	DefaultImageName            = "mysql:9.7"
 	DefaultDatabase             = "app"
@@ -21,10 +21,10 @@ const (
 	DefaultHeartbeatInterval    = time.Second
 )
 
-// LongestSemiSyncTimeout is the most that a server takes, in milliseconds: 49 days.
+// LongestSemiSyncTimeout is the largest timeout that mysqld accepts, in milliseconds: 49 days.
 const LongestSemiSyncTimeout = int64(1<<32 - 1)
 
-// Bounds of the time between two stamps of the heartbeat.
+// Bounds of the heartbeat interval.
 const (
 	MinHeartbeatInterval = 500 * time.Millisecond
 	MaxHeartbeatInterval = time.Minute
@@ -36,8 +36,7 @@ const (
 	AntiAffinityRequired  = "required"
 )
 
-// Default fills the empty fields of a Cluster's specification, and nothing else: applied twice it changes
-// nothing, and no field that a user has set is touched.
+// Default fills the empty fields of a Cluster's spec. It is idempotent and never changes a field that the user set.
 func (c *Cluster) Default() {
 	c.DefaultStored(nil)
 	s := &c.Spec
@@ -80,13 +79,12 @@ func (c *Cluster) Default() {
 	orDefault(&s.LogLevel, LogLevelInfo)
 }
 
-// DefaultStored fills in, of what is empty, what is written into a Cluster when it is stored: what must stay as it was though
-// a later version has another default, because data or Pods were made by it. The rest is filled in where it is used: a default
-// that depends on another field (maxSyncReplicas on minSyncReplicas) would otherwise stand in the way of a change to that.
+// DefaultStored fills the empty fields whose defaults are persisted: those that data or Pods depend on, which must not
+// change if a later version has another default. Other defaults are applied on use, because a stored default that
+// depends on another field (maxSyncReplicas on minSyncReplicas) would block changes to that field.
 //
-// before is the Cluster as it is stored, nil for a new one. What a manifest leaves out that replaces it stays as it is there: the
-// default may be another one by now. What is empty there stays so: it was stored by a version, or at a time, that filled in
-// nothing, and some of it may not change any more.
+// before is the stored Cluster, or nil for a new one. A field that a replacing manifest omits keeps its stored value. A
+// field that is empty in before stays empty: it was stored without defaults, and some such fields are immutable.
 func (c *Cluster) DefaultStored(before *Cluster) {
 	if before == nil {
 		before = &Cluster{Spec: ClusterSpec{
@@ -137,23 +135,31 @@ func orDefault[T comparable](field *T, value T) {
 	}
 }
 
-// LeaseEnabled tells whether the primary renews its lease.
+// UsesLease reports whether the primary is chosen by the operator and guarded by the primary Lease, as in asynchronous
+// and semi-synchronous replication. Unlike LeaseEnabled, it is also true for a primary that does not renew the Lease.
+func (c *Cluster) UsesLease() bool {
+	mode := c.Spec.Replication.Mode
+	return mode == "" || mode == ReplicationAsync
+}
+
+// LeaseEnabled reports whether the primary renews its lease.
 func (c *Cluster) LeaseEnabled() bool {
 	return c.Spec.EnablePrimaryLease == nil || *c.Spec.EnablePrimaryLease
 }
 
-// MaintenanceInProgress tells that nodes are being maintained, and evictions not held back.
+// MaintenanceInProgress reports whether a node maintenance window is open, during which evictions are not blocked.
 func (c *Cluster) MaintenanceInProgress() bool {
 	return c.Spec.NodeMaintenanceWindow != nil && c.Spec.NodeMaintenanceWindow.InProgress
 }
 
-// SemiSyncEnabled tells whether commits wait for acknowledgements.
+// SemiSyncEnabled reports whether commits wait for acknowledgements.
 func (c *Cluster) SemiSyncEnabled() bool {
 	return c.Spec.MySQL.SemiSync != nil && c.Spec.MySQL.SemiSync.Enabled && c.Spec.MinSyncReplicas > 0
 }
 
-// AckCount is how many acknowledgements a primary begins with, and the fewest it may go back to: the number that the operator has
-// published or announced. Before there is one, it is all that are configured where these are required, else one, which the operator raises.
+// AckCount is how many acknowledgements a primary starts with, and the fewest it may fall back to: the count that the
+// operator has published or announced. Until there is one, it is minSyncReplicas with dataDurability required, and
+// otherwise 1, which the operator raises later.
 func (c *Cluster) AckCount() int {
 	if n := max(c.Status.Acknowledgements(), int(c.Status.AcksRaise().To)); n > 0 {
 		return n
@@ -164,8 +170,9 @@ func (c *Cluster) AckCount() int {
 	return 1
 }
 
-// AcksBeginWith is how many replicas the first commit to wait needs; 0 once commits have waited. To wait for replicas that are
-// still being made would only stop a Cluster of one that is grown: nobody was promised more than it had.
+// AcksBeginWith is how many replicas must be ready before commits first wait for acknowledgements; 0 once they have.
+// Waiting for replicas that are still being cloned would block writes on a single instance that is scaling up, whose
+// clients were never promised more than one copy.
 func (c *Cluster) AcksBeginWith() int {
 	if c.Status.AcksBegan() {
 		return 0
@@ -173,13 +180,13 @@ func (c *Cluster) AcksBeginWith() int {
 	return c.AckCount()
 }
 
-// HeartbeatEnabled tells whether the primary stamps the heartbeat.
+// HeartbeatEnabled reports whether the primary writes the heartbeat.
 func (c *Cluster) HeartbeatEnabled() bool {
 	h := c.Spec.Replication.Heartbeat
 	return h == nil || h.Enabled == nil || *h.Enabled
 }
 
-// HeartbeatInterval is the time between two stamps, within its bounds whatever the specification says.
+// HeartbeatInterval is the time between heartbeat writes, clamped to its bounds.
 func (c *Cluster) HeartbeatInterval() time.Duration {
 	if h := c.Spec.Replication.Heartbeat; h != nil && h.Interval != nil {
 		return min(max(h.Interval.Duration, MinHeartbeatInterval), MaxHeartbeatInterval)
@@ -187,7 +194,7 @@ func (c *Cluster) HeartbeatInterval() time.Duration {
 	return DefaultHeartbeatInterval
 }
 
-// MaxReadyLag is how far behind a replica may be and be Ready; 0 for no bound, and where nothing measures it.
+// MaxReadyLag is the largest lag at which a replica is Ready; 0 if there is no limit or no heartbeat.
 func (c *Cluster) MaxReadyLag() time.Duration {
 	if d := c.Spec.Replication.MaxReadyLag; d != nil && c.HeartbeatEnabled() {
 		return d.Duration
@@ -195,7 +202,7 @@ func (c *Cluster) MaxReadyLag() time.Duration {
 	return 0
 }
 
-// Established tells whether the Cluster ever had a primary. From then on no instance is initialised empty.
+// Established reports whether the Cluster ever had a primary. From then on no instance is initialized empty.
 func (c *Cluster) Established() bool {
 	return c.Status.EstablishedAt != nil || c.Status.CurrentPrimary != "" || c.Status.CurrentPrimaryGeneration > 0
 }

@@ -136,3 +136,12 @@ func TestADateSetForwardByWeeksEndsNoWaitForAcknowledgements(t *testing.T) {
 		t.Errorf("commits wait for %v by default, and go on without acknowledgements where the date jumps by that", wait)
 	}
 }
+
+func TestUsesLeaseDependsOnlyOnTheReplicationMode(t *testing.T) {
+	for mode, want := range map[api.ReplicationMode]bool{"": true, api.ReplicationAsync: true, "another": false} {
+		c := &api.Cluster{Spec: api.ClusterSpec{Replication: api.ReplicationConfiguration{Mode: mode}, EnablePrimaryLease: new(false)}}
+		if got := c.UsesLease(); got != want {
+			t.Errorf("mode %q: UsesLease() = %t, want %t", mode, got, want)
+		}
+	}
+}

@@ -17,7 +17,7 @@ func ParseHibernation(annotation string) (on, known bool) {
 	return false, false
 }
 
-// Hibernated tells that no instance is to run, as a person asked: from the moment in which that began.
+// Hibernated reports whether the Cluster is hibernated or its instances are stopping for hibernation.
 func (c *Cluster) Hibernated() bool {
 	return meta.IsStatusConditionTrue(c.Status.Conditions, ConditionHibernated)
 }

@@ -11,15 +11,15 @@ import (
 // that is derived from it, and a derived name has at most 63 characters.
 const MaxClusterNameLength = 46
 
-// Labels on everything that the operator makes.
+// Labels on every object that the operator creates.
 const (
 	// LabelCluster holds the Cluster's name.
 	LabelCluster = "mysql.cnmsql.co/cluster"
 	// LabelInstance holds the instance's name.
 	LabelInstance = "mysql.cnmsql.co/instance"
-	// LabelRole holds RolePrimary or RoleReplica, after the fact.
+	// LabelRole holds RolePrimary or RoleReplica. It follows the role and never decides it.
 	LabelRole = "mysql.cnmsql.co/role"
-	// LabelRoutable is "true" on Pods that Services may lead to.
+	// LabelRoutable is "true" on Pods that Services may route to.
 	LabelRoutable = "mysql.cnmsql.co/routable"
 )
 
@@ -31,50 +31,50 @@ const (
 
 // Annotations.
 const (
-	// AnnotationTemplateHash on a Pod or a volume claim is the hash of the specification it was made with.
+	// AnnotationTemplateHash on a Pod or PVC is the hash of the spec that it was created from.
 	AnnotationTemplateHash = "mysql.cnmsql.co/template-hash"
-	// AnnotationRoleGeneration on a Pod is the generation of the primary in which its role was last shown or withdrawn. A
-	// change of its role that was asked for earlier, and arrives late, is refused by it.
+	// AnnotationRoleGeneration on a Pod is the primary generation in which its role label was last set or removed. It
+	// is used to reject a delayed label change from an earlier generation.
 	AnnotationRoleGeneration = "mysql.cnmsql.co/role-generation"
-	// AnnotationCertificates on a Pod tells one content of the Secrets with its certificates from another. A kubelet that sees
-	// it change mounts what the Secrets hold at once, and not within its minute.
+	// AnnotationCertificates on a Pod identifies the content of its certificate Secrets. A change makes the kubelet
+	// refresh the mounts immediately instead of within a minute.
 	AnnotationCertificates = "mysql.cnmsql.co/certificates"
 	// AnnotationSpecHash on other objects is the hash of what was last applied.
 	AnnotationSpecHash = "mysql.cnmsql.co/spec-hash"
-	// AnnotationHandoffGTID on the primary Lease is what the last holder had executed when it had become read-only.
+	// AnnotationHandoffGTID on the primary Lease is the last holder's gtid_executed after it became read-only.
 	AnnotationHandoffGTID = "mysql.cnmsql.co/handoff-gtid"
-	// AnnotationLastFailover on the Cluster is when the last automatic promotion was completed (RFC 3339, seconds,
-	// UTC), AnnotationLastFailoverTarget who was promoted, AnnotationLastFailoverGeneration in which generation.
-	// They are the second copy of what the status says; the operator alone writes them.
+	// AnnotationLastFailover on the Cluster is when the last automatic failover completed (RFC 3339, seconds, UTC).
+	// AnnotationLastFailoverTarget is the promoted instance, and AnnotationLastFailoverGeneration its generation. They
+	// are a second copy of the status fields; only the operator writes them.
 	AnnotationLastFailover           = "mysql.cnmsql.co/last-failover"
 	AnnotationLastFailoverTarget     = "mysql.cnmsql.co/last-failover-target"
 	AnnotationLastFailoverGeneration = "mysql.cnmsql.co/last-failover-generation"
-	// AnnotationAcceptLoss on the Cluster is a person's decision where no instance may be promoted safely:
-	// "<instance>=<GTID set>" promotes that instance if no more than those transactions are lost by it. The operator
-	// removes it once it was followed or refused.
+	// AnnotationAcceptLoss on the Cluster overrides a blocked failover: "<instance>=<GTID set>" promotes that instance
+	// if at most those transactions are lost. The operator removes it after following or refusing it.
 	AnnotationAcceptLoss = "mysql.cnmsql.co/accept-loss"
-	// AnnotationFencing on the Cluster names the instances that are fenced, separated by commas. On a Pod, "true" asks for
-	// its instance; the operator moves that to the Cluster, where it outlives the Pod.
+	// AnnotationFencing on the Cluster lists the fenced instances, separated by commas. On a Pod, "true" fences its
+	// instance; the operator moves the request to the Cluster, where it outlives the Pod.
 	AnnotationFencing = "mysql.cnmsql.co/fencing"
-	// AnnotationReinit on the Cluster names the instances that a person wants made anew, separated by commas: their Pods
-	// and their volume claims are deleted, with all that is in them, and they are cloned from the primary. The operator
-	// takes each name out once that was done, or refused.
+	// AnnotationReinit on the Cluster lists instances to re-clone, separated by commas. Their Pods and PVCs are deleted
+	// with all their data, and they are cloned from the primary. The operator removes each name after following or
+	// refusing the request.
 	AnnotationReinit = "mysql.cnmsql.co/reinit"
-	// AnnotationRestart on the Cluster asks for its instances to be restarted, one after the other: any text that it had not
-	// before, usually the time. "c1-2,c1-3@<text>" means these alone. A Pod has the one that there was when it was made.
+	// AnnotationRestart on the Cluster requests a rolling restart whenever its value changes; the value is usually a
+	// time. "c1-2,c1-3@<text>" restarts only those instances. A Pod carries the value from when it was created.
 	AnnotationRestart = "mysql.cnmsql.co/restart"
-	// AnnotationHibernation on the Cluster, "on", asks for all its instances to be stopped, with everything that they have kept.
-	// They are made again when it is "off" or removed.
+	// AnnotationHibernation on the Cluster, set to "on", stops all instances and keeps their data. The Pods are
+	// recreated when it is "off" or removed.
 	AnnotationHibernation = "mysql.cnmsql.co/hibernation"
-	// AnnotationHandoffAttempt is the transition for which that was recorded.
+	// AnnotationHandoffAttempt is the transition attempt for which AnnotationHandoffGTID was recorded.
 	AnnotationHandoffAttempt = "mysql.cnmsql.co/handoff-attempt"
-	// AnnotationLeaseKept on the primary Lease, "true", says that its holder does not renew it: it never expires.
+	// AnnotationLeaseKept on the primary Lease is "true" if the holder does not renew it, so it never expires.
 	AnnotationLeaseKept = "mysql.cnmsql.co/kept"
-	// AnnotationLeaseBoot on the primary Lease identifies the manager process that took it. The container in which it ran names
-	// the same in its termination message: then nothing of it writes any more, and the operator gives the Lease back.
+	// AnnotationLeaseBoot on the primary Lease identifies the instance manager process that acquired it. When a
+	// container's termination message has the same ID, that server can no longer write, and the operator releases the
+	// Lease.
 	AnnotationLeaseBoot = "mysql.cnmsql.co/boot"
-	// AnnotationReasserted on the primary Lease is when a primary last opened its running server again that somebody
-	// else had made read-only, in RFC 3339.
+	// AnnotationReasserted on the primary Lease is when a primary last made its server writable again after another
+	// client made it read-only (RFC 3339).
 	AnnotationReasserted = "mysql.cnmsql.co/reasserted"
 )
 
@@ -96,24 +96,24 @@ const (
 	SecretKeyPassword = "password"
 )
 
-// Keys of the Secret with trusted authorities: those of the managers' and the operator's certificates, those of the servers'
-// and those of the certificates that clients of the servers show.
+// Keys of the Secret with the trusted CAs: for the control API, for server certificates and for MySQL client
+// certificates.
 const (
 	TrustControl = "control.crt"
 	TrustServers = "servers.crt"
 	TrustClients = "clients.crt"
 )
 
-// SecretKeyCA is where a Secret with a certificate has the authority that signed it.
+// SecretKeyCA is the key of the signing CA in a certificate Secret.
 const SecretKeyCA = "ca.crt"
 
-// Accounts of the operator's own in every server.
+// The operator's internal MySQL accounts.
 const (
 	AccountControl     = "cnmsql_control"
 	AccountReplication = "cnmsql_replication"
 )
 
-// ReservedAccount reports whether an account of this name is the server's or the operator's own.
+// ReservedAccount reports whether an account name is reserved by MySQL or the operator.
 func ReservedAccount(name string) bool {
 	name = strings.ToLower(name)
 	return name == "root" || strings.HasPrefix(name, "mysql.") || strings.HasPrefix(name, "cnmsql_")
@@ -147,7 +147,7 @@ func InstanceOrdinal(cluster, instance string) (int32, bool) {
 // ServerID is the server_id of the instance with ordinal n.
 func ServerID(n int32) uint32 { return uint32(n) }
 
-// BinlogPVCName is the claim for an instance's binary logs, where binlogStorage is given.
+// BinlogPVCName is the PVC for an instance's binary logs, if binlogStorage is set.
 func BinlogPVCName(instance string) string { return instance + "-binlog" }
 
 // InstanceServiceAccountName is the identity of an instance.
@@ -168,7 +168,7 @@ func (c *Cluster) LeaseName() string { return LeaseName(c.Name) }
 // LeaseName is the Lease of the primary role in the Cluster of this name.
 func LeaseName(cluster string) string { return cluster + "-primary" }
 
-// CASecretName is the Secret with the Cluster's certificate authority.
+// CASecretName is the Secret with the Cluster's CA.
 func (c *Cluster) CASecretName() string { return c.Name + "-ca" }
 
 // ReplicationTLSSecretName is the Secret with the certificate that is issued for replicas to log in to the primary.
@@ -177,8 +177,8 @@ func (c *Cluster) ReplicationTLSSecretName() string { return c.Name + "-replicat
 // ClientTLSSecretName is the Secret with the certificate by which the operator talks to instances.
 func (c *Cluster) ClientTLSSecretName() string { return c.Name + "-client-tls" }
 
-// MySQLTLSSecretName is the Secret with the certificate that an instance's server shows: the instance's own, or one from
-// another issuer, or the user's.
+// MySQLTLSSecretName is the Secret with the certificate that an instance's mysqld presents: issued by the Cluster's CA,
+// issued by another issuer, or user-provided.
 func (c *Cluster) MySQLTLSSecretName(instance string) string {
 	switch s := c.Spec.Certificates; {
 	case s == nil:
@@ -190,8 +190,8 @@ func (c *Cluster) MySQLTLSSecretName(instance string) string {
 	return ServerTLSSecretName(instance)
 }
 
-// ReplicaTLSSecretName is the Secret with the certificate by which replicas log in: the Cluster's own, or one from an authority
-// of the user's, or the user's.
+// ReplicaTLSSecretName is the Secret with the certificate that replicas log in with: issued by the Cluster's CA, issued
+// by the user's CA, or user-provided.
 func (c *Cluster) ReplicaTLSSecretName() string {
 	switch s := c.Spec.Certificates; {
 	case s == nil:
@@ -203,10 +203,10 @@ func (c *Cluster) ReplicaTLSSecretName() string {
 	return c.ReplicationTLSSecretName()
 }
 
-// SignedReplicaTLSSecretName is the Secret with the replicas' certificate that an authority of the user's signs.
+// SignedReplicaTLSSecretName is the Secret with the replication certificate that the user's CA signs.
 func (c *Cluster) SignedReplicaTLSSecretName() string { return c.Name + "-replica-tls" }
 
-// TrustSecretName is the Secret with the authorities that the parts of the Cluster trust.
+// TrustSecretName is the Secret with the CAs that the Cluster trusts.
 func (c *Cluster) TrustSecretName() string { return c.Name + "-trust" }
 
 // RootSecretName is the Secret with root's password.
@@ -243,7 +243,7 @@ func InstanceHost(namespace, instance string) string { return instance + "." + n
 // Selector is the labels that all Pods of this Cluster carry.
 func (c *Cluster) Selector() map[string]string { return map[string]string{LabelCluster: c.Name} }
 
-// LeaseHolder is an instance's identity on the Lease. A Pod made anew is another holder.
+// LeaseHolder is an instance's identity on the Lease. A recreated Pod is a different holder.
 func LeaseHolder(instance, podUID string) string { return instance + "/" + podUID }
 
 // HolderInstance is the instance that a Lease holder names.

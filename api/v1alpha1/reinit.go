@@ -6,7 +6,7 @@ func ParseReinit(annotation string) []string { return ParseFencing(annotation) }
 // FormatReinit is the inverse of ParseReinit.
 func FormatReinit(names []string) string { return FormatFencing(names) }
 
-// Discarding is what goes of an instance; nil when its data are not being discarded.
+// Discarding returns the re-clone in progress for an instance, or nil if its data is not being deleted.
 func (s *ClusterStatus) Discarding(instance string) *ReinitStatus {
 	for n := range s.Reinit {
 		if s.Reinit[n].Instance == instance {
@@ -16,7 +16,7 @@ func (s *ClusterStatus) Discarding(instance string) *ReinitStatus {
 	return nil
 }
 
-// Names tells that a volume claim is one of those that go.
+// Names reports whether a PVC is one of those to delete.
 func (r *ReinitStatus) Names(claim, uid string) bool {
 	if r == nil || uid == "" {
 		return false

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// RestartOrder is what AnnotationRestart asks for.
+// RestartOrder is a parsed AnnotationRestart.
 type RestartOrder struct {
-	// Value is the whole annotation, which tells one order from another; empty for none.
+	// Value is the whole annotation, which identifies the request; empty if there is none.
 	Value string
-	// Instances are those that are meant; empty for all.
+	// Instances are the instances to restart; empty for all.
 	Instances []string
 }
 
@@ -22,8 +22,7 @@ func ParseRestart(annotation string) RestartOrder {
 	return o
 }
 
-// FormatRestart is an annotation that asks for these instances to be restarted, or all of them when there are none. The
-// time, which is usually that of the request, tells it from any other.
+// FormatRestart formats a request to restart these instances, or all if none are given. time makes the request unique.
 func FormatRestart(instances []string, time string) string {
 	if len(instances) == 0 {
 		return time
@@ -31,7 +30,7 @@ func FormatRestart(instances []string, time string) string {
 	return FormatFencing(instances) + "@" + time
 }
 
-// Means tells that an instance is among those that are to be restarted.
+// Means reports whether the request includes an instance.
 func (o RestartOrder) Means(instance string) bool {
 	return o.Value != "" && (len(o.Instances) == 0 || slices.Contains(o.Instances, instance))
 }

@@ -95,7 +95,7 @@ type ScheduledBackupStatus struct {
 	// NextScheduleTime is the next slot.
 	// +optional
 	NextScheduleTime *metav1.Time `json:"nextScheduleTime,omitempty"`
-	// Conditions has Scheduled, whose reason tells why no Backup is created.
+	// Conditions has Scheduled, whose reason shows why no Backup is created.
 	// +listType=map
 	// +listMapKey=type
 	// +optional

@@ -1,9 +1,9 @@
 package v1alpha1
 
-// AcksBegan tells that commits have waited for acknowledgements since these were asked for.
+// AcksBegan reports whether commits have waited for acknowledgements since semi-sync was enabled.
 func (s *ClusterStatus) AcksBegan() bool { return s.Acknowledgements() > 0 }
 
-// Acknowledgements is how many replicas hold each commit that a client was told of; 0 where that is not known of any.
+// Acknowledgements is how many replicas have every commit that returned to a client; 0 if there is no such guarantee.
 func (s *ClusterStatus) Acknowledgements() int {
 	if s.SemiSync == nil {
 		return 0
@@ -23,40 +23,42 @@ func (s *ClusterStatus) AcksRaise() SemiSyncRaise {
 type SemiSyncStatus struct {
 	// Configured is spec.minSyncReplicas.
 	Configured int32 `json:"configured"`
-	// Effective is how many replicas hold each acknowledged commit, unless there is a lapse. The primary waits for no fewer.
+	// Effective is how many replicas have every acknowledged commit, unless lapse is set. The primary never waits for
+	// fewer.
 	Effective int32 `json:"effective"`
-	// Raise announces a higher number. It becomes the effective one once so many replicas hold what was committed before.
+	// Raise announces a higher acknowledgement count. It becomes effective once that many replicas have all earlier
+	// commits.
 	// +optional
 	Raise *SemiSyncRaise `json:"raise,omitempty"`
-	// Ackers are the replicas that acknowledge.
+	// Ackers are the replicas that acknowledge commits.
 	// +optional
 	Ackers []string `json:"ackers,omitempty"`
-	// Active is what the primary's server says: false while it commits without acknowledgements.
+	// Active is the semi-sync status that the primary reports: false while it commits without acknowledgements.
 	Active bool `json:"active"`
-	// Lapse tells that acknowledgements did not come within timeoutMillis, and the primary went on without them, or that it takes
-	// those of servers that are no instances. It goes once as many replicas as must acknowledge hold what was committed until that
-	// was over.
+	// Lapse is set if the primary committed without acknowledgements after timeoutMillis, or accepted acknowledgements
+	// from external replicas. It is cleared once the required number of replicas have all commits from that period.
 	// +optional
 	Lapse *SemiSyncLapse `json:"lapse,omitempty"`
 }
 
-// SemiSyncRaise is a number of acknowledgements that primaries keep to already, and that no election counts on yet.
+// SemiSyncRaise is an acknowledgement count that primaries already enforce but elections do not rely on yet.
 type SemiSyncRaise struct {
-	// To is the number. A primary that has read it neither opens for writes with fewer nor goes back to fewer.
+	// To is the new count. A primary that has read it neither becomes writable with a lower count nor falls back to
+	// one.
 	To int32 `json:"to"`
-	// ID tells this announcement from one that was withdrawn. It has no other meaning.
+	// ID distinguishes this announcement from a withdrawn one. It has no other meaning.
 	ID string `json:"id"`
 }
 
-// SemiSyncLapse is what is known of commits that clients were told of and that maybe no replica holds.
+// SemiSyncLapse describes commits that returned to clients but may be on no replica.
 type SemiSyncLapse struct {
-	// Generation is the primary's.
+	// Generation is the primary generation in which the lapse occurred.
 	Generation int64 `json:"generation"`
-	// Executed is what the primary had executed when it was last seen, at most some seconds ago while it answers, or when outsiders
-	// began to acknowledge. A failover measures its loss by it.
+	// Executed is the primary's last observed gtid_executed (a few seconds old at most while it is reachable), or its
+	// value when external replicas started acknowledging. A failover measures its loss against it.
 	Executed string `json:"executed"`
-	// Outsiders reports whether servers that are no instances acknowledged commits. What was answered after Executed may be with them
-	// and the primary alone.
+	// Outsiders is true if external replicas acknowledged commits. Commits after executed may exist only on them and
+	// the primary.
 	// +optional
 	Outsiders bool `json:"outsiders,omitempty"`
 }

@@ -7,29 +7,30 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// ManagedConfiguration is what the operator keeps besides the instances.
+// ManagedConfiguration configures the other resources that the operator manages.
 type ManagedConfiguration struct {
-	// Services is what Services applications connect to.
+	// Services configures the Services that applications connect to.
 	// +optional
 	Services *ManagedServices `json:"services,omitempty"`
 }
 
-// ManagedServices changes the Services <cluster>-rw, -ro and -r, and adds others. Selectors and the port mysql:3306 are
-// the operator's.
+// ManagedServices customizes the Services <cluster>-rw, -ro and -r, and adds others. The operator sets the selectors
+// and the port mysql:3306.
 type ManagedServices struct {
-	// DisabledDefaultServices are not made: ro and r. The Service rw always exists.
+	// DisabledDefaultServices lists default Services not to create: ro, r or both. The rw Service always exists.
 	// +kubebuilder:validation:MaxItems=2
 	// +listType=set
 	// +optional
 	DisabledDefaultServices []DefaultService `json:"disabledDefaultServices,omitempty"`
 
-	// Template is laid over the default Services. It has no healthCheckNodePort, which one Service alone can have.
-	// +kubebuilder:validation:XValidation:rule="!has(self.spec) || !has(self.spec.type) || self.spec.type != 'ExternalName'",message="the default Services lead to the instances: use ExternalName for an additional Service"
-	// +kubebuilder:validation:XValidation:rule="!has(self.spec) || !has(self.spec.healthCheckNodePort)",message="a port of the nodes belongs to one Service, and this template is for several: leave healthCheckNodePort out, and one is chosen for each, or set it for an additional Service"
+	// Template is applied to the default Services. It cannot set healthCheckNodePort, because Services cannot share
+	// one.
+	// +kubebuilder:validation:XValidation:rule="!has(self.spec) || !has(self.spec.type) || self.spec.type != 'ExternalName'",message="the default Services must route to the instances: use ExternalName only for an additional Service"
+	// +kubebuilder:validation:XValidation:rule="!has(self.spec) || !has(self.spec.healthCheckNodePort)",message="the default Services cannot share a node port: remove healthCheckNodePort to have one assigned to each, or set it on an additional Service"
 	// +optional
 	Template *ServiceTemplate `json:"template,omitempty"`
 
-	// Additional Services, each of them <cluster>-<name>.
+	// Additional lists extra Services, each named <cluster>-<name>.
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
 	// +listMapKey=name
@@ -58,58 +59,58 @@ func (c *Cluster) HeadlessInstanceServices() bool {
 	return c.managedServices().InstanceServices != InstanceServiceClusterIP
 }
 
-// DefaultService is a default Service that can be left out.
+// DefaultService is a default Service that can be disabled.
 // +kubebuilder:validation:Enum=ro;r
 type DefaultService string
 
-// ServiceSelector is the role that a Service leads to.
+// ServiceSelector is the set of instances that a Service routes to.
 // +kubebuilder:validation:Enum=rw;ro;r
 type ServiceSelector string
 
-// The roles: rw leads to the primary, ro to the replicas, r to all instances.
+// The selectors: rw routes to the primary, ro to the replicas, r to all instances.
 const (
 	ServiceRW ServiceSelector = "rw"
 	ServiceRO ServiceSelector = "ro"
 	ServiceR  ServiceSelector = "r"
 )
 
-// ServiceUpdateStrategy is how an additional Service is made of its template.
+// ServiceUpdateStrategy is how an additional Service is built from its template.
 // +kubebuilder:validation:Enum=patch;replace
 type ServiceUpdateStrategy string
 
 // The update strategies.
 const (
-	// ServicePatch lays the template over what the default Services have, as far as that fits its type.
+	// ServicePatch merges the template over the default Services' settings that apply to its type.
 	ServicePatch ServiceUpdateStrategy = "patch"
-	// ServiceReplace takes nothing but the template, the selector, the port and the operator's labels.
+	// ServiceReplace uses only the template, the selector, the port and the operator's labels.
 	ServiceReplace ServiceUpdateStrategy = "replace"
 )
 
-// ManagedService is one more Service.
+// ManagedService is an additional Service.
 type ManagedService struct {
-	// Name is added to the Cluster's. It begins with a letter, and is neither rw, ro nor r.
+	// Name is appended to the Cluster's name. It must start with a letter and cannot be rw, ro or r.
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	// +kubebuilder:validation:MaxLength=40
 	// +kubebuilder:validation:XValidation:rule="!(self in ['rw', 'ro', 'r'])",message="rw, ro and r are the default Services: choose another name"
 	Name string `json:"name"`
 
-	// SelectorType is the role that it leads to.
+	// SelectorType is where the Service routes: rw to the primary, ro to the replicas, r to all instances.
 	SelectorType ServiceSelector `json:"selectorType"`
 
-	// UpdateStrategy is patch, which lays the template over what the default Services have (spec.inheritedMetadata and
-	// the template for all, without fields that a Service of this one's type does not have), or replace, which takes nothing
-	// else than the template. Default: patch.
+	// UpdateStrategy is patch or replace. patch merges serviceTemplate over spec.inheritedMetadata and the shared
+	// template, without the fields that do not apply to this Service's type. replace uses only serviceTemplate.
+	// Default: patch.
 	// +optional
 	UpdateStrategy ServiceUpdateStrategy `json:"updateStrategy,omitempty"`
 
-	// ServiceTemplate is what this Service has besides.
+	// ServiceTemplate is the metadata and spec of this Service.
 	// +optional
 	ServiceTemplate ServiceTemplate `json:"serviceTemplate,omitempty"`
 }
 
-// ServiceTemplate is what a user may say about a Service.
+// ServiceTemplate customizes a Service.
 type ServiceTemplate struct {
-	// Metadata is labels and annotations of the Service. The operator's own win.
+	// Metadata is the Service's labels and annotations. It cannot override the operator's.
 	// +optional
 	Metadata EmbeddedMetadata `json:"metadata,omitempty"`
 
@@ -117,7 +118,7 @@ type ServiceTemplate struct {
 	Spec ServiceTemplateSpec `json:"spec,omitempty"`
 }
 
-// ServiceTemplateSpec are the fields of a Service that are the user's. They mean what they mean in a Service.
+// ServiceTemplateSpec is the Service fields that you can set. They have the same meaning as in a Service.
 type ServiceTemplateSpec struct {
 	// Type of the Service. Default: ClusterIP.
 	// +kubebuilder:validation:Enum=ClusterIP;NodePort;LoadBalancer;ExternalName
@@ -132,7 +133,7 @@ type ServiceTemplateSpec struct {
 	// +optional
 	SessionAffinity corev1.ServiceAffinity `json:"sessionAffinity,omitempty"`
 
-	// LoadBalancerSourceRanges are the networks, in CIDR notation, whose clients the load balancer lets in. Default: all.
+	// LoadBalancerSourceRanges are the client networks that the load balancer accepts, in CIDR notation. Default: all.
 	// +kubebuilder:validation:MaxItems=256
 	// +listType=atomic
 	// +optional
@@ -142,19 +143,20 @@ type ServiceTemplateSpec struct {
 	// +optional
 	LoadBalancerClass *string `json:"loadBalancerClass,omitempty"`
 
-	// ExternalName is the DNS name that a Service of the type ExternalName leads to.
+	// ExternalName is the DNS name that a Service of type ExternalName resolves to.
 	// +optional
 	ExternalName string `json:"externalName,omitempty"`
 
-	// HealthCheckNodePort is where a load balancer asks each node, with externalTrafficPolicy Local. Default: any that is free.
+	// HealthCheckNodePort is the node port for the load balancer's health checks, with externalTrafficPolicy Local.
+	// Default: any free port.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	// +optional
 	HealthCheckNodePort int32 `json:"healthCheckNodePort,omitempty"`
 }
 
-// ServiceTypesWith are the types of Services that have a field of a template, by its name in a manifest. Fields that are not
-// here are of every type.
+// ServiceTypesWith maps a template field, by its JSON name, to the Service types that support it. Fields that are not
+// listed apply to every type.
 var ServiceTypesWith = map[string][]corev1.ServiceType{
 	"externalTrafficPolicy":    {corev1.ServiceTypeLoadBalancer, corev1.ServiceTypeNodePort},
 	"loadBalancerSourceRanges": {corev1.ServiceTypeLoadBalancer},
@@ -163,8 +165,8 @@ var ServiceTypesWith = map[string][]corev1.ServiceType{
 	"externalName":             {corev1.ServiceTypeExternalName},
 }
 
-// Over is what a Service has by its own template t and the one that it shares with others: each field of its own if it has
-// one, else the shared one, unless the Service's type does not have that field.
+// Over merges t over a shared template. A shared field applies only if t does not set it and the Service's type
+// supports it.
 func (t ServiceTemplateSpec) Over(shared ServiceTemplateSpec) ServiceTemplateSpec {
 	t.Type = cmp.Or(t.Type, shared.Type, corev1.ServiceTypeClusterIP)
 	has := func(field string) bool { return slices.Contains(ServiceTypesWith[field], t.Type) }
@@ -178,11 +180,11 @@ func (t ServiceTemplateSpec) Over(shared ServiceTemplateSpec) ServiceTemplateSpe
 	if has("loadBalancerClass") {
 		t.LoadBalancerClass = cmp.Or(t.LoadBalancerClass, shared.LoadBalancerClass)
 	}
-	// Neither a port of the nodes nor a name elsewhere is for several Services.
+	// healthCheckNodePort and externalName are never shared.
 	return t
 }
 
-// SpecOf is what the templates say about an additional Service.
+// SpecOf is the merged template of an additional Service.
 func (c *Cluster) SpecOf(more ManagedService) ServiceTemplateSpec {
 	shared := c.ServiceTemplate().Spec
 	if more.UpdateStrategy == ServiceReplace {
@@ -191,7 +193,7 @@ func (c *Cluster) SpecOf(more ManagedService) ServiceTemplateSpec {
 	return more.ServiceTemplate.Spec.Over(shared)
 }
 
-// ServiceDisabled tells whether a default Service is not to be made.
+// ServiceDisabled reports whether a default Service is disabled.
 func (c *Cluster) ServiceDisabled(role ServiceSelector) bool {
 	s := c.managedServices()
 	for _, d := range s.DisabledDefaultServices {
@@ -205,7 +207,7 @@ func (c *Cluster) ServiceDisabled(role ServiceSelector) bool {
 // AdditionalServices are the Services that the user adds.
 func (c *Cluster) AdditionalServices() []ManagedService { return c.managedServices().Additional }
 
-// ServiceTemplate is what the user says about all default Services.
+// ServiceTemplate is the template shared by the default Services.
 func (c *Cluster) ServiceTemplate() ServiceTemplate {
 	if t := c.managedServices().Template; t != nil {
 		return *t

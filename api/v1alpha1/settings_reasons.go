@@ -12,8 +12,12 @@ const (
 
 // Reasons of these conditions when they are False. Each is also the reason of a warning event.
 const (
-	ReasonSettingNotInEffect   = "SettingNotInEffect"
+	// ReasonSettingNotInEffect: a running server does not use a configured value.
+	ReasonSettingNotInEffect = "SettingNotInEffect"
+	// ReasonSettingNotPersistent: a variable was changed at runtime, and the next restart will discard the change.
 	ReasonSettingNotPersistent = "SettingNotPersistent"
-	ReasonExtensionNotLoaded   = "ExtensionNotLoaded"
-	ReasonExtensionsDiffer     = "ExtensionsDiffer"
+	// ReasonExtensionNotLoaded: a declared plugin or component is not loaded.
+	ReasonExtensionNotLoaded = "ExtensionNotLoaded"
+	// ReasonExtensionsDiffer: an instance and the primary have different plugins or components loaded.
+	ReasonExtensionsDiffer = "ExtensionsDiffer"
 )

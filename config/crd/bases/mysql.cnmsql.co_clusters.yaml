@@ -42,7 +42,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Cluster is one MySQL primary with its replicas, seen as one thing.
+        description: Cluster is a MySQL primary and its replicas.
         properties:
           apiVersion:
             description: |-
@@ -62,11 +62,11 @@ spec:
           metadata:
             type: object
           spec:
-            description: Spec is what is wanted.
+            description: Spec is the desired state.
             properties:
               affinity:
-                description: 'Affinity is where Pods are placed. Default: Pods of
-                  one Cluster prefer different nodes.'
+                description: 'Affinity controls Pod placement. Default: Pods of one
+                  Cluster prefer different nodes.'
                 properties:
                   additionalPodAffinity:
                     description: AdditionalPodAffinity is passed to the Pods.
@@ -423,7 +423,7 @@ spec:
                     type: object
                   additionalPodAntiAffinity:
                     description: AdditionalPodAntiAffinity is added to the operator's
-                      own.
+                      anti-affinity rules.
                     properties:
                       preferredDuringSchedulingIgnoredDuringExecution:
                         description: |-
@@ -776,9 +776,9 @@ spec:
                         x-kubernetes-list-type: atomic
                     type: object
                   enablePodAntiAffinity:
-                    description: 'EnablePodAntiAffinity keeps Pods of one Cluster
-                      apart: on different nodes, and if possible in different zones.
-                      Default: true.'
+                    description: |-
+                      EnablePodAntiAffinity spreads the Cluster's Pods over different nodes and, if possible, different zones. Default:
+                      true.
                     type: boolean
                   nodeAffinity:
                     description: NodeAffinity is passed to the Pods.
@@ -1031,8 +1031,8 @@ spec:
                       type: object
                     type: array
                   topologyKey:
-                    description: 'TopologyKey is the node label by which they are
-                      kept apart. Default: kubernetes.io/hostname.'
+                    description: 'TopologyKey is the node label that anti-affinity
+                      spreads Pods by. Default: kubernetes.io/hostname.'
                     type: string
                 type: object
               backup:
@@ -2398,13 +2398,13 @@ spec:
                 type: object
               binlogStorage:
                 description: |-
-                  BinlogStorage, when given, is a second volume of each instance, for its binary and relay logs.
-                  Given when the Cluster is made, or never: it can be neither added nor removed later.
+                  BinlogStorage, is an optional second volume of each instance, for binary and relay logs. It cannot be added or
+                  removed after the Cluster is created.
                 properties:
                   pvcTemplate:
                     description: |-
-                      PVCTemplate is the rest of the claim's specification; size and storageClass win over it. Default
-                      access mode: ReadWriteOnce. A change concerns volumes made from then on.
+                      PVCTemplate is the rest of the PVC spec; size and storageClass override it. A change applies only to new PVCs.
+                      Default access mode: ReadWriteOnce.
                     properties:
                       accessModes:
                         description: |-
@@ -2599,42 +2599,42 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .volumeMode
-                      message: 'volumeMode can only be Filesystem, which the server
-                        needs: remove it'
+                      message: 'volumeMode must be Filesystem: remove it'
                       rule: self.?volumeMode.orValue('Filesystem') == 'Filesystem'
                     - fieldPath: .volumeName
-                      message: 'volumeName has no place here, because one volume cannot
-                        serve several instances: remove it'
+                      message: 'volumeName is not allowed, because instances cannot
+                        share a volume: remove it'
                       rule: self.?volumeName.orValue('') == ''
                     - fieldPath: .dataSource
-                      message: 'dataSource has no place here, because volumes begin
-                        empty and the operator fills them: remove it'
+                      message: 'dataSource is not allowed, because volumes must start
+                        empty: remove it'
                       rule: '!has(self.dataSource) && !has(self.dataSourceRef)'
                   size:
                     anyOf:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, for example 10Gi. Once there are data it never shrinks. A larger size is that of volumes made
-                      from then on; volumes that exist keep theirs, and nothing grows them yet.
+                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
+                      PVCs: the operator does not expand existing ones.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: size must be above zero
                       rule: quantity(string(self)).isGreaterThan(quantity('0'))
                   storageClass:
-                    description: 'StorageClass of the volume. Default: the Kubernetes
-                      cluster''s default class. Immutable once there are data.'
+                    description: 'StorageClass of the volume. Immutable once the Cluster
+                      has data. Default: the default StorageClass.'
                     type: string
                 required:
                 - size
                 type: object
               bootstrap:
-                description: 'Bootstrap is how the first instance gets its data. Used
-                  once: immutable from the first primary on.'
+                description: |-
+                  Bootstrap is how the first instance gets its data. It is used once, and is immutable after the first primary is
+                  promoted.
                 properties:
                   initdb:
-                    description: InitDB makes a new, empty server.
+                    description: InitDB initializes a new, empty server.
                     properties:
                       characterSet:
                         description: 'CharacterSet of the database. Default: the server''s.'
@@ -2646,11 +2646,12 @@ spec:
                         pattern: ^[A-Za-z0-9_]+$
                         type: string
                       database:
-                        description: 'Database that is created. Default: app.'
+                        description: 'Database is the application database to create.
+                          Default: app.'
                         maxLength: 64
                         type: string
                         x-kubernetes-validations:
-                        - message: 'database: this name is the server''s own'
+                        - message: 'database: this name is reserved for a system schema'
                           rule: '!(self.lowerAscii() in [''mysql'', ''sys'', ''performance_schema'',
                             ''information_schema'', ''heartbeat''])'
                       owner:
@@ -2660,16 +2661,15 @@ spec:
                         maxLength: 32
                         type: string
                         x-kubernetes-validations:
-                        - message: 'owner: this account is the server''s or the operator''s
-                            own'
+                        - message: 'owner: this account name is reserved by MySQL
+                            or the operator'
                           rule: self.lowerAscii() != 'root' && !self.lowerAscii().startsWith('mysql.')
                             && !self.lowerAscii().startsWith('cnmsql_')
                       postInitSQL:
                         description: |-
                           PostInitSQL are scripts that root runs once, in order, after the server is initialized. An item may hold several
-                          statements and DELIMITER blocks, as in the mysql client. They are
-                          replicated. A statement that fails makes the initialisation fail and be done again. At most 128, of
-                          65536 characters each.
+                          statements and DELIMITER blocks, as in the mysql client. They are replicated. If a statement fails,
+                          initialization fails and is retried. At most 128 items of 65536 characters each.
                         items:
                           maxLength: 65536
                           type: string
@@ -2777,13 +2777,13 @@ spec:
                     type: object
                 type: object
               certificates:
-                description: Certificates is how the servers prove who they are.
+                description: Certificates configures TLS certificates and CAs.
                 properties:
                   clientCASecret:
                     description: |-
-                      ClientCASecret names a Secret with an authority whose client certificates the servers accept for accounts that need one.
-                      With replicationTLSSecret, its ca.crt is trusted. Without, cert-manager issues the replicas' certificate from it, for
-                      which it holds the authority's tls.crt and tls.key.
+                      ClientCASecret names a Secret with a CA whose client certificates the servers accept for accounts that require
+                      one. With replicationTLSSecret, its ca.crt is trusted. Without it, cert-manager issues the replication
+                      certificate from this CA, so the Secret must contain the CA's tls.crt and tls.key.
                     properties:
                       name:
                         default: ""
@@ -2798,15 +2798,17 @@ spec:
                     x-kubernetes-map-type: atomic
                   issuerRef:
                     description: |-
-                      IssuerRef is the issuer of cert-manager's that the servers' certificates come from. It signs for host names inside the
-                      Kubernetes cluster. One that does not tell its authority (ca.crt of what it issues) needs serverCASecret.
+                      IssuerRef is the cert-manager issuer of the server certificates. It must sign in-cluster host names. If it does
+                      not put a ca.crt into the Secrets that it issues, set serverCASecret too.
                     properties:
                       group:
-                        description: 'Group of the kind. Default: cert-manager.io.'
+                        description: 'Group is the API group of the issuer. Default:
+                          cert-manager.io.'
                         type: string
                       kind:
-                        description: Kind is Issuer (the default), in the Cluster's
-                          namespace, or ClusterIssuer, or that of an external issuer.
+                        description: 'Kind is Issuer (in the Cluster''s namespace),
+                          ClusterIssuer, or the kind of an external issuer. Default:
+                          Issuer.'
                         type: string
                       name:
                         description: Name of the issuer.
@@ -2817,8 +2819,8 @@ spec:
                     type: object
                   replicationTLSSecret:
                     description: |-
-                      ReplicationTLSSecret names a Secret with the certificate by which replicas log in, tls.crt and tls.key. Its subject is
-                      the common name cnmsql-replication and nothing else.
+                      ReplicationTLSSecret names a Secret with the client certificate (tls.crt and tls.key) that replicas log in with.
+                      Its subject must be exactly CN=cnmsql-replication.
                     properties:
                       name:
                         default: ""
@@ -2832,16 +2834,16 @@ spec:
                     type: object
                     x-kubernetes-map-type: atomic
                   serverAltDNSNames:
-                    description: ServerAltDNSNames are further host names for which
-                      the servers' certificates are valid.
+                    description: ServerAltDNSNames are additional host names for the
+                      server certificates.
                     items:
                       type: string
                     type: array
                   serverCASecret:
                     description: |-
-                      ServerCASecret names a Secret with the authority of the servers' certificates. With serverTLSSecret or issuerRef, its
-                      ca.crt is trusted. Without them cert-manager issues the servers' certificates from it, for which it holds the
-                      authority's tls.crt and tls.key.
+                      ServerCASecret names a Secret with the CA of the server certificates. With serverTLSSecret or issuerRef, its
+                      ca.crt is trusted. Without them, cert-manager issues the server certificates from it, so it must contain the CA's
+                      tls.crt and tls.key.
                     properties:
                       name:
                         default: ""
@@ -2856,8 +2858,8 @@ spec:
                     x-kubernetes-map-type: atomic
                   serverTLSSecret:
                     description: |-
-                      ServerTLSSecret names a Secret with the certificate that every server shows, tls.crt and tls.key. It is valid for the
-                      host names of all instances, by which replicas reach them.
+                      ServerTLSSecret names a Secret with the certificate (tls.crt and tls.key) that every server presents. It must be
+                      valid for the host names of all instances, because replicas connect to them.
                     properties:
                       name:
                         default: ""
@@ -2872,44 +2874,43 @@ spec:
                     x-kubernetes-map-type: atomic
                 type: object
                 x-kubernetes-validations:
-                - message: serverTLSSecret needs serverCASecret, the authority by
-                    which replicas know the servers
+                - message: serverTLSSecret needs serverCASecret, the CA that replicas
+                    verify the servers with
                   rule: '!has(self.serverTLSSecret) || has(self.serverCASecret)'
-                - message: 'serverTLSSecret and issuerRef exclude each other: either
-                    the certificate is yours or it is issued'
+                - message: 'serverTLSSecret and issuerRef are mutually exclusive:
+                    set only one'
                   rule: '!has(self.serverTLSSecret) || !has(self.issuerRef)'
-                - message: replicationTLSSecret needs clientCASecret, the authority
-                    by which servers know the replicas
+                - message: replicationTLSSecret needs clientCASecret, the CA that
+                    servers verify the replicas with
                   rule: '!has(self.replicationTLSSecret) || has(self.clientCASecret)'
               description:
-                description: Description is a free text for people.
+                description: Description is free text for your own use.
                 type: string
               enablePDB:
                 description: |-
-                  EnablePDB makes a disruption budget that lets one instance at a time be evicted. None is made for a single
-                  instance: it would keep its node from ever being drained. Default: true.
+                  EnablePDB creates a PodDisruptionBudget that allows one eviction at a time. A single instance gets none, because
+                  it would block every drain of its node. Default: true.
                 type: boolean
               enablePrimaryLease:
                 description: |-
-                  EnablePrimaryLease has the primary renew its lease, without which it does not accept writes. With false, which is for
-                  a single instance, it takes the lease once and does not renew it: that saves a write to the API server every
-                  5 s, and nobody could tell that it has stopped. Default: true.
+                  EnablePrimaryLease makes the primary renew its lease, without which it does not accept writes. false is allowed
+                  only for a single instance: it acquires the lease once and never renews it. That saves one API server write every
+                  5 s, but the lease no longer shows whether the primary has stopped. Default: true.
                 type: boolean
               enableSuperuserAccess:
                 description: |-
-                  EnableSuperuserAccess lets root log in over the network, at the time the first instance is
-                  initialised. A later change makes or removes no account: on the primary, DROP USER root@'%' keeps root out. Default:
-                  false, root logs in from within the Pod only.
+                  EnableSuperuserAccess lets root log in over the network. It is read when the first instance is initialized. A
+                  later change does not create or drop the account: to revoke access, run DROP USER root@'%' on the primary.
+                  Default: false, root can log in only from inside the Pod.
                 type: boolean
               enableSwitchoverOnDrain:
                 description: |-
-                  EnableSwitchoverOnDrain moves the role away from a primary whose Pod is being stopped, and from one whose node
-                  is cordoned (that only where the operator may read nodes). When it is false, the primary's end is answered by a
-                  failover. Default: true.
+                  EnableSwitchoverOnDrain starts a switchover when the primary's Pod is terminating, or when its node is cordoned
+                  (if the operator may read nodes). With false, the primary stops and a failover follows. Default: true.
                 type: boolean
               env:
-                description: Env is added to the server's container. Names beginning
-                  with CNMSQL_ or MYSQL are refused.
+                description: Env is added to the server's container. Names that start
+                  with CNMSQL_ or MYSQL are rejected.
                 items:
                   description: EnvVar represents an environment variable present in
                     a Container.
@@ -3068,7 +3069,8 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-validations:
-                - message: 'env: names beginning with CNMSQL_ or MYSQL are the operator''s'
+                - message: 'env: names that start with CNMSQL_ or MYSQL are reserved
+                    by the operator'
                   rule: self.all(e, !e.name.startsWith('CNMSQL_') && !e.name.startsWith('MYSQL'))
               envFrom:
                 description: EnvFrom is added to the server's container.
@@ -3118,8 +3120,7 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-validations:
-                - message: 'envFrom: each names either a ConfigMap (configMapRef)
-                    or a Secret (secretRef)'
+                - message: 'envFrom: each entry must set either configMapRef or secretRef'
                   rule: self.all(e, has(e.configMapRef) != has(e.secretRef))
               externalClusters:
                 description: ExternalClusters are the stores of other Clusters, for
@@ -3339,45 +3340,45 @@ spec:
                 x-kubernetes-list-type: map
               failoverDelay:
                 description: |-
-                  FailoverDelay is how many seconds a primary must have failed before another instance is promoted.
-                  Default: 0, at once.
+                  FailoverDelay is how many seconds the operator waits after the primary fails before it promotes another instance.
+                  Default: 0, no delay.
                 format: int32
                 minimum: 0
                 type: integer
               failoverPolicy:
-                description: 'FailoverPolicy limits what an automatic change of primary
-                  may do. Default: no limits.'
+                description: 'FailoverPolicy restricts automatic changes of primary.
+                  Default: no restrictions.'
                 properties:
                   maxReplicationLag:
                     description: |-
-                      MaxReplicationLag is how far behind the failed primary an instance that misses transactions may have been, by the
-                      heartbeat, and still be promoted; one that misses nothing may be. When all were further behind, or of none it is
-                      known, nobody is promoted. Needs the heartbeat. For example 30s. Default: unset, no limit.
+                      MaxReplicationLag is the largest heartbeat lag at which a replica that lacks transactions may still be promoted,
+                      such as 30s. It does not apply to a replica that lacks none. If every replica's lag is larger or unknown, the
+                      failover is blocked. Requires the heartbeat. Default: no limit.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
                   maxTransactionsBehind:
                     description: |-
-                      MaxTransactionsBehind is how many of the transactions that the failed primary was last known to have an
-                      instance may miss and still be promoted. When all miss more, nobody is. What is known of the primary may be
-                      half a minute old, and older where no operator ran, so the true loss may be larger. Default: unset, no limit.
+                      MaxTransactionsBehind is how many of the failed primary's last known transactions a replica may lack and still be
+                      promoted. If all replicas lack more, the failover is blocked. The primary's last known state can be 30 s old, or
+                      older if the operator was down, so the actual loss may be larger. Default: no limit.
                     format: int64
                     minimum: 0
                     type: integer
                   minTimeBetweenFailovers:
                     description: |-
-                      MinTimeBetweenFailovers is the brake: no automatic failover, and no automatic return to a preferred instance,
-                      until this long after the last failover has settled. Meanwhile the failed primary is waited for. It does not
-                      hold back what people ask for, nor the move away from a Pod that is being stopped or fenced. For example 10m.
-                      Default: unset, no brake.
+                      MinTimeBetweenFailovers is the failover cooldown, such as 10m. Until this long after the last failover has
+                      settled, the operator neither fails over nor switches back to a preferred instance; it waits for a failed primary
+                      to recover. The cooldown does not apply to changes that you request, or to a primary that is terminating or
+                      fenced. Default: no cooldown.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
                   preferredPrimary:
                     description: |-
-                      PreferredPrimary names the instances that should have the role, the most preferred first. Among candidates
-                      that hold the same an election chooses by it. When a more preferred instance than the primary is fit, the
-                      role moves to it in a switchover. Names of instances that do not exist are passed over.
+                      PreferredPrimary lists the instances that should be the primary, most preferred first. It breaks ties between
+                      failover candidates with the same transactions. When an instance that ranks above the primary is eligible, the
+                      operator switches over to it. Names of instances that do not exist are ignored.
                     items:
                       type: string
                     maxItems: 100
@@ -3385,9 +3386,9 @@ spec:
                     x-kubernetes-list-type: set
                   primaryStabilityWindow:
                     description: |-
-                      PrimaryStabilityWindow is how long a promoted primary must have been healthy without a break for the failover
-                      to count as settled. A primary that was never healthy settles with its promotion. It has no effect without
-                      minTimeBetweenFailovers. For example 2m. Default: unset, settled with the promotion.
+                      PrimaryStabilityWindow is how long a promoted primary must be continuously healthy before the failover counts as
+                      settled, such as 2m. If the primary never becomes healthy, the failover settles at its promotion. It has no
+                      effect without minTimeBetweenFailovers. Default: a failover settles at the promotion.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
@@ -3399,9 +3400,8 @@ spec:
                 - mysql
                 type: string
               imageName:
-                description: |-
-                  ImageName is the container image that holds the server, as published: MySQL or Percona Server,
-                  8.0.26 or later. Default: mysql:9.7.
+                description: 'ImageName is the unmodified server image: MySQL or Percona
+                  Server, 8.0.26 or later. Default: mysql:9.7.'
                 minLength: 1
                 type: string
               imagePullPolicy:
@@ -3434,11 +3434,10 @@ spec:
                 type: array
               inheritedMetadata:
                 description: |-
-                  InheritedMetadata is added to every object that the operator makes for this Cluster.
-                  It never changes selectors, and it cannot replace the operator's own labels and annotations. A change
-                  reaches Services, ServiceAccounts, Roles and certificates at once, but neither the Pods, volume claims,
-                  Secrets and the Lease that exist (Pods get it when they are made anew) nor the condition UpToDate: metadata
-                  is no reason to restart a server.
+                  InheritedMetadata is added to every object that the operator creates for this Cluster. It never changes selectors
+                  and cannot override the operator's labels and annotations. A change applies immediately to Services,
+                  ServiceAccounts, Roles and certificates, but not to existing Pods, PVCs, Secrets or the Lease. Pods get it when
+                  they are recreated; it needs no restart and does not affect the UpToDate condition.
                 properties:
                   annotations:
                     additionalProperties:
@@ -3454,8 +3453,8 @@ spec:
               instances:
                 default: 1
                 description: |-
-                  Instances is the number of servers: one primary, the others replicas. Three or more give a meaningful
-                  automatic failover. Lowering it removes Pods, never volumes.
+                  Instances is the number of servers: one primary and its replicas. Use three or more for automatic failover.
+                  Scaling down deletes Pods, never PVCs.
                 format: int32
                 maximum: 100
                 minimum: 1
@@ -3472,19 +3471,22 @@ spec:
                 - trace
                 type: string
               managed:
-                description: Managed is what the operator keeps besides the instances.
+                description: Managed configures the other resources that the operator
+                  manages.
                 properties:
                   services:
-                    description: Services is what Services applications connect to.
+                    description: Services configures the Services that applications
+                      connect to.
                     properties:
                       additional:
-                        description: Additional Services, each of them <cluster>-<name>.
+                        description: Additional lists extra Services, each named <cluster>-<name>.
                         items:
-                          description: ManagedService is one more Service.
+                          description: ManagedService is an additional Service.
                           properties:
                             name:
-                              description: Name is added to the Cluster's. It begins
-                                with a letter, and is neither rw, ro nor r.
+                              description: Name is appended to the Cluster's name.
+                                It must start with a letter and cannot be rw, ro or
+                                r.
                               maxLength: 40
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               type: string
@@ -3493,20 +3495,20 @@ spec:
                                   another name'
                                 rule: '!(self in [''rw'', ''ro'', ''r''])'
                             selectorType:
-                              description: SelectorType is the role that it leads
-                                to.
+                              description: 'SelectorType is where the Service routes:
+                                rw to the primary, ro to the replicas, r to all instances.'
                               enum:
                               - rw
                               - ro
                               - r
                               type: string
                             serviceTemplate:
-                              description: ServiceTemplate is what this Service has
-                                besides.
+                              description: ServiceTemplate is the metadata and spec
+                                of this Service.
                               properties:
                                 metadata:
-                                  description: Metadata is labels and annotations
-                                    of the Service. The operator's own win.
+                                  description: Metadata is the Service's labels and
+                                    annotations. It cannot override the operator's.
                                   properties:
                                     annotations:
                                       additionalProperties:
@@ -3522,13 +3524,13 @@ spec:
                                       type: object
                                   type: object
                                 spec:
-                                  description: ServiceTemplateSpec are the fields
-                                    of a Service that are the user's. They mean what
-                                    they mean in a Service.
+                                  description: ServiceTemplateSpec is the Service
+                                    fields that you can set. They have the same meaning
+                                    as in a Service.
                                   properties:
                                     externalName:
                                       description: ExternalName is the DNS name that
-                                        a Service of the type ExternalName leads to.
+                                        a Service of type ExternalName resolves to.
                                       type: string
                                     externalTrafficPolicy:
                                       description: |-
@@ -3540,9 +3542,9 @@ spec:
                                       - Local
                                       type: string
                                     healthCheckNodePort:
-                                      description: 'HealthCheckNodePort is where a
-                                        load balancer asks each node, with externalTrafficPolicy
-                                        Local. Default: any that is free.'
+                                      description: |-
+                                        HealthCheckNodePort is the node port for the load balancer's health checks, with externalTrafficPolicy Local.
+                                        Default: any free port.
                                       format: int32
                                       maximum: 65535
                                       minimum: 1
@@ -3553,8 +3555,8 @@ spec:
                                       type: string
                                     loadBalancerSourceRanges:
                                       description: 'LoadBalancerSourceRanges are the
-                                        networks, in CIDR notation, whose clients
-                                        the load balancer lets in. Default: all.'
+                                        client networks that the load balancer accepts,
+                                        in CIDR notation. Default: all.'
                                       items:
                                         type: string
                                       maxItems: 256
@@ -3579,9 +3581,9 @@ spec:
                               type: object
                             updateStrategy:
                               description: |-
-                                UpdateStrategy is patch, which lays the template over what the default Services have (spec.inheritedMetadata and
-                                the template for all, without fields that a Service of this one's type does not have), or replace, which takes nothing
-                                else than the template. Default: patch.
+                                UpdateStrategy is patch or replace. patch merges serviceTemplate over spec.inheritedMetadata and the shared
+                                template, without the fields that do not apply to this Service's type. replace uses only serviceTemplate.
+                                Default: patch.
                               enum:
                               - patch
                               - replace
@@ -3596,11 +3598,11 @@ spec:
                         - name
                         x-kubernetes-list-type: map
                       disabledDefaultServices:
-                        description: 'DisabledDefaultServices are not made: ro and
-                          r. The Service rw always exists.'
+                        description: 'DisabledDefaultServices lists default Services
+                          not to create: ro, r or both. The rw Service always exists.'
                         items:
                           description: DefaultService is a default Service that can
-                            be left out.
+                            be disabled.
                           enum:
                           - ro
                           - r
@@ -3618,13 +3620,13 @@ spec:
                         - ClusterIP
                         type: string
                       template:
-                        description: Template is laid over the default Services. It
-                          has no healthCheckNodePort, which one Service alone can
-                          have.
+                        description: |-
+                          Template is applied to the default Services. It cannot set healthCheckNodePort, because Services cannot share
+                          one.
                         properties:
                           metadata:
-                            description: Metadata is labels and annotations of the
-                              Service. The operator's own win.
+                            description: Metadata is the Service's labels and annotations.
+                              It cannot override the operator's.
                             properties:
                               annotations:
                                 additionalProperties:
@@ -3639,12 +3641,13 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: ServiceTemplateSpec are the fields of a Service
-                              that are the user's. They mean what they mean in a Service.
+                            description: ServiceTemplateSpec is the Service fields
+                              that you can set. They have the same meaning as in a
+                              Service.
                             properties:
                               externalName:
                                 description: ExternalName is the DNS name that a Service
-                                  of the type ExternalName leads to.
+                                  of type ExternalName resolves to.
                                 type: string
                               externalTrafficPolicy:
                                 description: |-
@@ -3656,9 +3659,9 @@ spec:
                                 - Local
                                 type: string
                               healthCheckNodePort:
-                                description: 'HealthCheckNodePort is where a load
-                                  balancer asks each node, with externalTrafficPolicy
-                                  Local. Default: any that is free.'
+                                description: |-
+                                  HealthCheckNodePort is the node port for the load balancer's health checks, with externalTrafficPolicy Local.
+                                  Default: any free port.
                                 format: int32
                                 maximum: 65535
                                 minimum: 1
@@ -3668,9 +3671,9 @@ spec:
                                   of a Service of the type LoadBalancer.
                                 type: string
                               loadBalancerSourceRanges:
-                                description: 'LoadBalancerSourceRanges are the networks,
-                                  in CIDR notation, whose clients the load balancer
-                                  lets in. Default: all.'
+                                description: 'LoadBalancerSourceRanges are the client
+                                  networks that the load balancer accepts, in CIDR
+                                  notation. Default: all.'
                                 items:
                                   type: string
                                 maxItems: 256
@@ -3693,14 +3696,13 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-validations:
-                        - message: 'the default Services lead to the instances: use
-                            ExternalName for an additional Service'
+                        - message: 'the default Services must route to the instances:
+                            use ExternalName only for an additional Service'
                           rule: '!has(self.spec) || !has(self.spec.type) || self.spec.type
                             != ''ExternalName'''
-                        - message: 'a port of the nodes belongs to one Service, and
-                            this template is for several: leave healthCheckNodePort
-                            out, and one is chosen for each, or set it for an additional
-                            Service'
+                        - message: 'the default Services cannot share a node port:
+                            remove healthCheckNodePort to have one assigned to each,
+                            or set it on an additional Service'
                           rule: '!has(self.spec) || !has(self.spec.healthCheckNodePort)'
                     type: object
                 type: object
@@ -3720,40 +3722,40 @@ spec:
                 type: integer
               maxSwitchoverDelay:
                 description: |-
-                  MaxSwitchoverDelay is how many seconds a switchover may take before it is ended and the old primary
-                  is writable again. Default: 3600.
+                  MaxSwitchoverDelay is how many seconds a switchover may take before it is aborted and the old primary becomes
+                  writable again. Default: 3600.
                 format: int32
                 minimum: 1
                 type: integer
               maxSyncReplicas:
                 description: |-
-                  MaxSyncReplicas is the most that minSyncReplicas may be: a larger one is refused. It bounds what others may change, and
-                  makes no commit wait: the primary waits for minSyncReplicas, never for more. Below instances. Default: 0, no such bound.
+                  MaxSyncReplicas is an upper limit for minSyncReplicas: a larger value is rejected. It does not affect commits,
+                  because the primary never waits for more than minSyncReplicas. Must be less than instances. Default: 0, no limit.
                 format: int32
                 minimum: 0
                 type: integer
               minSyncReplicas:
                 description: |-
-                  MinSyncReplicas is how many replicas must acknowledge each commit when semi-synchronous replication is
-                  on. Below instances. Default: 0.
+                  MinSyncReplicas is how many replicas must acknowledge each commit when semi-synchronous replication is enabled.
+                  Must be less than instances. Default: 0.
                 format: int32
                 minimum: 0
                 type: integer
               mysql:
-                description: MySQL is the servers' configuration.
+                description: MySQL configures mysqld.
                 properties:
                   additionalConfigFiles:
                     additionalProperties:
                       type: string
                     description: |-
-                      AdditionalConfigFiles are files (name → content) read after my.cnf's own settings and before the
-                      managed ones. Names end in ".cnf". Managed keys are refused in them as in parameters.
+                      AdditionalConfigFiles maps file names to option files that are read after my.cnf's own settings and before the
+                      managed ones. Names must end in ".cnf". Managed settings are rejected, as in parameters.
                     maxProperties: 16
                     type: object
                   binlogFormat:
                     description: |-
-                      BinlogFormat is the format of the binary log. Default: ROW, the only one under which a replica is
-                      certain to hold the same data.
+                      BinlogFormat is the format of the binary log. Default: ROW, the only format that guarantees identical data on
+                      replicas.
                     enum:
                     - ROW
                     - MIXED
@@ -3773,10 +3775,10 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Parameters go to the [mysqld] section of my.cnf. What the operator manages (replication, paths, TLS,
-                      read-only) is refused in every spelling. A changed parameter takes effect when an instance is
-                      restarted (kubectl cnmsql restart). Values are strings. Unquoted numbers and booleans are stored as strings,
-                      except with server-side apply, which needs the quotes.
+                      Parameters go to the [mysqld] section of my.cnf. Settings that the operator manages (replication, paths, TLS,
+                      read-only) are rejected in every spelling. A change takes effect when an instance is restarted (kubectl cnmsql
+                      restart). Values are strings. Unquoted numbers and booleans are stored as strings, except with server-side apply,
+                      which needs the quotes.
                     maxProperties: 512
                     type: object
                   plugins:
@@ -3790,29 +3792,30 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   semiSync:
-                    description: SemiSync is semi-synchronous replication.
+                    description: SemiSync configures semi-synchronous replication.
                     properties:
                       dataDurability:
                         description: |-
-                          DataDurability decides what goes first when replicas are missing. With "preferred", the default, commits wait for
-                          as many of minSyncReplicas as can acknowledge, at least for one; and a failover goes on, and says so, while so
-                          many replicas do not answer that an acknowledged commit may exist on those alone. With "required" commits wait for
-                          all of minSyncReplicas, up to timeoutMillis; and nobody is promoted until enough of them answer. What the primary
-                          commits after timeoutMillis, without acknowledgements, is not covered by that: nobody is promoted who is known to lack
-                          some of it, and what it committed in its last seconds may be lost.
+                          DataDurability chooses between availability and durability when replicas are missing. With "preferred", commits
+                          wait for as many of minSyncReplicas as can acknowledge, but at least one. A failover proceeds, and reports the
+                          risk, even if an acknowledged commit may exist only on unreachable replicas. With "required", commits wait for
+                          all of minSyncReplicas, up to timeoutMillis, and a failover is blocked until enough replicas are reachable.
+                          Commits after timeoutMillis have no such guarantee: a replica that is known to lack some is not promoted, but
+                          those of the last seconds may be lost. Default: preferred.
                         enum:
                         - preferred
                         - required
                         type: string
                       enabled:
-                        description: 'Enabled turns it on. Default: false.'
+                        description: 'Enabled turns semi-synchronous replication on.
+                          Default: false.'
                         type: boolean
                       timeoutMillis:
                         description: |-
-                          TimeoutMillis is how long a commit waits for acknowledgements before the primary goes on without
-                          them (and may then lose acknowledged writes when it fails). Default: 4294967295, the longest that MySQL
-                          waits, 49 days: writes stand still rather than become unsafe. MySQL counts by its machine's date: when that is
-                          set forward by more than this time, commits that wait go on at once.
+                          TimeoutMillis is how long a commit waits for acknowledgements before the primary falls back to asynchronous
+                          replication, after which a failover can lose committed writes. Default: 4294967295 (49 days, MySQL's maximum), so
+                          writes block instead of becoming unsafe. MySQL uses the wall clock: if that jumps forward by more than the
+                          timeout, waiting commits proceed immediately.
                         format: int64
                         minimum: 100
                         type: integer
@@ -3824,21 +3827,18 @@ spec:
                 properties:
                   inProgress:
                     description: |-
-                      InProgress holds no eviction back: no disruption budget is kept meanwhile, so that nodes can be drained whose
-                      instances cannot run elsewhere, more than one at a time. The role still moves before its primary is evicted, and
-                      an instance whose volume stays on a drained node is away until that node is back: writes wait where
-                      acknowledgements of it are required. Default: false.
+                      InProgress removes the PodDisruptionBudget, so that several nodes can be drained at once even if their instances
+                      cannot run elsewhere. The operator still switches over before the primary is evicted. An instance whose volume is
+                      on a drained node is down until the node returns; writes block if they need its acknowledgement. Default: false.
                     type: boolean
                   reusePVC:
                     description: |-
-                      ReusePVC has an instance wait for the node that its volume is on. False is refused: it would discard the data of
-                      whichever instance is evicted, and a volume is only discarded when a person names the instance, by
-                      kubectl cnmsql reinit. Default: true.
+                      ReusePVC makes an instance wait for the node that has its volume. false is rejected, because it would discard the
+                      data of any evicted instance; to discard a volume, use kubectl cnmsql reinit. Default: true.
                     type: boolean
                     x-kubernetes-validations:
-                    - message: 'an instance waits for its volume: leave reusePVC out,
-                        and discard the volume of an instance by name with kubectl
-                        cnmsql reinit'
+                    - message: 'reusePVC: false is not supported: remove it, and use
+                        kubectl cnmsql reinit to discard an instance''s volume'
                       rule: self
                 type: object
               podSecurityContext:
@@ -4075,19 +4075,20 @@ spec:
                 description: PriorityClassName is passed to the Pods.
                 type: string
               replication:
-                description: Replication is how instances follow the primary.
+                description: Replication configures how replicas replicate from the
+                  primary.
                 properties:
                   heartbeat:
-                    description: Heartbeat is how it is known how far behind a replica
-                      is.
+                    description: Heartbeat configures how replication lag is measured.
                     properties:
                       enabled:
-                        description: 'Enabled makes the primary stamp. Default: true.'
+                        description: 'Enabled makes the primary write the heartbeat.
+                          Default: true.'
                         type: boolean
                       interval:
                         description: |-
-                          Interval between two stamps, from 500ms to 1m. A replica that is not behind is measured to be up to one interval
-                          behind. Default: 1s.
+                          Interval between heartbeat writes, from 500ms to 1m. A replica that is caught up can show up to one interval of
+                          lag. Default: 1s.
                         maxLength: 16
                         pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                         type: string
@@ -4098,11 +4099,11 @@ spec:
                     type: object
                   maxReadyLag:
                     description: |-
-                      MaxReadyLag is how far behind a replica may be and still be read from: one that is further behind, or of which it
-                      is not known, is not Ready. It goes on replicating and acknowledging, and its lag bounds no failover. The Services
-                      -ro and -r then lead to Ready instances only. While no primary stamps the heartbeat every replica falls behind:
-                      choose a bound longer than a failover takes, and than clocks of nodes differ. Needs the heartbeat, and at least
-                      three of its intervals. For example 30s. Default: unset, replicas are Ready however far behind.
+                      MaxReadyLag is the largest lag at which a replica still serves reads, such as 30s. A replica with a larger or
+                      unknown lag is not Ready, and the -ro and -r Services route only to Ready instances. It keeps replicating and
+                      acknowledging, and this limit does not restrict failover. Without a primary the lag of every replica grows, so
+                      choose a value above the failover time and the clock skew between nodes. Requires the heartbeat, and must be at
+                      least three heartbeat intervals. Default: replicas are Ready at any lag.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
@@ -4114,22 +4115,22 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'maxReadyLag needs the heartbeat, by which the lag is measured:
-                    enable it, or leave maxReadyLag out'
+                - message: 'maxReadyLag needs the heartbeat to measure lag: enable
+                    it, or remove maxReadyLag'
                   rule: '!has(self.maxReadyLag) || !has(self.heartbeat) || !has(self.heartbeat.enabled)
                     || self.heartbeat.enabled'
-                - message: 'maxReadyLag must be at least three intervals of the heartbeat
-                    (3s by default): a replica that is not behind is measured to be
-                    up to one interval behind'
+                - message: maxReadyLag must be at least three intervals of the heartbeat
+                    (3s by default), because a replica that is caught up can show
+                    one interval of lag
                   rule: '!has(self.maxReadyLag) || duration(self.maxReadyLag) >= (has(self.heartbeat)
                     && has(self.heartbeat.interval) ? duration(self.heartbeat.interval)
                     + duration(self.heartbeat.interval) + duration(self.heartbeat.interval)
                     : duration(''3s''))'
               resources:
                 description: |-
-                  Resources of the server's container. The memory limit also sizes the InnoDB buffer pool, unless
-                  mysql.parameters does. Default: a tenth of a processor is requested, and nothing is limited. Set it where a
-                  LimitRange of the namespace demands a larger request.
+                  Resources of the server's container. The memory limit also sizes the InnoDB buffer pool, unless mysql.parameters
+                  does. Default: a request of 100m CPU and no limits. Set it if the namespace's LimitRange requires a larger
+                  request.
                 properties:
                   claims:
                     description: |-
@@ -4189,9 +4190,9 @@ spec:
                 type: object
               rootPasswordSecret:
                 description: |-
-                  RootPasswordSecret names an existing Secret whose key "password" is root's password. It is given to the
-                  server when the first instance is initialised; what the Secret says later, or another one named here, changes no
-                  password: ALTER USER does, on the primary. Default: a generated one, <cluster>-root.
+                  RootPasswordSecret names an existing Secret with root's password under the key "password". It is read when the
+                  first instance is initialized. Changing the Secret or this field later does not change the password: run ALTER
+                  USER on the primary. Default: a generated Secret, <cluster>-root.
                 properties:
                   name:
                     default: ""
@@ -4403,7 +4404,7 @@ spec:
                 properties:
                   metadata:
                     description: EmbeddedMetadata is labels and annotations for an
-                      object that something else names.
+                      object that the operator creates.
                     properties:
                       annotations:
                         additionalProperties:
@@ -4419,8 +4420,8 @@ spec:
                 type: object
               smartShutdownTimeout:
                 description: |-
-                  SmartShutdownTimeout is how many seconds a stopping primary waits for the operator to move the role
-                  to a replica before it steps down by itself. Default: 30, or half of maxStopDelay if that is less. Must be below maxStopDelay.
+                  SmartShutdownTimeout is how many seconds a terminating primary waits for a switchover before it steps down by
+                  itself. Must be less than maxStopDelay. Default: 30, or half of maxStopDelay if that is less.
                 format: int32
                 minimum: 0
                 type: integer
@@ -4430,8 +4431,8 @@ spec:
                 properties:
                   pvcTemplate:
                     description: |-
-                      PVCTemplate is the rest of the claim's specification; size and storageClass win over it. Default
-                      access mode: ReadWriteOnce. A change concerns volumes made from then on.
+                      PVCTemplate is the rest of the PVC spec; size and storageClass override it. A change applies only to new PVCs.
+                      Default access mode: ReadWriteOnce.
                     properties:
                       accessModes:
                         description: |-
@@ -4626,39 +4627,37 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .volumeMode
-                      message: 'volumeMode can only be Filesystem, which the server
-                        needs: remove it'
+                      message: 'volumeMode must be Filesystem: remove it'
                       rule: self.?volumeMode.orValue('Filesystem') == 'Filesystem'
                     - fieldPath: .volumeName
-                      message: 'volumeName has no place here, because one volume cannot
-                        serve several instances: remove it'
+                      message: 'volumeName is not allowed, because instances cannot
+                        share a volume: remove it'
                       rule: self.?volumeName.orValue('') == ''
                     - fieldPath: .dataSource
-                      message: 'dataSource has no place here, because volumes begin
-                        empty and the operator fills them: remove it'
+                      message: 'dataSource is not allowed, because volumes must start
+                        empty: remove it'
                       rule: '!has(self.dataSource) && !has(self.dataSourceRef)'
                   size:
                     anyOf:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, for example 10Gi. Once there are data it never shrinks. A larger size is that of volumes made
-                      from then on; volumes that exist keep theirs, and nothing grows them yet.
+                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
+                      PVCs: the operator does not expand existing ones.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: size must be above zero
                       rule: quantity(string(self)).isGreaterThan(quantity('0'))
                   storageClass:
-                    description: 'StorageClass of the volume. Default: the Kubernetes
-                      cluster''s default class. Immutable once there are data.'
+                    description: 'StorageClass of the volume. Immutable once the Cluster
+                      has data. Default: the default StorageClass.'
                     type: string
                 required:
                 - size
                 type: object
               topologySpreadConstraints:
-                description: TopologySpreadConstraints are passed to the Pods as they
-                  are.
+                description: TopologySpreadConstraints are passed to the Pods unchanged.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
                     pods among the given topology.
@@ -4836,30 +4835,29 @@ spec:
             - storage
             type: object
             x-kubernetes-validations:
-            - message: 'flavor is immutable, because the data is of that kind of server:
-                set it back, or make a new Cluster'
+            - message: 'flavor is immutable, because the data files depend on it:
+                revert the change, or create a new Cluster'
               rule: '(has(self.flavor) ? self.flavor : ''mysql'') == (has(oldSelf.flavor)
                 ? oldSelf.flavor : ''mysql'')'
-            - message: 'replication.mode is immutable: set it back, or make a new
-                Cluster'
+            - message: 'replication.mode is immutable: revert the change, or create
+                a new Cluster'
               rule: '(has(self.replication) && has(self.replication.mode) ? self.replication.mode
                 : ''async'') == (has(oldSelf.replication) && has(oldSelf.replication.mode)
                 ? oldSelf.replication.mode : ''async'')'
             - message: 'binlogStorage cannot be added or removed later, because existing
-                instances have their binary and relay logs, with transactions that
-                are not applied yet, in the other place: set it back, or make a new
-                Cluster'
+                instances would lose their binary and relay logs, including unapplied
+                transactions: revert the change, or create a new Cluster'
               rule: has(self.binlogStorage) == has(oldSelf.binlogStorage)
             - message: 'minSyncReplicas must not exceed maxSyncReplicas: lower it
                 or raise maxSyncReplicas'
               rule: '!has(self.minSyncReplicas) || !has(self.maxSyncReplicas) || self.maxSyncReplicas
                 == 0 || self.minSyncReplicas <= self.maxSyncReplicas'
-            - message: 'maxSyncReplicas must be below instances: the primary cannot
-                acknowledge to itself'
+            - message: maxSyncReplicas must be below instances, because only replicas
+                acknowledge commits
               rule: '!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas
                 < self.instances'
-            - message: 'minSyncReplicas must be below instances: the primary cannot
-                acknowledge to itself'
+            - message: minSyncReplicas must be below instances, because only replicas
+                acknowledge commits
               rule: '!has(self.minSyncReplicas) || self.minSyncReplicas == 0 || self.minSyncReplicas
                 < self.instances'
             - message: 'mysql.semiSync.enabled needs minSyncReplicas of at least 1:
@@ -4868,8 +4866,8 @@ spec:
                 || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas
                 >= 1)'
             - message: 'enablePrimaryLease: false is for a single instance, because
-                without the lease nobody could tell whether a primary that is not
-                heard still accepts writes: set it to true, or instances to 1'
+                the lease prevents split-brain when the primary is unreachable: set
+                it to true, or instances to 1'
               rule: '!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances
                 == 1'
             - fieldPath: .smartShutdownTimeout
@@ -4878,27 +4876,26 @@ spec:
               rule: '!has(self.smartShutdownTimeout) || self.smartShutdownTimeout
                 < (has(self.maxStopDelay) ? self.maxStopDelay : 1800)'
             - fieldPath: .failoverPolicy.maxReplicationLag
-              message: 'needs the heartbeat, by which the lag is measured: enable
-                spec.replication.heartbeat, or leave it out'
+              message: 'needs the heartbeat to measure lag: enable spec.replication.heartbeat,
+                or remove this field'
               rule: '!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag)
                 || !has(self.replication) || !has(self.replication.heartbeat) || !has(self.replication.heartbeat.enabled)
                 || self.replication.heartbeat.enabled'
             - fieldPath: .failoverPolicy.maxReplicationLag
-              message: 'must be at least one interval of the heartbeat (1s by default):
-                a replica that is not behind is measured to be up to one interval
-                behind'
+              message: must be at least one interval of the heartbeat (1s by default),
+                because a replica that is caught up can show one interval of lag
               rule: '!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag)
                 || duration(self.failoverPolicy.maxReplicationLag) >= duration(self.?replication.?heartbeat.?interval.orValue(''1s''))'
             - fieldPath: .securityContext.runAsUser
-              message: 'the server does not run as root: use another user, in the
-                published images 999, or leave it out'
+              message: 'mysqld must not run as root: use another UID (999 in the official
+                images), or remove this field'
               rule: self.?securityContext.?runAsUser.orValue(999) != 0
             - fieldPath: .podSecurityContext.runAsUser
-              message: 'the server does not run as root: use another user, in the
-                published images 999, or leave it out'
+              message: 'mysqld must not run as root: use another UID (999 in the official
+                images), or remove this field'
               rule: self.?podSecurityContext.?runAsUser.orValue(999) != 0 || self.?securityContext.?runAsUser.hasValue()
           status:
-            description: Status is what was last seen and decided.
+            description: Status is the observed state and the operator's decisions.
             properties:
               backup:
                 description: Backup summarizes the backups and the recoverable window.
@@ -4989,19 +4986,19 @@ spec:
                     type: object
                 type: object
               certificates:
-                description: Certificates is what cert-manager issued for this Cluster,
-                  and what the user gives.
+                description: Certificates describes the certificates in use, both
+                  issued and user-provided.
                 properties:
                   expirations:
                     additionalProperties:
                       type: string
-                    description: Expirations are the ends of validity (RFC 3339) by
-                      Secret.
+                    description: Expirations maps each Secret to the expiry time of
+                      its certificate (RFC 3339).
                     type: object
                 type: object
               conditions:
-                description: Conditions are Ready, Progressing, Degraded, FailoverBlocked
-                  and those of single reconcilers.
+                description: Conditions are Ready, Progressing, Degraded, FailoverBlocked,
+                  and conditions for individual features.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -5070,7 +5067,7 @@ spec:
                     type: string
                   enabled:
                     description: Enabled is true while spec.backup.continuousArchiving
-                      is.
+                      is enabled.
                     type: boolean
                   lastArchivedBinlog:
                     description: LastArchivedBinlog is the primary's binary log file
@@ -5104,47 +5101,48 @@ spec:
                 type: object
               currentPrimary:
                 description: |-
-                  CurrentPrimary is the instance that holds the role. The promoted instance writes it, in one update
-                  with the generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
+                  CurrentPrimary is the instance that has the primary role. The promoted instance writes it, in one update with the
+                  generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
                 type: string
               currentPrimaryGeneration:
                 description: CurrentPrimaryGeneration counts promotions.
                 format: int64
                 type: integer
               currentPrimaryServerUUID:
-                description: CurrentPrimaryServerUUID is the author of the transactions
+                description: CurrentPrimaryServerUUID is the server_uuid in the GTIDs
                   that the current primary commits.
                 type: string
               currentPrimaryTimestamp:
-                description: CurrentPrimaryTimestamp is when it claimed the role,
-                  by its own machine's date.
+                description: CurrentPrimaryTimestamp is when the primary recorded
+                  its promotion, by its node's clock.
                 format: date-time
                 type: string
               divergedInstances:
                 description: |-
-                  DivergedInstances hold transactions that the primary does not. They are kept read-only and out of
-                  every Service, with their data, until a person has them re-initialised (mysql.cnmsql.co/reinit).
+                  DivergedInstances have errant transactions, which the primary does not have. They keep their data and stay
+                  read-only and out of every Service until you re-clone them (kubectl cnmsql reinit, or the annotation
+                  mysql.cnmsql.co/reinit).
                 items:
                   type: string
                 type: array
               divergence:
-                description: Divergence names those transactions.
+                description: Divergence lists the errant transactions of each diverged
+                  instance.
                 items:
-                  description: Divergence is what an instance holds that the primary
-                    does not.
+                  description: Divergence is the errant transactions of one instance.
                   properties:
                     count:
-                      description: Count is how many they are.
+                      description: Count is the number of errant transactions.
                       format: int64
                       type: integer
                     gtidSet:
                       description: GTIDSet holds the errant transactions.
                       type: string
                     instance:
-                      description: Instance is the one that has diverged.
+                      description: Instance is the diverged instance.
                       type: string
                     since:
-                      description: Since is when it was marked.
+                      description: Since is when the instance was marked as diverged.
                       format: date-time
                       type: string
                   required:
@@ -5157,29 +5155,29 @@ spec:
                 - instance
                 x-kubernetes-list-type: map
               establishedAt:
-                description: EstablishedAt is when all instances were ready for the
-                  first time. Never cleared.
+                description: EstablishedAt is when all instances were first Ready.
+                  It is never cleared.
                 format: date-time
                 type: string
               failback:
                 description: |-
-                  Failback tells of a move of the role to a preferred instance, or away from a cordoned node, that had to be
-                  ended; it is tried again later.
+                  Failback records an aborted automatic switchover to a preferred instance or away from a cordoned node. The
+                  operator retries it later.
                 properties:
                   attempts:
-                    description: Attempts counts the tries in this generation.
+                    description: Attempts counts the attempts in this primary generation.
                     format: int32
                     type: integer
                   endedAt:
-                    description: EndedAt is when the last try was ended.
+                    description: EndedAt is when the last attempt was aborted.
                     format: date-time
                     type: string
                   instance:
-                    description: Instance is where the role was to go, or the primary
-                      if that did not let go of it.
+                    description: Instance is the target of the switchover, or the
+                      primary if it did not step down.
                     type: string
                   reason:
-                    description: Reason is why it was ended.
+                    description: Reason is why the switchover was aborted.
                     type: string
                 required:
                 - attempts
@@ -5195,8 +5193,8 @@ spec:
                 type: array
               fencedInstances:
                 description: |-
-                  FencedInstances are those that a person asked to fence, by the annotation mysql.cnmsql.co/fencing or kubectl cnmsql
-                  fence: they are in no Service, their servers are stopped or about to be, their Pods run on, and none is promoted.
+                  FencedInstances were fenced with kubectl cnmsql fence or the annotation mysql.cnmsql.co/fencing. Their Pods keep
+                  running, but mysqld is stopped or stopping. They are in no Service and are never promoted.
                 items:
                   type: string
                 type: array
@@ -5207,8 +5205,8 @@ spec:
               gtidExecutedByInstance:
                 additionalProperties:
                   type: string
-                description: GTIDExecutedByInstance is the last executed set seen
-                  of each instance, refreshed now and then.
+                description: GTIDExecutedByInstance is the last observed gtid_executed
+                  of each instance. It is refreshed periodically.
                 type: object
               gtidExecutedUpdatedAt:
                 description: GTIDExecutedUpdatedAt is when gtidExecutedByInstance
@@ -5226,8 +5224,8 @@ spec:
               instances:
                 default: 0
                 description: |-
-                  Instances is how many instances exist. The API server fills in a
-                  0 that a writer leaves out: so it is shown, and no writer sends a field that is another's.
+                  Instances is the number of instances that exist. The API server defaults it to 0, so that it is always shown and
+                  writers of other fields need not send it.
                 format: int32
                 type: integer
               labelSelector:
@@ -5235,12 +5233,13 @@ spec:
                   subresource.
                 type: string
               lastElection:
-                description: LastElection tells who was considered for the last automatic
-                  promotion, and why not chosen.
+                description: LastElection lists the candidates for the last automatic
+                  promotion, and why each was or was not chosen.
                 properties:
                   at:
-                    description: At is when it was held, or when the first of several
-                      in a row came to this verdict without a winner.
+                    description: |-
+                      At is when the election was held. For consecutive elections with the same verdict and no winner, it is the time
+                      of the first.
                     format: date-time
                     type: string
                   candidates:
@@ -5249,30 +5248,30 @@ spec:
                       description: Candidate is one instance in an election.
                       properties:
                         eligible:
-                          description: 'Eligible tells that it could be promoted:
-                            it was chosen, or another comes first that holds as much.'
+                          description: |-
+                            Eligible is true if the instance could be promoted: it won, or an instance with the same transactions ranks
+                            higher.
                           type: boolean
                         instance:
-                          description: Instance is its name.
+                          description: Instance is the candidate's name.
                           type: string
                         lag:
-                          description: Lag is how far behind the primary it was when
-                            that failed, by the heartbeat; absent where nobody can
-                            say.
+                          description: Lag is the instance's heartbeat lag when the
+                            primary failed; absent if unknown.
                           type: string
                         missing:
-                          description: Missing counts transactions that the primary
-                            was last known to have and this instance does not hold;
-                            absent when that was not read.
+                          description: Missing counts the primary's last known transactions
+                            that this instance does not have; absent if unknown.
                           format: int64
                           type: integer
                         reason:
-                          description: Reason is why it was not eligible or not chosen.
+                          description: Reason is why the instance was ineligible or
+                            not chosen.
                           type: string
                         refused:
-                          description: Refused tells that it was elected for this
-                            failover and did not take the role. The others come first,
-                            then it is tried again.
+                          description: |-
+                            Refused is true if the instance was elected in this failover but did not take over. It is retried after the other
+                            candidates.
                           type: boolean
                       required:
                       - eligible
@@ -5280,42 +5279,43 @@ spec:
                       type: object
                     type: array
                   verdict:
-                    description: Verdict is why the winner may have the role and what
-                      may be lost by that, or why nobody won.
+                    description: Verdict explains why the winner may be promoted and
+                      what may be lost, or why there is no winner.
                     type: string
                   waitingSince:
                     description: |-
-                      WaitingSince is since when it has waited for instances that are expected back and may hold more than those that
-                      answer, also while nobody could be promoted meanwhile; absent when it has waited for none. It goes on without them after 45 s, or
-                      10 minutes where all went down together.
+                      WaitingSince is when the election started waiting for unreachable instances that are expected back and may have
+                      more transactions than the reachable ones. Time without an eligible candidate counts too. The election proceeds
+                      without them after 45 s, or after 10 minutes if all instances went down together. Absent if it has not waited.
                     format: date-time
                     type: string
                   winner:
-                    description: Winner is the instance that was chosen; absent when
-                      none was.
+                    description: Winner is the chosen instance; absent if there is
+                      none.
                     type: string
                 required:
                 - at
                 - verdict
                 type: object
               lastFailoverGeneration:
-                description: LastFailoverGeneration is the generation that began then.
+                description: LastFailoverGeneration is the primary generation that
+                  the last failover started.
                 format: int64
                 type: integer
               lastFailoverSettled:
                 description: |-
-                  LastFailoverSettled is when that failover had settled (failoverPolicy.primaryStabilityWindow), if a later
-                  break of the primary's health would hide it.
+                  LastFailoverSettled is when the last failover settled (failoverPolicy.primaryStabilityWindow). It is recorded
+                  only if the primary became unhealthy afterwards, which resets primaryHealthySince.
                 format: date-time
                 type: string
               lastFailoverTarget:
-                description: LastFailoverTarget is the instance that was promoted
-                  then.
+                description: LastFailoverTarget is the instance that the last failover
+                  promoted.
                 type: string
               lastFailoverTimestamp:
                 description: |-
-                  LastFailoverTimestamp is when the last automatic promotion was completed. With its target and generation it is kept
-                  a second time in annotations of the Cluster.
+                  LastFailoverTimestamp is when the last automatic failover completed. Annotations on the Cluster keep a second
+                  copy of it, with the target and the generation.
                 format: date-time
                 type: string
               lastRetentionRunTime:
@@ -5324,90 +5324,93 @@ spec:
                 format: date-time
                 type: string
               latestGeneratedNode:
-                description: LatestGeneratedNode is the highest ordinal ever given
+                description: LatestGeneratedNode is the highest ordinal ever assigned
                   to an instance.
                 format: int32
                 type: integer
               leavingInstance:
                 description: |-
-                  LeavingInstance is the one that scaling down is taking out. It receives nothing more, and belongs to the Cluster until
-                  enough of the others hold all that it holds.
+                  LeavingInstance is the instance that a scale-down is removing. It has stopped receiving transactions, and stays
+                  in the Cluster until enough other instances have all of its transactions.
                 type: string
               observedGeneration:
                 description: ObservedGeneration is the metadata.generation that the
-                  phase and conditions speak of.
+                  phase and conditions describe.
                 format: int64
                 type: integer
               phase:
                 description: |-
-                  Phase is the state of the whole in one word. Ready: a writable primary and all instances. Degraded: something is
-                  missing. Provisioning: instances are being made. Switchover and FailingOver: the primary is being changed. Blocked: a person must decide,
-                  or wait for what the reason names. Hibernated, Deleting.
+                  Phase summarizes the state. Ready: the primary is writable and all instances are Ready. Provisioning: instances
+                  are being created, or a healthy Cluster is scaling up or down. Degraded: an instance is missing or unhealthy.
+                  Switchover and FailingOver: the primary is changing. Blocked: the operator needs your decision, or is waiting for
+                  what phaseReason names. Hibernated: all instances are stopped on request. Deleting: the Cluster is being deleted.
                 type: string
               phaseReason:
-                description: 'PhaseReason is the state in a sentence: what is missing,
-                  or waited for.'
+                description: 'PhaseReason explains the phase: what is wrong, or what
+                  the operator is waiting for.'
                 type: string
               primaryFailingSince:
                 description: |-
-                  PrimaryFailingSince is when the current primary was first seen to have failed; cleared only by a
-                  healthy, writable primary.
+                  PrimaryFailingSince is when the current primary was first observed as failed. Only a healthy, writable primary
+                  clears it.
                 format: date-time
                 type: string
               primaryHealthySince:
-                description: PrimaryHealthySince is the start of the present primary's
-                  last healthy stretch without a break.
+                description: PrimaryHealthySince is since when the current primary
+                  has been continuously healthy.
                 format: date-time
                 type: string
               primaryKnows:
                 description: |-
-                  PrimaryKnows are the instances that the current primary is known to know of, itself among them. While the API
-                  server cannot be reached it may go on by their word that none of them takes its lease; whoever is not among them
-                  was not asked, and is not promoted while the lease has merely expired. Absent: all instances.
+                  PrimaryKnows lists the instances that the current primary is known to be aware of, including itself. While the
+                  API server is unreachable, the primary stays writable if they confirm that none of them will take its lease. An
+                  instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. Absent: all
+                  instances.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: set
               primaryLease:
-                description: PrimaryLease is the holder of the Lease <cluster>-primary;
-                  written when it changes, some 2 s later while the role of primary
-                  moves.
+                description: |-
+                  PrimaryLease is the holder of the Lease <cluster>-primary. It is updated when the holder changes, about 2 s later
+                  during a change of primary.
                 properties:
                   holder:
                     description: Holder is <instance>/<Pod UID>; empty when the lease
                       is free.
                     type: string
                   since:
-                    description: Since is when the holder took it; absent while it
-                      is free.
+                    description: Since is when the holder acquired the lease; absent
+                      while it is free.
                     format: date-time
                     type: string
                 type: object
               primaryOpening:
                 description: |-
-                  PrimaryOpening is the run of the server that a failed primary was last seen with; cleared with
-                  primaryFailingSince. Each run has its own time to open for writes.
+                  PrimaryOpening is the mysqld process last observed on a failed primary. Each new process gets its own timeout to
+                  become writable. It is cleared with primaryFailingSince.
                 properties:
                   server:
-                    description: Server identifies the run; empty while there is none.
+                    description: Server identifies the mysqld process; empty while
+                      none is running.
                     type: string
                   since:
-                    description: Since is when this run was first seen.
+                    description: Since is when this process was first observed.
                     format: date-time
                     type: string
                 required:
                 - since
                 type: object
               primaryTransition:
-                description: PrimaryTransition is the one change of primary that is
-                  under way.
+                description: PrimaryTransition is the change of primary in progress.
+                  There is at most one.
                 properties:
                   attempt:
-                    description: 'Attempt is a fresh id: a handoff recorded for another
-                      attempt does not count.'
+                    description: Attempt is a unique ID. A handoff recorded for another
+                      attempt is ignored.
                     type: string
                   cause:
-                    description: Cause is what led to it.
+                    description: Cause is what triggered the transition.
                     enum:
                     - bootstrap
                     - asked
@@ -5422,35 +5425,34 @@ spec:
                     - statusLost
                     type: string
                   deadline:
-                    description: Deadline is when it is ended at the latest.
+                    description: Deadline is when the transition is aborted if it
+                      has not completed.
                     format: date-time
                     type: string
                   from:
-                    description: From is the primary that gives the role up; empty
-                      for the first one.
+                    description: From is the old primary; empty for the first promotion.
                     type: string
                   generation:
-                    description: Generation is what currentPrimaryGeneration becomes.
+                    description: Generation is the next value of currentPrimaryGeneration.
                     format: int64
                     type: integer
                   kind:
-                    description: TransitionKind says why the primary changes.
+                    description: TransitionKind is the kind of a change of primary.
                     enum:
                     - bootstrap
                     - switchover
                     - failover
                     type: string
                   reason:
-                    description: Reason is the cause in a sentence.
+                    description: Reason describes the cause.
                     type: string
                   startedAt:
-                    description: StartedAt is when it was written.
+                    description: StartedAt is when the transition started.
                     format: date-time
                     type: string
                   to:
-                    description: To is the instance that is to be promoted; empty
-                      while the primary has still to stop, so that another can be
-                      elected.
+                    description: To is the instance to promote; empty while the old
+                      primary must stop before an election can be held.
                     type: string
                 required:
                 - attempt
@@ -5461,38 +5463,38 @@ spec:
                 type: object
               primaryUnroutedSince:
                 description: |-
-                  PrimaryUnroutedSince is since when no client is led to a primary that lives, because its Pod is not Ready or was never
-                  shown as the primary's.
+                  PrimaryUnroutedSince is when -rw stopped routing to a running primary, because its Pod is not Ready or never got
+                  the primary label.
                 format: date-time
                 type: string
               promotionGTIDExecuted:
-                description: PromotionGTIDExecuted is what the primary had executed
-                  when it was promoted.
+                description: PromotionGTIDExecuted is the primary's gtid_executed
+                  at its promotion.
                 type: string
               provisioning:
                 description: Provisioning is the progress of instances that are being
-                  initialised or cloned.
+                  initialized or cloned.
                 items:
-                  description: InstanceProvisioning is how far the making of an instance's
-                    data is.
+                  description: InstanceProvisioning is the progress of initializing
+                    or cloning an instance.
                   properties:
                     attempts:
-                      description: Attempts counts the tries.
+                      description: Attempts counts the attempts.
                       format: int32
                       type: integer
                     instance:
-                      description: Instance is the one whose data are being made.
+                      description: Instance is the instance being provisioned.
                       type: string
                     lastError:
-                      description: LastError is why the last try failed.
+                      description: LastError is why the last attempt failed.
                       type: string
                     percent:
-                      description: Percent is how much of a clone is copied.
+                      description: Percent is how much of the clone has been copied.
                       format: int32
                       type: integer
                     step:
-                      description: 'Step is what is being done: initialising, joining,
-                        cloning.'
+                      description: 'Step is the current step: initialising, joining
+                        or cloning.'
                       type: string
                   required:
                   - instance
@@ -5504,7 +5506,7 @@ spec:
                 x-kubernetes-list-type: map
               readyInstances:
                 default: 0
-                description: ReadyInstances is how many of the instances are Ready.
+                description: ReadyInstances is the number of Ready instances.
                 format: int32
                 type: integer
               recovery:
@@ -5528,23 +5530,25 @@ spec:
                 type: object
               reinit:
                 description: |-
-                  Reinit are the instances whose data are being discarded, as a person asked by the annotation mysql.cnmsql.co/reinit or
-                  kubectl cnmsql reinit. No volume claim is deleted that is not named here.
+                  Reinit lists the instances whose data is being deleted for a re-clone, as requested with kubectl cnmsql reinit or
+                  the annotation mysql.cnmsql.co/reinit. Only the PVCs named here are deleted.
                 items:
-                  description: ReinitStatus is the discarding of one instance's data.
-                    It ends when all that it names is gone.
+                  description: |-
+                    ReinitStatus tracks the deletion of one instance's data for a re-clone. It is removed once the Pod and PVCs that it
+                    names are gone.
                   properties:
                     claims:
-                      description: Claims are the volume claims that go.
+                      description: Claims are the PVCs to delete.
                       items:
-                        description: 'DiscardedClaim is a volume claim that goes:
-                          no other of its name.'
+                        description: DiscardedClaim identifies exactly one PVC to
+                          delete.
                         properties:
                           name:
-                            description: Name is the claim's.
+                            description: Name is the PVC's name.
                             type: string
                           uid:
-                            description: UID tells it from a later claim of that name.
+                            description: UID distinguishes the PVC from a later one
+                              with the same name.
                             type: string
                         required:
                         - name
@@ -5555,14 +5559,14 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     instance:
-                      description: Instance is the one that is made anew.
+                      description: Instance is the instance being re-cloned.
                       type: string
                     podUID:
-                      description: PodUID is of the Pod that goes; empty when there
-                        was none.
+                      description: PodUID is the UID of the Pod to delete; empty if
+                        there was no Pod.
                       type: string
                     startedAt:
-                      description: StartedAt is when it was written.
+                      description: StartedAt is when the deletion started.
                       format: date-time
                       type: string
                   required:
@@ -5575,24 +5579,25 @@ spec:
                 x-kubernetes-list-type: map
               replicationBrokenInstances:
                 description: |-
-                  ReplicationBrokenInstances are reachable replicas whose replication stopped with an error or does not get to the primary,
-                  or which need transactions that the binary logs of the primary have no more.
+                  ReplicationBrokenInstances are reachable replicas whose replication stopped with an error, that cannot connect to
+                  the primary, or that need transactions which the primary has purged from its binary logs.
                 items:
                   type: string
                 type: array
               replicationErrorByInstance:
                 additionalProperties:
                   type: string
-                description: ReplicationErrorByInstance is the error at which the
-                  replication of each of these stopped, in its server's words.
+                description: |-
+                  ReplicationErrorByInstance is the error that stopped replication on each of these instances, as mysqld reported
+                  it.
                 type: object
               replicationLagByInstance:
                 additionalProperties:
                   format: int64
                   type: integer
                 description: |-
-                  ReplicationLagByInstance is how many milliseconds each replica was last seen to be behind the primary, by the
-                  heartbeat, refreshed now and then; 0 for less than can be measured. Instances of which it is not known are absent.
+                  ReplicationLagByInstance is the last observed heartbeat lag of each replica, in milliseconds; 0 means too small
+                  to measure. It is refreshed periodically. Instances with unknown lag are omitted.
                 type: object
               replicationLagUpdatedAt:
                 description: ReplicationLagUpdatedAt is when replicationLagByInstance
@@ -5603,58 +5608,61 @@ spec:
                 description: SemiSync is the state of semi-synchronous replication.
                 properties:
                   ackers:
-                    description: Ackers are the replicas that acknowledge.
+                    description: Ackers are the replicas that acknowledge commits.
                     items:
                       type: string
                     type: array
                   active:
-                    description: 'Active is what the primary''s server says: false
-                      while it commits without acknowledgements.'
+                    description: 'Active is the semi-sync status that the primary
+                      reports: false while it commits without acknowledgements.'
                     type: boolean
                   configured:
                     description: Configured is spec.minSyncReplicas.
                     format: int32
                     type: integer
                   effective:
-                    description: Effective is how many replicas hold each acknowledged
-                      commit, unless there is a lapse. The primary waits for no fewer.
+                    description: |-
+                      Effective is how many replicas have every acknowledged commit, unless lapse is set. The primary never waits for
+                      fewer.
                     format: int32
                     type: integer
                   lapse:
                     description: |-
-                      Lapse tells that acknowledgements did not come within timeoutMillis, and the primary went on without them, or that it takes
-                      those of servers that are no instances. It goes once as many replicas as must acknowledge hold what was committed until that
-                      was over.
+                      Lapse is set if the primary committed without acknowledgements after timeoutMillis, or accepted acknowledgements
+                      from external replicas. It is cleared once the required number of replicas have all commits from that period.
                     properties:
                       executed:
                         description: |-
-                          Executed is what the primary had executed when it was last seen, at most some seconds ago while it answers, or when outsiders
-                          began to acknowledge. A failover measures its loss by it.
+                          Executed is the primary's last observed gtid_executed (a few seconds old at most while it is reachable), or its
+                          value when external replicas started acknowledging. A failover measures its loss against it.
                         type: string
                       generation:
-                        description: Generation is the primary's.
+                        description: Generation is the primary generation in which
+                          the lapse occurred.
                         format: int64
                         type: integer
                       outsiders:
                         description: |-
-                          Outsiders reports whether servers that are no instances acknowledged commits. What was answered after Executed may be with them
-                          and the primary alone.
+                          Outsiders is true if external replicas acknowledged commits. Commits after executed may exist only on them and
+                          the primary.
                         type: boolean
                     required:
                     - executed
                     - generation
                     type: object
                   raise:
-                    description: Raise announces a higher number. It becomes the effective
-                      one once so many replicas hold what was committed before.
+                    description: |-
+                      Raise announces a higher acknowledgement count. It becomes effective once that many replicas have all earlier
+                      commits.
                     properties:
                       id:
-                        description: ID tells this announcement from one that was
-                          withdrawn. It has no other meaning.
+                        description: ID distinguishes this announcement from a withdrawn
+                          one. It has no other meaning.
                         type: string
                       to:
-                        description: To is the number. A primary that has read it
-                          neither opens for writes with fewer nor goes back to fewer.
+                        description: |-
+                          To is the new count. A primary that has read it neither becomes writable with a lower count nor falls back to
+                          one.
                         format: int32
                         type: integer
                     required:
@@ -5667,23 +5675,24 @@ spec:
                 - effective
                 type: object
               serverVersion:
-                description: 'ServerVersion is that of the current primary''s server,
-                  as it was last seen: the data are of that version.'
+                description: ServerVersion is the last observed server version of
+                  the current primary, and so the version of the data.
                 type: string
               stoppedInstances:
-                description: 'StoppedInstances are the fenced ones whose manager reports
-                  that the server has ended: nothing changes their files.'
+                description: |-
+                  StoppedInstances are the fenced instances whose mysqld is reported to have exited, so nothing changes their
+                  files.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: set
               targetPrimary:
                 description: |-
-                  TargetPrimary is the instance that should be the primary. A user asks for a switchover by writing it
-                  (kubectl patch --subresource=status, or kubectl cnmsql promote). The operator fills the timestamp.
+                  TargetPrimary is the instance that should be the primary. Set it to request a switchover (kubectl cnmsql promote,
+                  or kubectl patch --subresource=status). The operator sets the timestamp.
                 type: string
               targetPrimaryTimestamp:
-                description: TargetPrimaryTimestamp is when the operator last began
+                description: TargetPrimaryTimestamp is when the operator last started
                   a change of primary.
                 format: date-time
                 type: string
@@ -5695,28 +5704,26 @@ spec:
         - message: 'metadata.name: at most 46 characters, so that the names derived
             from it (Pods, Services, Secrets) fit into 63'
           rule: self.metadata.name.size() <= 46
-        - message: 'metadata.name: a lower-case letter first, then letters, digits
-            and ''-'' only (no dots): Services are named after it'
+        - message: 'metadata.name: must start with a lower-case letter and contain
+            only letters, digits and ''-'' (no dots), because Services are named after
+            it'
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.database)
             ? self.spec.bootstrap.initdb.database : ''app'') == (has(oldSelf.spec.bootstrap)
             && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.database)
             ? oldSelf.spec.bootstrap.initdb.database : ''app'')'
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.owner)
             ? self.spec.bootstrap.initdb.owner : "") == (has(oldSelf.spec.bootstrap)
             && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.owner)
             ? oldSelf.spec.bootstrap.initdb.owner : "")'
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.secret)
             && has(self.spec.bootstrap.initdb.secret.name) ? self.spec.bootstrap.initdb.secret.name
@@ -5724,32 +5731,29 @@ spec:
             && has(oldSelf.spec.bootstrap.initdb.secret) && has(oldSelf.spec.bootstrap.initdb.secret.name)
             ? oldSelf.spec.bootstrap.initdb.secret.name : "")'
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.postInitSQL)
             ? self.spec.bootstrap.initdb.postInitSQL : []) == (has(oldSelf.spec.bootstrap)
             && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.postInitSQL)
             ? oldSelf.spec.bootstrap.initdb.postInitSQL : [])'
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.characterSet)
             ? self.spec.bootstrap.initdb.characterSet : "") == (has(oldSelf.spec.bootstrap)
             && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.characterSet)
             ? oldSelf.spec.bootstrap.initdb.characterSet : "")'
         - fieldPath: .spec.bootstrap
-          message: 'was used when the Cluster was made and has no effect any more:
-            set it back'
+          message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.collation)
             ? self.spec.bootstrap.initdb.collation : "") == (has(oldSelf.spec.bootstrap)
             && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.collation)
             ? oldSelf.spec.bootstrap.initdb.collation : "")'
         - fieldPath: .spec.storage.storageClass
-          message: 'storageClass is immutable once there are data, also as pvcTemplate.storageClassName,
-            because existing volumes cannot change it: set it back'
+          message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
+            because existing volumes cannot change class: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || (has(self.spec.storage.storageClass) ? self.spec.storage.storageClass
             : has(self.spec.storage.pvcTemplate) && has(self.spec.storage.pvcTemplate.storageClassName)
@@ -5758,14 +5762,14 @@ spec:
             : has(oldSelf.spec.storage.pvcTemplate) && has(oldSelf.spec.storage.pvcTemplate.storageClassName)
             ? oldSelf.spec.storage.pvcTemplate.storageClassName : ''default class'')'
         - fieldPath: .spec.storage.size
-          message: 'size can only grow once there are data, because volumes do not
-            shrink: set it back'
+          message: 'size can only grow once the Cluster has data, because volumes
+            cannot shrink: revert the change'
           rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size)))
             >= 0
         - fieldPath: .spec.binlogStorage.storageClass
-          message: 'storageClass is immutable once there are data, also as pvcTemplate.storageClassName,
-            because existing volumes cannot change it: set it back'
+          message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
+            because existing volumes cannot change class: revert the change'
           rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || !has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage) ||
             (has(self.spec.binlogStorage.storageClass) ? self.spec.binlogStorage.storageClass
@@ -5776,14 +5780,14 @@ spec:
             ? oldSelf.spec.binlogStorage.pvcTemplate.storageClassName : ''default
             class'')'
         - fieldPath: .spec.binlogStorage.size
-          message: 'size can only grow once there are data, because volumes do not
-            shrink: set it back'
+          message: 'size can only grow once the Cluster has data, because volumes
+            cannot shrink: revert the change'
           rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || !has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage) ||
             quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.spec.binlogStorage.size)))
             >= 0
         - fieldPath: .status.currentPrimaryGeneration
-          message: currentPrimaryGeneration grows by exactly one, with a promotion
+          message: currentPrimaryGeneration must increase by 1, and only with a promotion
           rule: '(has(self.status) && has(self.status.currentPrimaryGeneration) ?
             self.status.currentPrimaryGeneration : 0) == (has(oldSelf.status) && has(oldSelf.status.currentPrimaryGeneration)
             ? oldSelf.status.currentPrimaryGeneration : 0) || ((has(self.status) &&
@@ -5793,8 +5797,8 @@ spec:
             && has(self.status.currentPrimary) ? self.status.currentPrimary : "")
             != "")'
         - fieldPath: .status.currentPrimary
-          message: 'is written by the instance that is promoted: to move the role
-            write targetPrimary, or use kubectl cnmsql promote'
+          message: 'is written only by the promoted instance: to change the primary,
+            set targetPrimary or use kubectl cnmsql promote'
           rule: '(has(self.status) && has(self.status.currentPrimary) ? self.status.currentPrimary
             : "") == (has(oldSelf.status) && has(oldSelf.status.currentPrimary) ?
             oldSelf.status.currentPrimary : "") || (has(self.status) && has(self.status.currentPrimaryGeneration)
@@ -5802,9 +5806,8 @@ spec:
             has(oldSelf.status.currentPrimaryGeneration) ? oldSelf.status.currentPrimaryGeneration
             : 0) + 1'
         - fieldPath: .status.currentPrimary
-          message: 'becomes the instance that status.primaryTransition names, in that
-            generation: to move the role write targetPrimary, or use kubectl cnmsql
-            promote'
+          message: 'must match the instance and generation in status.primaryTransition:
+            to change the primary, set targetPrimary or use kubectl cnmsql promote'
           rule: 'self.?status.?currentPrimaryGeneration.orValue(0) <= oldSelf.?status.?currentPrimaryGeneration.orValue(0)
             || (oldSelf.?status.?primaryTransition.hasValue() ? oldSelf.status.primaryTransition.to
             == self.status.?currentPrimary.orValue("") && oldSelf.status.primaryTransition.generation

@@ -37,8 +37,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Backup is one physical base backup of a Cluster. Whoever can
-          create one has access to the Cluster's data.
+        description: Backup is one physical base backup of a Cluster. Permission to
+          create one gives access to the Cluster's data.
         properties:
           apiVersion:
             description: |-
@@ -1349,8 +1349,8 @@ spec:
                   backup started.
                 type: string
               conditions:
-                description: Conditions has Completed, whose reason tells what the
-                  backup waits for or why it failed.
+                description: Conditions has Completed, whose reason shows what the
+                  backup is waiting for or why it failed.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -1224,7 +1224,7 @@ spec:
             description: Status has the last and the next run.
             properties:
               conditions:
-                description: Conditions has Scheduled, whose reason tells why no Backup
+                description: Conditions has Scheduled, whose reason shows why no Backup
                   is created.
                 items:
                   description: Condition contains details for one aspect of the current
