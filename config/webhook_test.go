@@ -35,7 +35,16 @@ func unmarshal(t *testing.T, raw []byte, into any) {
 	}
 }
 
-// What the API server asks for is what the operator serves.
+func clusterValidation(t *testing.T, c admissionv1.ValidatingWebhookConfiguration) admissionv1.ValidatingWebhook {
+	t.Helper()
+	n := slices.IndexFunc(c.Webhooks, func(w admissionv1.ValidatingWebhook) bool { return w.Name == "validation.clusters.mysql.cnmsql.co" })
+	if n < 0 {
+		t.Fatal("no webhook validates Clusters")
+	}
+	return c.Webhooks[n]
+}
+
+// The API server calls the paths that the operator serves.
 func TestTheWebhooksLeadToTheOperator(t *testing.T) {
 	var deployment appsv1.Deployment
 	unmarshal(t, read(t, "manager/operator.yaml"), &deployment)
@@ -50,7 +59,7 @@ func TestTheWebhooksLeadToTheOperator(t *testing.T) {
 	if got := *mutating.Webhooks[0].ClientConfig.Service.Path; got != webhooks.PathDefault {
 		t.Errorf("defaults are asked for at %s, and served at %s", got, webhooks.PathDefault)
 	}
-	if got := *validating.Webhooks[0].ClientConfig.Service.Path; got != webhooks.PathValidate {
+	if got := *clusterValidation(t, validating).ClientConfig.Service.Path; got != webhooks.PathValidate {
 		t.Errorf("a judgement is asked for at %s, and served at %s", got, webhooks.PathValidate)
 	}
 }
@@ -65,7 +74,7 @@ func TestOnlyWhatIsSpecifiedDependsOnTheOperator(t *testing.T) {
 	if len(mutating.Webhooks) != 1 || len(validating.Webhooks) != 3 {
 		t.Fatalf("%d and %d webhooks", len(mutating.Webhooks), len(validating.Webhooks))
 	}
-	one, other := mutating.Webhooks[0], validating.Webhooks[0]
+	one, other := mutating.Webhooks[0], clusterValidation(t, validating)
 	for _, w := range []struct {
 		name       string
 		rules      []admissionv1.RuleWithOperations

@@ -1,6 +1,6 @@
 #!/bin/bash
 # copy-files.sh ROOT: copies the manifests that the chart's templates read to ROOT/config/helm/cnmsql/files. They are
-# copies because Flux drops symbolic links. ROOT holds the generated CRDs and ClusterRole; make manifests runs this.
+# copies because Flux drops symbolic links. ROOT holds the generated CRDs, ClusterRole and webhooks; make manifests runs this.
 set -euo pipefail
 generated=$(cd "$1/config" && pwd)
 cd "$(dirname "$0")/.."
@@ -17,7 +17,7 @@ copy "$generated/crd/bases/mysql.cnmsql.co_clusters.yaml" crd.yaml
 copy "$generated/crd/bases/mysql.cnmsql.co_backups.yaml" crd_backups.yaml
 copy "$generated/crd/bases/mysql.cnmsql.co_scheduledbackups.yaml" crd_scheduledbackups.yaml
 for file in "$generated/rbac/role.yaml" rbac/{cluster_editor,cluster_viewer,leader_election}_role.yaml \
-  namespaced/operator/cluster_reads.yaml admission/instance_{lease,pods,status}.yaml webhook/webhooks.yaml; do
+  namespaced/operator/cluster_reads.yaml admission/instance_{lease,pods,status}.yaml "$generated/webhook/webhooks.yaml"; do
   copy "$file"
 done
 for file in monitoring/{alerts.yaml,cnmsql.json,instances_podmonitor.yaml,operator_servicemonitor.yaml}; do

@@ -3,3 +3,13 @@ kind: Kustomization
 resources:
 - service.yaml
 - webhooks.yaml
+patches:
+# cert-manager injects the CA of this Certificate. config/transformers fills in its final namespace and name.
+- target:
+    kind: (Mutating|Validating)WebhookConfiguration
+  patch: |-
+    kind: any
+    metadata:
+      name: any
+      annotations:
+        cert-manager.io/inject-ca-from: system/operator-webhook

@@ -1,10 +1,6 @@
-// Package v1alpha1 is what the API server asks before it stores a Cluster: it fills in defaults and refuses what cannot
-// be carried out.
+// Package v1alpha1 serves the admission webhooks: it defaults and validates Clusters, and validates Backups and
+// ScheduledBackups. markers.go defines when the API server calls them.
 //
-// It only adapts: the defaults are those of the API package, the checks those of webhooks/validate. A Cluster that was
-// stored while nobody could be asked meets the same checks in the reconcilers, and the same defaults, which they fill in
-// again.
-//
-// Who is asked, and when, is in config/webhook: for a new Cluster and for one whose specification changes, nothing else.
-// Backups and ScheduledBackups are validated on the same occasions.
+// It is only an adapter: the defaults are in the API package, and the checks in webhooks/validate. The reconcilers apply
+// the same defaults and checks to Clusters that were stored while the webhooks were unavailable.
 package v1alpha1

@@ -1,0 +1,18 @@
+package v1alpha1
+
+// make manifests generates config/webhook/webhooks.yaml from these markers.
+//
+// The match condition limits every webhook to new objects and spec changes. Labels, annotations, the status and
+// deletions therefore never depend on a running operator.
+
+// Defaulting may be skipped, because the reconcilers apply the same defaults.
+//
+// +kubebuilder:webhookconfiguration:mutating=true,name=defaults
+// +kubebuilder:webhook:name=defaults.clusters.mysql.cnmsql.co,path=/mutate-mysql-cnmsql-co-v1alpha1-cluster,mutating=true,failurePolicy=ignore,groups=mysql.cnmsql.co,versions=v1alpha1,resources=clusters,verbs=create;update,serviceName=operator-webhook,admissionReviewVersions=v1,matchPolicy=Equivalent,reinvocationPolicy=Never,sideEffects=None,timeoutSeconds=5,patch=`{"matchConditions":[{"name":"the-specification-changes","expression":"request.operation == 'CREATE' || object.spec != oldObject.spec"}]}`
+
+// Validation fails closed. Otherwise an invalid spec would be reported only later, in a condition that is easy to miss.
+//
+// +kubebuilder:webhookconfiguration:mutating=false,name=validation
+// +kubebuilder:webhook:name=validation.clusters.mysql.cnmsql.co,path=/validate-mysql-cnmsql-co-v1alpha1-cluster,mutating=false,failurePolicy=fail,groups=mysql.cnmsql.co,versions=v1alpha1,resources=clusters,verbs=create;update,serviceName=operator-webhook,admissionReviewVersions=v1,matchPolicy=Equivalent,sideEffects=None,timeoutSeconds=5,patch=`{"matchConditions":[{"name":"the-specification-changes","expression":"request.operation == 'CREATE' || object.spec != oldObject.spec"}]}`
+// +kubebuilder:webhook:name=validation.backups.mysql.cnmsql.co,path=/validate-mysql-cnmsql-co-v1alpha1-backup,mutating=false,failurePolicy=fail,groups=mysql.cnmsql.co,versions=v1alpha1,resources=backups,verbs=create;update,serviceName=operator-webhook,admissionReviewVersions=v1,matchPolicy=Equivalent,sideEffects=None,timeoutSeconds=5,patch=`{"matchConditions":[{"name":"the-specification-changes","expression":"request.operation == 'CREATE' || object.spec != oldObject.spec"}]}`
+// +kubebuilder:webhook:name=validation.scheduledbackups.mysql.cnmsql.co,path=/validate-mysql-cnmsql-co-v1alpha1-scheduledbackup,mutating=false,failurePolicy=fail,groups=mysql.cnmsql.co,versions=v1alpha1,resources=scheduledbackups,verbs=create;update,serviceName=operator-webhook,admissionReviewVersions=v1,matchPolicy=Equivalent,sideEffects=None,timeoutSeconds=5,patch=`{"matchConditions":[{"name":"the-specification-changes","expression":"request.operation == 'CREATE' || object.spec != oldObject.spec"}]}`
