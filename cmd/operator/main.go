@@ -59,17 +59,22 @@ func parse(args []string, getenv func(string) string) (config, error) {
 	var c config
 	var namespaces string
 	f := flag.NewFlagSet("operator", flag.ContinueOnError)
-	f.BoolVar(&c.leaderElect, "leader-elect", true, "let only one of several operators work")
-	f.StringVar(&c.leaderElectionNamespace, "leader-election-namespace", getenv("POD_NAMESPACE"), "`namespace` of the Lease for that ($POD_NAMESPACE)")
-	f.StringVar(&c.metricsAddress, "metrics-bind-address", ":8080", "`address` for metrics; 0 for none")
-	f.StringVar(&c.metricsCertDir, "metrics-cert-dir", "", "`directory` with tls.crt and tls.key, which may change, to serve metrics over HTTPS; empty for HTTP")
-	f.StringVar(&c.webhookCertDir, "webhook-cert-dir", "", "`directory` with tls.crt and tls.key, which may change, to serve the admission webhooks; empty for none")
-	f.IntVar(&c.webhookPort, "webhook-port", 10250, "`port` for them; firewalls between a managed control plane and its nodes let that of kubelets through")
-	f.StringVar(&c.probeAddress, "health-probe-bind-address", ":8081", "`address` for /healthz and /readyz; 0 for none")
+	f.BoolVar(&c.leaderElect, "leader-elect", true, "use leader election, so that only one operator replica is active")
+	f.StringVar(&c.leaderElectionNamespace, "leader-election-namespace", getenv("POD_NAMESPACE"), "`namespace` of the leader election "+
+		"Lease ($POD_NAMESPACE)")
+	f.StringVar(&c.metricsAddress, "metrics-bind-address", ":8080", "`address` for metrics; 0 disables them")
+	f.StringVar(&c.metricsCertDir, "metrics-cert-dir", "", "`directory` with tls.crt and tls.key (reloaded on change) to "+
+		"serve metrics over HTTPS; empty for HTTP")
+	f.StringVar(&c.webhookCertDir, "webhook-cert-dir", "", "`directory` with tls.crt and tls.key (reloaded on change) "+
+		"for the admission webhooks; empty disables them")
+	f.IntVar(&c.webhookPort, "webhook-port", 10250, "`port` of the admission webhooks; the default is the kubelet's, "+
+		"which firewalls of managed control planes allow")
+	f.StringVar(&c.probeAddress, "health-probe-bind-address", ":8081", "`address` for /healthz and /readyz; 0 disables them")
 	f.StringVar(&c.operatorImage, "operator-image", getenv("OPERATOR_IMAGE"), "`image` with the instance manager, for the init container of every Pod ($OPERATOR_IMAGE)")
-	f.StringVar(&namespaces, "watch-namespace", getenv("WATCH_NAMESPACE"), "`namespaces` to work in, separated by commas; empty for all ($WATCH_NAMESPACE)")
-	f.IntVar(&c.concurrency, "max-concurrent-reconciles", 8, "`number` of Clusters that each controller works on at once")
-	f.Var(&c.logLevel, "log-level", "`level` of what is logged: error, info or debug (default info)")
+	f.StringVar(&namespaces, "watch-namespace", getenv("WATCH_NAMESPACE"), "comma-separated `namespaces` to watch; empty "+
+		"for all ($WATCH_NAMESPACE)")
+	f.IntVar(&c.concurrency, "max-concurrent-reconciles", 8, "`number` of Clusters that each controller reconciles concurrently")
+	f.Var(&c.logLevel, "log-level", "log `level`: error, info or debug (default info)")
 	if err := f.Parse(args); err != nil {
 		return c, err
 	}
@@ -80,11 +85,12 @@ func parse(args []string, getenv func(string) string) (config, error) {
 	}
 	switch {
 	case namespaces != "" && len(c.namespaces) == 0:
-		return c, fmt.Errorf("--watch-namespace or $WATCH_NAMESPACE is %q, which names no namespace: name some, or leave it empty for all", namespaces)
+		return c, fmt.Errorf("--watch-namespace or $WATCH_NAMESPACE is %q, which names no namespace: list at least one, or "+
+			"leave it empty for all", namespaces)
 	case f.NArg() > 0:
 		return c, fmt.Errorf("unexpected argument %q", f.Arg(0))
 	case c.operatorImage == "":
-		return c, errors.New("--operator-image or $OPERATOR_IMAGE is needed: the image that holds the instance manager")
+		return c, errors.New("--operator-image or $OPERATOR_IMAGE is required: set it to the image with the instance manager")
 	case c.concurrency < 1:
 		return c, errors.New("--max-concurrent-reconciles must be at least 1")
 	}

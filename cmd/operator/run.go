@@ -72,10 +72,10 @@ func run(ctx context.Context, c config) error {
 		return err
 	}
 	if rights.Why != nil {
-		log.Error(rights.Why, "working without some of the namespaces")
+		log.Error(rights.Why, "skipping namespaces that the operator may not read")
 	}
 	if !rights.Nodes {
-		log.Info("nodes may not be read: no primary is moved away before its node is drained")
+		log.Info("the operator may not read nodes, so cordoning a node does not start a switchover")
 	}
 	watched, err := controllers.CacheFor(rights)
 	if err != nil {
@@ -112,7 +112,7 @@ func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, watch
 	}
 	mgr, err := ctrl.NewManager(kubernetes, options)
 	if err != nil {
-		return nil, fmt.Errorf("making the manager: %w", err)
+		return nil, fmt.Errorf("creating the manager: %w", err)
 	}
 	return mgr, nil
 }

@@ -1,13 +1,13 @@
-# An instance takes, renews and gives back the Lease <cluster>-primary of its own Cluster, under its own name. Whether the
-# Lease of another has expired is not judged here: each instance judges it by its own clock.
+# An instance may acquire, renew and release only its own Cluster's Lease <cluster>-primary, under its own name. This
+# policy does not check whether another holder's Lease has expired: each instance does that with its own clock.
 #
-# Leases that are not cnmsql's, those of nodes above all, are never looked at.
+# Leases that do not belong to cnmsql, such as node Leases, are not matched.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: instance-lease
   labels:
-    mysql.cnmsql.co/policy: instance-lease # by which the operator sees that it is there
+    mysql.cnmsql.co/policy: instance-lease # the operator finds the policy by this label
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -34,12 +34,12 @@ spec:
     expression: variables.account.substring(0, variables.account.lastIndexOf('-instance'))
   - name: cluster
     expression: variables.instance.substring(0, variables.instance.lastIndexOf('-'))
-  # A holder is <instance>/<UID of its Pod>. The token that a Pod is given names the Pod.
+  # A holder is <instance>/<Pod UID>. The Pod's token carries its UID.
   - name: pod
     expression: >-
       has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra ?
       request.userInfo.extra['authentication.kubernetes.io/pod-uid'][0] : ''
-  # The metadata and the specification before and after, and what the write changes of them.
+  # The old and new metadata and spec, and the fields that the request changes.
   - name: metadataBefore
     expression: 'oldObject != null ? dyn(oldObject.metadata) : dyn({})'
   - name: metadataAfter
@@ -83,19 +83,19 @@ spec:
       variables.notesBefore.filter(a, !(a in variables.notesAfter))
   - name: handoff
     expression: "['mysql.cnmsql.co/handoff-gtid', 'mysql.cnmsql.co/handoff-attempt']"
-  # Who takes, renews or gives back the Lease says whether it is renewed, and who takes it which of its processes does.
+  # The holder also records whether it renews the Lease, and which of its processes acquired it.
   - name: own
     expression: "variables.handoff + ['mysql.cnmsql.co/reasserted', 'mysql.cnmsql.co/kept', 'mysql.cnmsql.co/boot']"
   validations:
   - expression: request.operation == 'UPDATE'
-    message: an instance may neither make nor delete a Lease, only write that of its Cluster
+    message: an instance may not create or delete a Lease, only update that of its Cluster
   - expression: variables.home == request.namespace && variables.cluster + '-primary' == request.name
     messageExpression: >-
-      variables.account + ' of namespace ' + variables.home + ' may write Lease ' + variables.home + '/' +
-      variables.cluster + '-primary and no other, so not ' + request.namespace + '/' + request.name
+      variables.account + ' of namespace ' + variables.home + ' may write only Lease ' + variables.home + '/' +
+      variables.cluster + '-primary, not ' + request.namespace + '/' + request.name
   - expression: size(variables.metadata) == 0
     messageExpression: >-
-      variables.metadata.map(f, 'metadata.' + string(f)).join(', ') + ': an instance may change nothing of the metadata but annotations of its own'
+      variables.metadata.map(f, 'metadata.' + string(f)).join(', ') + ': an instance may not change metadata other than its own annotations'
   - expression: variables.noted.all(a, a in variables.own)
     messageExpression: >-
       'metadata.annotations: an instance may not change ' +
@@ -105,30 +105,30 @@ spec:
       variables.foreign.map(f, 'spec.' + string(f)).join(', ') + ': an instance may not change this'
   - expression: variables.holderAfter == '' || variables.holds
     messageExpression: >-
-      'spec.holderIdentity: ' + variables.instance + ' may take the Lease for itself alone, as ' + variables.instance + '/' +
+      'spec.holderIdentity: ' + variables.instance + ' may acquire the Lease only for itself, as ' + variables.instance + '/' +
       (variables.pod == '' ? '<UID of its Pod>' : variables.pod) + ', not as ' + variables.holderAfter
   - expression: variables.holderAfter != '' || variables.held
     messageExpression: >-
       'spec.holderIdentity: the Lease is ' + (variables.holderBefore == '' ? 'free' : 'held by ' + variables.holderBefore) +
-      ', so ' + variables.instance + ' may take it and cannot give it back'
-  # As long as PrimaryLeaseTTL in api/v1alpha1.
+      ', so ' + variables.instance + ' cannot release it'
+  # Must equal PrimaryLeaseTTL in api/v1alpha1.
   - expression: >-
       has(variables.now.leaseDurationSeconds) && (variables.now.leaseDurationSeconds == 15 ||
       has(variables.was.leaseDurationSeconds) && variables.was.leaseDurationSeconds == variables.now.leaseDurationSeconds)
-    message: 'spec.leaseDurationSeconds: an instance takes the Lease for 15 seconds'
+    message: 'spec.leaseDurationSeconds: must be 15'
   - expression: >-
       variables.transitions == (has(variables.now.leaseTransitions) ? int(variables.now.leaseTransitions) : 0)
     messageExpression: >-
-      'spec.leaseTransitions: counts those who took the Lease from another, so it is ' + string(variables.transitions) + ' now'
+      'spec.leaseTransitions: must count changes of holder: expected ' + string(variables.transitions)
   - expression: >-
       variables.taken || has(variables.was.acquireTime) == has(variables.now.acquireTime) &&
       (!has(variables.was.acquireTime) || variables.was.acquireTime == variables.now.acquireTime)
-    message: 'spec.acquireTime: is when the Lease was taken, and changes with the holder alone'
-  # Only its holder leaves a Lease free, by what stands above.
+    message: 'spec.acquireTime: may change only when the holder changes'
+  # The rules above ensure that only the holder releases the Lease.
   - expression: variables.noted.all(a, !(a in variables.handoff)) || variables.holderAfter == ''
-    message: 'metadata.annotations: a handoff is written by the holder that gives the Lease back, in the same write'
+    message: 'metadata.annotations: only the holder may write a handoff, in the update that releases the Lease'
   - expression: "!('mysql.cnmsql.co/reasserted' in variables.noted) || variables.held && variables.holds"
-    message: 'metadata.annotations: mysql.cnmsql.co/reasserted is written by the holder, which keeps the Lease'
+    message: 'metadata.annotations: mysql.cnmsql.co/reasserted may be written only by the holder, while it keeps the Lease'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

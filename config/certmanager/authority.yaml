@@ -1,5 +1,5 @@
-# Issues what the operator serves its webhooks with. It outlives what it issues, so that the API server trusts the next
-# certificate before the operator serves it.
+# The CA of the webhook certificate. It outlives the certificates that it issues, so the API server already trusts a
+# renewed certificate when the operator starts serving it.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -1,4 +1,4 @@
-# Of the operator's own certificates. Each Cluster has an issuer of its own, which the operator makes.
+# Issues the operator's own certificates. The operator creates a separate issuer for each Cluster.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

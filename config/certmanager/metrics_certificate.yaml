@@ -1,4 +1,4 @@
-# With which the operator serves its metrics. config/transformers fills in the names of other objects.
+# The operator's metrics certificate. config/transformers fills in the names of other objects.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -1,5 +1,5 @@
-# For who works on the operator, on kind or the lab: it says all it does, is never pulled from a registry, and while it is
-# down or broken keeps nobody from changing a Cluster. Not for a database that somebody needs.
+# For developing the operator on kind or the lab: debug logging, no image pulls, and Clusters stay editable while the
+# operator is down. Not for production.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

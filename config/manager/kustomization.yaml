@@ -9,7 +9,7 @@ images:
 - name: operator
   newName: cnmsql/operator
   newTag: dev
-# The operator puts its own image into every Pod (for the instance manager): it must be the one it runs.
+# The operator puts its own image into every Pod for the instance manager, so OPERATOR_IMAGE must match.
 replacements:
 - source:
     kind: Deployment

@@ -12,7 +12,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: cnmsql
       app.kubernetes.io/component: operator
-  # A second operator waits for the first one's leader lease; no two work at once. Every one answers admission requests.
+  # Only the replica with the leader Lease reconciles. Every replica serves admission requests.
   strategy:
     type: RollingUpdate
   template:
@@ -25,7 +25,8 @@ spec:
     spec:
       serviceAccountName: operator
       terminationGracePeriodSeconds: 15
-      # A lost node may have had a primary as well: another operator is to run soon, and not after the five minutes that are the default.
+      # A failed node may also have hosted a primary, so reschedule the operator sooner than the default of five
+      # minutes.
       tolerations:
       - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
@@ -50,14 +51,14 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        # Below the memory limit, so that memory is collected rather than the Pod killed.
+        # Below the memory limit, so that the garbage collector runs before the Pod is OOM-killed.
         - name: GOMEMLIMIT
           value: 230MiB
         ports:
         - name: metrics
           containerPort: 8443
         - name: webhook
-          containerPort: 10250 # that of kubelets, which firewalls of managed control planes let through
+          containerPort: 10250 # the kubelet's port, which firewalls of managed control planes allow
         - name: probes
           containerPort: 8081
         startupProbe:
@@ -77,7 +78,7 @@ spec:
             path: /readyz
             port: probes
           periodSeconds: 2
-        # One that is to end still answers, until no API server sends a request to it any more: the next one is Ready by then.
+        # Keep serving webhooks while terminating, until the API servers route to the new Pod.
         lifecycle:
           preStop:
             sleep:
@@ -103,7 +104,7 @@ spec:
       volumes:
       - name: metrics-certificate
         secret:
-          secretName: cnmsql-operator-metrics-tls # made by cert-manager, see config/certmanager
+          secretName: cnmsql-operator-metrics-tls # issued by cert-manager, see config/certmanager
       - name: webhook-certificate
         secret:
           secretName: cnmsql-operator-webhook-tls

@@ -1,5 +1,5 @@
-# For a Prometheus of the Prometheus operator, and a Grafana whose sidecar looks for dashboards; see docs/metrics.md.
-# Not part of config/default: it needs the CRDs of monitoring.coreos.com.
+# For the Prometheus operator and Grafana's dashboard sidecar; see docs/monitoring.md. Not part of config/default, because
+# it needs the monitoring.coreos.com CRDs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: cnmsql-system

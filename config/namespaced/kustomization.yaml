@@ -1,13 +1,13 @@
-# An operator for some namespaces, here for shop and till: it can read and change nothing in others. Several such
-# operators may run side by side, each in a namespace of its own and none with a namespace of another; an operator for
-# all namespaces (config/default) must be the only one. See docs/install.md.
+# An operator for selected namespaces, here shop and till, with no access to others. Several such operators can run
+# side by side, each in its own namespace, if their watched namespaces do not overlap. An operator for all namespaces
+# (config/default) must be the only one. See docs/installation.md.
 #
-# For your own, copy this folder within config and change:
-# - here, the names of the namespaces to work in, in three places;
-# - in watched.yaml, a RoleBinding for each of them;
+# To adapt it, copy this folder within config and change:
+# - here, the watched namespaces, in three places;
+# - in watched.yaml, the RoleBinding for each of them;
 # - in operator/kustomization.yaml and watched.yaml, the operator's own namespace.
 #
-# The CRDs are not part of it, since they are the same for all operators: install config/crd once.
+# The CRDs are shared by all operators and not included: install config/crd once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

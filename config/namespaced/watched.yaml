@@ -1,5 +1,5 @@
-# What the operator may do, in each namespace that it works in. The ClusterRole has a name of its own for each operator,
-# which begins with the operator's namespace.
+# The operator's permissions in each watched namespace. Each operator has its own ClusterRole, prefixed with its
+# namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

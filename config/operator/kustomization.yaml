@@ -1,4 +1,4 @@
-# The operator for all namespaces, without the CRD: what may be deleted again while Clusters go on.
+# The operator for all namespaces, without the CRDs. Deleting this leaves Clusters running.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: cnmsql-system

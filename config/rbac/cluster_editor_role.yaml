@@ -1,4 +1,4 @@
-# For people: whoever may edit a namespace may edit its Clusters, and ask for a switchover (which is a write to the status).
+# Users who may edit a namespace may edit its Clusters and request a switchover, which writes to the status.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -16,7 +16,7 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [clusters/status]
   verbs: [get, patch, update]
-# Whoever can create a Backup can copy a Cluster's data to a store of their choice.
+# A user who can create a Backup can copy a Cluster's data to any store.
 - apiGroups: [mysql.cnmsql.co]
   resources: [backups, scheduledbackups]
   verbs: [create, delete, deletecollection, get, list, patch, update, watch]

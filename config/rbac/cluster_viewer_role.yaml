@@ -1,4 +1,4 @@
-# For people: whoever may view a namespace may view its Clusters.
+# Users who may view a namespace may view its Clusters.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
-# Three instances. A write is answered when at least one replica has it too, so that none is lost when the
-# primary dies.
+# Three instances with semi-sync: a commit returns only once a replica has it too, so it survives the loss of the
+# primary.
 apiVersion: mysql.cnmsql.co/v1alpha1
 kind: Cluster
 metadata:
@@ -11,7 +11,7 @@ spec:
   mysql:
     semiSync:
       enabled: true
-    # Small servers, for a small machine. For real use leave these out and set resources.limits.memory.
+    # Small settings for a laptop. In production, remove these and set resources.limits.memory.
     parameters:
       innodb_buffer_pool_size: 64M
       innodb_redo_log_capacity: 32M

@@ -1,4 +1,4 @@
-# Who may connect to the instances of the Cluster demo; for the namespace that it is in. See docs/network.md.
+# Restricts ingress to the instances of the Cluster demo. Apply it in the Cluster's namespace. See docs/security.md.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -9,12 +9,12 @@ spec:
       mysql.cnmsql.co/cluster: demo
   policyTypes: [Ingress]
   ingress:
-  # Clients: here every Pod of this namespace. From elsewhere, add a namespaceSelector.
+  # Clients: every Pod in this namespace. For other namespaces, add a namespaceSelector.
   - ports:
     - {protocol: TCP, port: mysql}
     from:
     - podSelector: {}
-  # Instances among each other: replication, clones, and whether a peer still sees the primary.
+  # Between instances: replication, cloning and peer lease confirmation.
   - ports:
     - {protocol: TCP, port: mysql}
     - {protocol: TCP, port: control}
@@ -39,7 +39,7 @@ spec:
         matchLabels:
           app.kubernetes.io/name: cnmsql
           app.kubernetes.io/component: operator
-  # Prometheus, wherever in this namespace it runs.
+  # Prometheus: any Pod in this namespace.
   - ports:
     - {protocol: TCP, port: metrics}
     from:

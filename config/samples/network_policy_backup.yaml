@@ -1,4 +1,4 @@
-# Who may connect to the backup Jobs and the volume store of the Cluster demo. Use it with network_policy.yaml.
+# Restricts ingress to the backup Jobs and the volume store of the Cluster demo. Use it with network_policy.yaml.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

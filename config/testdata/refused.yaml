@@ -89,34 +89,34 @@ changes:
 - {name: a size in words, change: {spec: {storage: {size: large}}}, says: [spec.storage.size]}
 - {name: a size in another unit, change: {spec: {storage: {size: 10GB}}}, says: [spec.storage.size]}
 - {name: a size that is no text, change: {spec: {storage: {size: [10Gi]}}}, says: [spec.storage.size]}
-- {name: a volume of ten bytes, change: {spec: {storage: {size: "10"}}}, says: [spec.storage.size, "give it a unit"]}
+- {name: a volume of ten bytes, change: {spec: {storage: {size: "10"}}}, says: [spec.storage.size, "add a unit"]}
 - {name: a volume that nobody writes to, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadOnlyMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, use ReadWriteOnce]}
-- {name: a volume for one and for many, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadWriteOncePod, ReadWriteMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, excludes all others]}
+- {name: a volume for one and for many, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadWriteOncePod, ReadWriteMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, cannot be combined]}
 - {name: a volume for all, change: {spec: {storage: {pvcTemplate: {volumeName: pv1}}}}, says: [spec.storage.pvcTemplate.volumeName]}
 - {name: a volume without a file system, change: {spec: {storage: {pvcTemplate: {volumeMode: Block}}}}, says: [spec.storage.pvcTemplate.volumeMode]}
 - {name: a volume that no label chooses, change: {spec: {storage: {pvcTemplate: {selector: {matchExpressions: [{key: disk, operator: Is, values: [fast]}]}}}}}, says: ["spec.storage.pvcTemplate.selector.matchExpressions[0].operator"]}
-- {name: a copy of another volume, change: {spec: {storage: {pvcTemplate: {dataSource: {kind: PersistentVolumeClaim, name: a}}}}}, says: [spec.storage.pvcTemplate.dataSource, volumes begin empty]}
+- {name: a copy of another volume, change: {spec: {storage: {pvcTemplate: {dataSource: {kind: PersistentVolumeClaim, name: a}}}}}, says: [spec.storage.pvcTemplate.dataSource, volumes must start empty]}
 - {name: binary logs on nothing, change: {spec: {binlogStorage: {size: "0"}}}, says: [size must be above zero]}
 
-- {name: the server's own database, change: {spec: {bootstrap: {initdb: {database: MySQL}}}}, says: ["this name is the server's own"]}
-- {name: the database of the heartbeat, change: {spec: {bootstrap: {initdb: {database: heartbeat}}}}, says: ["this name is the server's own"]}
+- {name: the server's own database, change: {spec: {bootstrap: {initdb: {database: MySQL}}}}, says: ["reserved for a system schema"]}
+- {name: the database of the heartbeat, change: {spec: {bootstrap: {initdb: {database: heartbeat}}}}, says: ["reserved for a system schema"]}
 - {name: a long database, change: {spec: {bootstrap: {initdb: {database: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa}}}}, says: [spec.bootstrap.initdb.database, "64"]}
 - {name: an emoji as a database, change: {spec: {bootstrap: {initdb: {database: shop😀}}}}, says: [spec.bootstrap.initdb.database, emoji]}
-- {name: root as the owner, change: {spec: {bootstrap: {initdb: {owner: Root}}}}, says: [this account is the server's or the operator's own]}
-- {name: the operator's account as the owner, change: {spec: {bootstrap: {initdb: {owner: cnmsql_control}}}}, says: [this account is the server's or the operator's own]}
-- {name: a database called like root without an owner, change: {spec: {bootstrap: {initdb: {database: root}}}}, says: [spec.bootstrap.initdb.owner, name the owner]}
-- {name: a database called like the operator's account without an owner, change: {spec: {bootstrap: {initdb: {database: cnmsql_x}}}}, says: [spec.bootstrap.initdb.owner, name the owner]}
-- {name: an account of the server that there is not yet as the owner, change: {spec: {bootstrap: {initdb: {owner: mysql.next}}}}, says: [this account is the server's or the operator's own]}
+- {name: root as the owner, change: {spec: {bootstrap: {initdb: {owner: Root}}}}, says: [reserved by MySQL or the operator]}
+- {name: the operator's account as the owner, change: {spec: {bootstrap: {initdb: {owner: cnmsql_control}}}}, says: [reserved by MySQL or the operator]}
+- {name: a database called like root without an owner, change: {spec: {bootstrap: {initdb: {database: root}}}}, says: [spec.bootstrap.initdb.owner, set owner]}
+- {name: a database called like the operator's account without an owner, change: {spec: {bootstrap: {initdb: {database: cnmsql_x}}}}, says: [spec.bootstrap.initdb.owner, set owner]}
+- {name: an account of the server that there is not yet as the owner, change: {spec: {bootstrap: {initdb: {owner: mysql.next}}}}, says: [reserved by MySQL or the operator]}
 - {name: an empty statement, change: {spec: {bootstrap: {initdb: {postInitSQL: ["CREATE TABLE app.t (i int)", ""]}}}}, says: ["spec.bootstrap.initdb.postInitSQL[1]", remove it]}
-- {name: a collation of another character set, change: {spec: {bootstrap: {initdb: {characterSet: utf8mb4, collation: latin1_swedish_ci}}}}, says: [spec.bootstrap.initdb.collation, correct one of them]}
+- {name: a collation of another character set, change: {spec: {bootstrap: {initdb: {characterSet: utf8mb4, collation: latin1_swedish_ci}}}}, says: [spec.bootstrap.initdb.collation, correct or remove one of them]}
 - {name: a long owner, change: {spec: {bootstrap: {initdb: {owner: ooooooooooooooooooooooooooooooooo}}}}, says: [spec.bootstrap.initdb.owner, "32"]}
 - {name: a character set with a blank, change: {spec: {bootstrap: {initdb: {characterSet: "utf8 mb4"}}}}, says: [spec.bootstrap.initdb.characterSet]}
 - {name: a character set that there is not, change: {spec: {bootstrap: {initdb: {characterSet: utf9}}}}, says: [spec.bootstrap.initdb.characterSet, utf8mb4]}
 - {name: a collation as a character set, change: {spec: {bootstrap: {initdb: {characterSet: utf8mb4_bin}}}}, says: [spec.bootstrap.initdb.characterSet, utf8mb4]}
 - {name: a character set as a collation, change: {spec: {bootstrap: {initdb: {collation: utf8mb4}}}}, says: [spec.bootstrap.initdb.collation, utf8mb4_0900_ai_ci]}
 - {name: a collation that is SQL, change: {spec: {bootstrap: {initdb: {collation: "x; DROP TABLE y"}}}}, says: [spec.bootstrap.initdb.collation]}
-- {name: the owner's Secret is root's, change: {spec: {bootstrap: {initdb: {secret: {name: shop-root}}}}}, says: [spec.bootstrap.initdb.secret.name, name another]}
-- {name: root's Secret is replication's, change: {spec: {rootPasswordSecret: {name: shop-replication}}}, says: [spec.rootPasswordSecret.name, name another]}
+- {name: the owner's Secret is root's, change: {spec: {bootstrap: {initdb: {secret: {name: shop-root}}}}}, says: [spec.bootstrap.initdb.secret.name, use another Secret]}
+- {name: root's Secret is replication's, change: {spec: {rootPasswordSecret: {name: shop-replication}}}, says: [spec.rootPasswordSecret.name, use another Secret]}
 - {name: a Secret without a name, change: {spec: {rootPasswordSecret: {name: ""}}}, says: [spec.rootPasswordSecret]}
 - {name: a Secret in capitals, change: {spec: {rootPasswordSecret: {name: Secret_1}}}, says: [spec.rootPasswordSecret.name]}
 - {name: a recovery that is not there yet, change: {spec: {bootstrap: {recovery: {source: x}}}}, says: [recovery]}
@@ -129,16 +129,16 @@ changes:
 - {name: one variable twice, change: {spec: {env: [{name: TZ, value: a}, {name: TZ, value: b}]}}, says: ["spec.env[1]"]}
 - {name: a variable without a name, change: {spec: {env: [{value: a}]}}, says: ["spec.env[0]"]}
 - {name: a request above the limit, change: {spec: {resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}}, says: ["spec.resources.requests[memory]"]}
-- {name: memory in thousandths of bytes, change: {spec: {resources: {limits: {memory: 512m}}}}, says: ["spec.resources.limits[memory]", give it a unit]}
+- {name: memory in thousandths of bytes, change: {spec: {resources: {limits: {memory: 512m}}}}, says: ["spec.resources.limits[memory]", add a unit]}
 - {name: a resource in another spelling, change: {spec: {resources: {limits: {memroy: 1Gi}}}}, says: ["spec.resources.limits[memroy]", memory]}
-- {name: a device of which less is asked for than there may be, change: {spec: {resources: {requests: {example.com/disk: "1"}, limits: {example.com/disk: "2"}}}}, says: ["spec.resources.requests[example.com/disk]", set the same limit]}
-- {name: half a device, change: {spec: {resources: {limits: {example.com/gpu: 500m}}}}, says: ["spec.resources.limits[example.com/gpu]", whole numbers]}
-- {name: half a huge page, change: {spec: {resources: {limits: {memory: 1Gi, hugepages-2Mi: 3Mi}}}}, says: ["spec.resources.limits[hugepages-2Mi]", no multiple of a page]}
+- {name: a device of which less is asked for than there may be, change: {spec: {resources: {requests: {example.com/disk: "1"}, limits: {example.com/disk: "2"}}}}, says: ["spec.resources.requests[example.com/disk]", set an equal limit]}
+- {name: half a device, change: {spec: {resources: {limits: {example.com/gpu: 500m}}}}, says: ["spec.resources.limits[example.com/gpu]", whole number]}
+- {name: half a huge page, change: {spec: {resources: {limits: {memory: 1Gi, hugepages-2Mi: 3Mi}}}}, says: ["spec.resources.limits[hugepages-2Mi]", multiple of the page size]}
 - {name: huge pages alone, change: {spec: {resources: {limits: {hugepages-2Mi: 4Mi}}}}, says: [spec.resources.requests, cpu or memory]}
 - {name: root as the server's user, change: {spec: {podSecurityContext: {runAsUser: 0}}}, says: [spec.podSecurityContext.runAsUser, "999"]}
 - {name: root in the container, change: {spec: {securityContext: {runAsUser: 0}}}, says: [spec.securityContext.runAsUser, "999"]}
 - {name: a toleration now and then, change: {spec: {affinity: {tolerations: [{key: a, operator: Sometimes}]}}}, says: ["spec.affinity.tolerations[0].operator", Exists]}
-- {name: a toleration of nothing, change: {spec: {affinity: {tolerations: [{value: a}]}}}, says: ["spec.affinity.tolerations[0].operator", give a key]}
+- {name: a toleration of nothing, change: {spec: {affinity: {tolerations: [{value: a}]}}}, says: ["spec.affinity.tolerations[0].operator", set a key]}
 - {name: a toleration of less, change: {spec: {affinity: {tolerations: [{key: a, operator: Lt, value: "5"}]}}}, says: ["spec.affinity.tolerations[0].operator", Exists]}
 - {name: nodes that are not chosen by a word, change: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: in, values: [ssd]}]}]}}}}}, says: ["spec.affinity.nodeAffinity", operator, In]}
 - {name: no node to choose from, change: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: []}}}}}, says: ["spec.affinity.nodeAffinity", nodeSelectorTerms]}
@@ -151,7 +151,7 @@ changes:
 - {name: spread by a label alone, change: {spec: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, matchLabelKeys: [app]}]}}, says: ["spec.topologySpreadConstraints[0].matchLabelKeys", add one]}
 - {name: spread by a label that is selected, change: {spec: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: shop}}, matchLabelKeys: [app]}]}}, says: ["spec.topologySpreadConstraints[0].matchLabelKeys[0]", remove one of them]}
 - {name: a variable with two values, change: {spec: {env: [{name: TZ, value: UTC, valueFrom: {secretKeyRef: {name: a, key: b}}}]}}, says: ["spec.env[0].valueFrom", remove one of them]}
-- {name: a variable from nowhere, change: {spec: {env: [{name: TZ, valueFrom: {}}]}}, says: ["spec.env[0].valueFrom", name one]}
+- {name: a variable from nowhere, change: {spec: {env: [{name: TZ, valueFrom: {}}]}}, says: ["spec.env[0].valueFrom", set exactly one]}
 - {name: variables from nowhere, change: {spec: {envFrom: [{}]}}, says: [spec.envFrom, configMapRef]}
 - {name: variables of a Secret without a name, change: {spec: {envFrom: [{secretRef: {}}]}}, says: ["spec.envFrom[0].secretRef.name"]}
 - {name: variables that begin with a blank, change: {spec: {envFrom: [{prefix: " ", configMapRef: {name: a}}]}}, says: ["spec.envFrom[0].prefix"]}
@@ -161,7 +161,7 @@ changes:
 - {name: a variable of what no Pod is told, change: {spec: {env: [{name: ZONE, valueFrom: {fieldRef: {fieldPath: spec.zone}}}]}}, says: ["spec.env[0].valueFrom.fieldRef.fieldPath", spec.nodeName]}
 - {name: a variable of a resource that there is not, change: {spec: {env: [{name: MEMORY, valueFrom: {resourceFieldRef: {resource: memory}}}]}}, says: ["spec.env[0].valueFrom.resourceFieldRef.resource", limits.memory]}
 - {name: memory in units of a CPU, change: {spec: {env: [{name: MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: 1m}}}]}}, says: ["spec.env[0].valueFrom.resourceFieldRef.divisor"]}
-- {name: memory of another container, change: {spec: {env: [{name: MEMORY, valueFrom: {resourceFieldRef: {containerName: mysqld, resource: limits.memory}}}]}}, says: ["spec.env[0].valueFrom.resourceFieldRef.containerName", leave it out]}
+- {name: memory of another container, change: {spec: {env: [{name: MEMORY, valueFrom: {resourceFieldRef: {containerName: mysqld, resource: limits.memory}}}]}}, says: ["spec.env[0].valueFrom.resourceFieldRef.containerName", remove this field]}
 - {name: a variable of a file, change: {spec: {env: [{name: TZ, valueFrom: {fileKeyRef: {volumeName: data, path: a, key: b}}}]}}, says: ["spec.env[0].valueFrom.fileKeyRef", use a ConfigMap or a Secret]}
 - {name: a group below all, change: {spec: {podSecurityContext: {runAsUser: 999, fsGroup: -1}}}, says: [spec.podSecurityContext.fsGroup]}
 - {name: one more group below all, change: {spec: {podSecurityContext: {runAsUser: 999, supplementalGroups: [5, -1]}}}, says: ["spec.podSecurityContext.supplementalGroups[1]"]}
@@ -171,7 +171,7 @@ changes:
 - {name: a profile elsewhere, change: {spec: {securityContext: {seccompProfile: {type: Localhost, localhostProfile: ../a.json}}}}, says: [spec.securityContext.seccompProfile.localhostProfile]}
 - {name: a profile that there is not, change: {spec: {securityContext: {appArmorProfile: {type: Strict}}}}, says: [spec.securityContext.appArmorProfile.type, RuntimeDefault]}
 - {name: groups changed now and then, change: {spec: {podSecurityContext: {runAsUser: 999, fsGroupChangePolicy: Sometimes}}}, says: [spec.podSecurityContext.fsGroupChangePolicy, OnRootMismatch]}
-- {name: every privilege and no more, change: {spec: {securityContext: {privileged: true, allowPrivilegeEscalation: false}}}, says: [spec.securityContext.allowPrivilegeEscalation, excludes privileged]}
+- {name: every privilege and no more, change: {spec: {securityContext: {privileged: true, allowPrivilegeEscalation: false}}}, says: [spec.securityContext.allowPrivilegeEscalation, conflicts with privileged]}
 - {name: a Service that leads to a sentence, change: {spec: {managed: {services: {additional: [{name: out, selectorType: rw, serviceTemplate: {spec: {type: ExternalName, externalName: "db of the shop"}}}]}}}}, says: [spec.externalName]}
 - {name: a balancer of no class, change: {spec: {managed: {services: {additional: [{name: lb, selectorType: rw, serviceTemplate: {spec: {type: LoadBalancer, loadBalancerClass: "my lb"}}}]}}}}, says: [spec.loadBalancerClass]}
 - {name: Pods that are never spread, change: {spec: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: Never}]}}, says: ["spec.topologySpreadConstraints[0].whenUnsatisfiable", DoNotSchedule]}
@@ -203,14 +203,14 @@ changes:
 - {name: a bound on the lag without the heartbeat, change: {spec: {replication: {maxReadyLag: 1m, heartbeat: {enabled: false}}}}, says: [maxReadyLag needs the heartbeat]}
 - {name: a heartbeat too quick, change: {spec: {replication: {heartbeat: {interval: 10ms}}}}, says: [interval must be from 500ms to 1m]}
 - {name: a heartbeat too slow, change: {spec: {replication: {heartbeat: {interval: 1h}}}}, says: [interval must be from 500ms to 1m]}
-- {name: a window that discards volumes, change: {spec: {nodeMaintenanceWindow: {inProgress: true, reusePVC: false}}}, says: [an instance waits for its volume]}
+- {name: a window that discards volumes, change: {spec: {nodeMaintenanceWindow: {inProgress: true, reusePVC: false}}}, says: ["reusePVC: false is not supported"]}
 
 - {name: the writing Service disabled, change: {spec: {managed: {services: {disabledDefaultServices: [rw]}}}}, says: ["spec.managed.services.disabledDefaultServices[0]"]}
 - {name: a Service of a default name, change: {spec: {managed: {services: {additional: [{name: ro, selectorType: ro}]}}}}, says: [choose another name]}
 - {name: a Service that may be an instance's, change: {spec: {managed: {services: {additional: [{name: "2", selectorType: ro}]}}}}, says: ["spec.managed.services.additional[0].name"]}
 - {name: one Service twice, change: {spec: {managed: {services: {additional: [{name: a, selectorType: ro}, {name: a, selectorType: rw}]}}}}, says: ["spec.managed.services.additional[1]", Duplicate]}
 - {name: a Service of nobody, change: {spec: {managed: {services: {additional: [{name: a, selectorType: primary}]}}}}, says: ["spec.managed.services.additional[0].selectorType"]}
-- {name: default Services that lead elsewhere, change: {spec: {managed: {services: {template: {spec: {type: ExternalName, externalName: db.example.com}}}}}}, says: [use ExternalName for an additional Service]}
+- {name: default Services that lead elsewhere, change: {spec: {managed: {services: {template: {spec: {type: ExternalName, externalName: db.example.com}}}}}}, says: [use ExternalName only for an additional Service]}
 - {name: one port of the nodes for all Services, change: {spec: {managed: {services: {template: {spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 31000}}}}}}, says: [spec.managed.services.template, additional Service]}
 - {name: ranges for a Service without a balancer, change: {spec: {managed: {services: {template: {spec: {type: LoadBalancer}}, additional: [{name: a, selectorType: ro, serviceTemplate: {spec: {type: ClusterIP, loadBalancerSourceRanges: [10.0.0.0/8]}}}]}}}}, says: ["spec.managed.services.additional[0].serviceTemplate.spec.loadBalancerSourceRanges", ClusterIP]}
 - {name: an outside name without one, change: {spec: {managed: {services: {additional: [{name: a, selectorType: rw, serviceTemplate: {spec: {type: ExternalName}}}]}}}}, says: [externalName]}
@@ -221,17 +221,17 @@ changes:
 - {name: a label of a Service that is none, change: {spec: {managed: {services: {additional: [{name: a, selectorType: rw, serviceTemplate: {metadata: {labels: {team: "not ok!"}}}}]}}}}, says: ["spec.managed.services.additional[0].serviceTemplate.metadata.labels[team]"]}
 - {name: a certificate whose authority nobody knows, change: {spec: {certificates: {serverTLSSecret: {name: mine}}}}, says: [spec.certificates, serverCASecret]}
 - {name: a replica's certificate whose authority nobody knows, change: {spec: {certificates: {replicationTLSSecret: {name: mine}}}}, says: [spec.certificates, clientCASecret]}
-- {name: a certificate that is given and issued, change: {spec: {certificates: {serverTLSSecret: {name: mine}, serverCASecret: {name: ca}, issuerRef: {name: vault}}}}, says: [spec.certificates, exclude each other]}
+- {name: a certificate that is given and issued, change: {spec: {certificates: {serverTLSSecret: {name: mine}, serverCASecret: {name: ca}, issuerRef: {name: vault}}}}, says: [spec.certificates, mutually exclusive]}
 - {name: an authority without a name, change: {spec: {certificates: {serverCASecret: {}}}}, says: [spec.certificates.serverCASecret.name, name the Secret]}
 - {name: an authority that no Secret can be called, change: {spec: {certificates: {clientCASecret: {name: Mine}}}}, says: [spec.certificates.clientCASecret.name]}
-- {name: the Cluster's authority as one of the user's, change: {spec: {certificates: {serverCASecret: {name: shop-ca}}}}, says: [spec.certificates.serverCASecret.name, issued for this Cluster]}
-- {name: an instance's certificate as everybody's, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-1-server-tls}}}}, says: [spec.certificates.serverTLSSecret.name, issued for this Cluster]}
-- {name: a password beside what is trusted, change: {spec: {rootPasswordSecret: {name: shop-trust}}}, says: [spec.rootPasswordSecret.name, certificates of this Cluster]}
+- {name: the Cluster's authority as one of the user's, change: {spec: {certificates: {serverCASecret: {name: shop-ca}}}}, says: [spec.certificates.serverCASecret.name, issues for this Cluster]}
+- {name: an instance's certificate as everybody's, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-1-server-tls}}}}, says: [spec.certificates.serverTLSSecret.name, issues for this Cluster]}
+- {name: a password beside what is trusted, change: {spec: {rootPasswordSecret: {name: shop-trust}}}, says: [spec.rootPasswordSecret.name, certificate Secret of this Cluster]}
 - {name: an issuer without a name, change: {spec: {certificates: {issuerRef: {name: ""}}}}, says: [spec.certificates.issuerRef.name]}
 - {name: an issuer of a kind that there is not, change: {spec: {certificates: {issuerRef: {name: vault, kind: GlobalIssuer}}}}, says: [spec.certificates.issuerRef.kind, ClusterIssuer]}
 - {name: an issuer of a group that is none, change: {spec: {certificates: {issuerRef: {name: vault, group: "not a group"}}}}, says: [spec.certificates.issuerRef.group]}
-- {name: an address as an alternative name, change: {spec: {certificates: {serverAltDNSNames: [10.0.0.5]}}}, says: ["spec.certificates.serverAltDNSNames[0]", give names]}
-- {name: root's password as a certificate, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-root}}}}, says: [spec.certificates.serverTLSSecret.name, name one with certificates]}
+- {name: an address as an alternative name, change: {spec: {certificates: {serverAltDNSNames: [10.0.0.5]}}}, says: ["spec.certificates.serverAltDNSNames[0]", use a DNS name]}
+- {name: root's password as a certificate, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-root}}}}, says: [spec.certificates.serverTLSSecret.name, name a Secret with certificates]}
 - {name: an alternative name with a blank, change: {spec: {certificates: {serverAltDNSNames: ["not ok"]}}}, says: ["spec.certificates.serverAltDNSNames[0]"]}
 
 - {name: a long name, change: {metadata: {name: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa}}, says: [metadata.name, "46"]}
@@ -258,7 +258,7 @@ later:
 - {name: another page size in a file for what is initialised, change: {spec: {mysql: {additionalConfigFiles: {a.cnf: "innodb_page_size = 8k"}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data were initialised with 16384]}
 - {name: another system tablespace for what is initialised, change: {spec: {mysql: {parameters: {innodb_data_file_path: "ibdata1:1G:autoextend"}}}}, says: ["spec.mysql.parameters[innodb_data_file_path]", "the data were initialised with ibdata1:12M:autoextend"]}
 - {name: an image whose server does not take the data, change: {spec: {imageName: "mysql:8.4"}}, says: [spec.imageName, does not start on data of, or newer]}
-- {name: an issuer and a certificate later, change: {spec: {certificates: {serverTLSSecret: {name: a}, serverCASecret: {name: b}, issuerRef: {name: c}}}}, says: [exclude each other]}
+- {name: an issuer and a certificate later, change: {spec: {certificates: {serverTLSSecret: {name: a}, serverCASecret: {name: b}, issuerRef: {name: c}}}}, says: [mutually exclusive]}
 
 # Changes to that one which have to be taken: Pods can be made anew for them.
 allowed:

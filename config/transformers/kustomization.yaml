@@ -1,5 +1,5 @@
-# For whoever puts the operator together (config/operator, config/namespaced/operator): what kustomize does not do by
-# itself. Named in `transformers`, it works on the objects after they have got their namespace and their names.
+# Fix-ups that kustomize does not do itself, for config/operator and config/namespaced/operator. Listed under
+# `transformers`, they run after namespaces and name prefixes are applied.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,10 +1,10 @@
-# kustomize changes the names of objects, and not the places where it does not expect them.
+# kustomize renames objects, but does not update these references to them.
 apiVersion: builtin
 kind: ReplacementTransformer
 metadata:
   name: names
 replacements:
-# A certificate is for the name of its Service.
+# Each certificate is for the DNS name of its Service.
 - source: {kind: Service, name: operator-webhook, fieldPath: metadata.name}
   targets:
   - select: {kind: Certificate, name: operator-webhook}
@@ -25,7 +25,7 @@ replacements:
   - select: {kind: Certificate, name: operator-metrics}
     fieldPaths: [spec.dnsNames.*]
     options: {delimiter: ".", index: 1}
-# Who issues a certificate.
+# The issuer of each certificate.
 - source: {kind: Issuer, name: operator-selfsigned, fieldPath: metadata.name}
   targets:
   - select: {kind: Certificate, name: operator-ca}
@@ -36,7 +36,7 @@ replacements:
   targets:
   - select: {kind: Certificate, name: operator-webhook}
     fieldPaths: [spec.issuerRef.name]
-# Whom the API server trusts; cert-manager fills it in.
+# The certificate whose CA cert-manager injects into the webhook configurations.
 - source: {kind: Certificate, name: operator-webhook, fieldPath: metadata.namespace}
   targets:
   - select: {kind: MutatingWebhookConfiguration}

@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-// Where the webhooks are served, as config/webhook says it to the API server.
+// The paths of the Cluster webhooks. They must match markers.go.
 const (
 	PathDefault  = "/mutate-mysql-cnmsql-co-v1alpha1-cluster"
 	PathValidate = "/validate-mysql-cnmsql-co-v1alpha1-cluster"
@@ -60,7 +60,7 @@ func (validator) ValidateUpdate(_ context.Context, before, after *api.Cluster) (
 	refused, known := validate.Change(before, after)
 	warnings := admission.Warnings(slices.Concat(validate.NewAdvice(before, after), validate.Unfollowed(before, after)))
 	for _, e := range known {
-		warnings = append(warnings, "still cannot be carried out: "+e.Error())
+		warnings = append(warnings, "still invalid: "+e.Error())
 	}
 	return warnings, invalid("Cluster", after.Name, refused)
 }

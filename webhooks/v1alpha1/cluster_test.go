@@ -193,7 +193,7 @@ func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
 	}
 	for _, before := range [][]byte{nil, raw, spoilt} {
 		r := askRaw(t, validation(scheme(t)), before, spoilt)
-		if r.Allowed || r.Result == nil || !strings.Contains(r.Result.Message, "spec.instances: Invalid value: \"number 99999999999\": is no int32") {
+		if r.Allowed || r.Result == nil || !strings.Contains(r.Result.Message, "spec.instances: Invalid value: \"number 99999999999\": is not a valid int32") {
 			t.Errorf("after it: %+v", r.Result)
 		}
 	}

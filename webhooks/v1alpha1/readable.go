@@ -29,7 +29,7 @@ func (r readable[T]) Handle(ctx context.Context, request admission.Request) admi
 // unreadable names the field that cannot be read.
 func unreadable(err error) *field.Error {
 	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
-		return field.Invalid(field.NewPath(wrong.Field), wrong.Value, fmt.Sprintf("is no %s: use one", wrong.Type))
+		return field.Invalid(field.NewPath(wrong.Field), wrong.Value, fmt.Sprintf("is not a valid %s", wrong.Type))
 	}
 	return field.Invalid(spec, nil, err.Error())
 }

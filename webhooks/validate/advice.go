@@ -58,8 +58,8 @@ func unacknowledged(c *api.Cluster) string {
 	if c.Spec.Instances < 2 || c.SemiSyncEnabled() {
 		return ""
 	}
-	return "spec.mysql.semiSync: is not enabled: a failover may lose the last commits, although clients were told that they succeeded. " +
-		"To have each wait for a replica, set minSyncReplicas to 1 and mysql.semiSync.enabled to true"
+	return "spec.mysql.semiSync: is not enabled, so a failover may lose the last committed transactions. To make each " +
+		"commit wait for a replica, set minSyncReplicas to 1 and mysql.semiSync.enabled to true"
 }
 
 func everyReplicaNeeded(c *api.Cluster) string {
@@ -72,23 +72,23 @@ func everyReplicaNeeded(c *api.Cluster) string {
 		}
 		atMost := ""
 		if s.TimeoutMillis < api.DefaultSemiSyncTimeout {
-			atMost = fmt.Sprintf(", for mysql.semiSync.timeoutMillis (%s) at most", time.Duration(s.TimeoutMillis)*time.Millisecond)
+			atMost = fmt.Sprintf(", for up to mysql.semiSync.timeoutMillis (%s)", time.Duration(s.TimeoutMillis)*time.Millisecond)
 		}
-		return "spec.minSyncReplicas: the only replica has to acknowledge each commit: nobody can write while it is away, for a restart too" + atMost + ". Raise instances"
+		return "spec.minSyncReplicas: the only replica must acknowledge each commit, so writes block while it is down or restarting" + atMost + ". Raise instances"
 	}
 	remedy := "Raise instances"
 	if c.Spec.MinSyncReplicas > 1 {
 		remedy += ", or lower it"
 	}
-	return fmt.Sprintf("spec.minSyncReplicas: %d of %d replicas have to acknowledge each commit, and dataDurability is required: nobody can write while one is away, "+
-		"for a restart too. %s", c.Spec.MinSyncReplicas, c.Spec.Instances-1, remedy)
+	return fmt.Sprintf("spec.minSyncReplicas: %d of %d replicas must acknowledge each commit and dataDurability is "+
+		"required, so writes block while one is down or restarting. %s", c.Spec.MinSyncReplicas, c.Spec.Instances-1, remedy)
 }
 
 func sharedNode(c *api.Cluster) string {
 	if c.Spec.Instances < 2 || *c.Spec.Affinity.EnablePodAntiAffinity || len(c.Spec.TopologySpreadConstraints) > 0 || c.Spec.Affinity.AdditionalPodAntiAffinity != nil {
 		return ""
 	}
-	return "spec.affinity.enablePodAntiAffinity: is false: instances may run on one node, and be lost with it"
+	return "spec.affinity.enablePodAntiAffinity: is false, so instances may share a node and fail together"
 }
 
 // moreThanTheLimit: the kernel ends a server that uses its buffer pool.
@@ -98,8 +98,8 @@ func moreThanTheLimit(c *api.Cluster) string {
 	if limit.IsZero() || bytes < uint64(max(limit.Value(), 0)) { // #nosec G115 -- not negative
 		return ""
 	}
-	return fmt.Sprintf("spec.mysql.parameters[%s]: %s do not fit into the memory limit of %s: the server will be killed once it uses them. "+
-		"Leave the parameter out to have it sized by the limit", key, c.Spec.MySQL.Parameters[key], limit)
+	return fmt.Sprintf("spec.mysql.parameters[%s]: %s does not fit into the memory limit of %s, so mysqld will be "+
+		"OOM-killed. Remove the parameter to size it from the limit", key, c.Spec.MySQL.Parameters[key], limit)
 }
 
 // tooLittleMemory: the kernel ends a server before it is up.
@@ -111,8 +111,8 @@ func tooLittleMemory(c *api.Cluster) string {
 	if limit.IsZero() || limit.Value() >= mycnf.LeastMemory || slices.ContainsFunc(slices.Collect(maps.Keys(c.Spec.MySQL.Parameters)), smaller) {
 		return ""
 	}
-	return fmt.Sprintf("spec.resources.limits[memory]: a server with default settings may be killed before it is up with %s. Give it %dMi or more, "+
-		"or make it smaller with performance_schema_* parameters", limit, mycnf.LeastMemory>>20)
+	return fmt.Sprintf("spec.resources.limits[memory]: with %s, mysqld may be OOM-killed at startup. Set %dMi or more, "+
+		"or reduce its memory use with performance_schema_* parameters", limit, mycnf.LeastMemory>>20)
 }
 
 // smallPackets: a client may write what no replica takes; 64M unless the user says otherwise.
@@ -122,7 +122,8 @@ func smallPackets(c *api.Cluster) string {
 	if key == "" || taken >= cmp.Or(written, 64<<20) {
 		return ""
 	}
-	return fmt.Sprintf("spec.mysql.parameters[%s]: is less than max_allowed_packet: replication stops at the first row that is larger than %s. Leave the parameter out to have 1G",
+	return fmt.Sprintf("spec.mysql.parameters[%s]: is less than max_allowed_packet, so replication stops at the first "+
+		"row larger than %s. Remove the parameter to use 1G",
 		key, c.Spec.MySQL.Parameters[key])
 }
 
@@ -149,7 +150,8 @@ func unknownOptions(c *api.Cluster) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "spec.mysql: MySQL 9.7 has no " + strings.Join(names, ", no ") + ". A server does not start with an option that it does not know; one of a plugin or component needs loose_ before its name"
+	return "spec.mysql: MySQL 9.7 has no " + strings.Join(names, ", no ") + ". mysqld does not start with an unknown " +
+		"option; prefix options of plugins and components with loose_"
 }
 
 // nobodyToRunAs: the container must not run as root, which mysqld refuses as well, and an image that names no user, or a user by name,
@@ -167,5 +169,6 @@ func openMaintenance(c *api.Cluster) string {
 	if !c.MaintenanceInProgress() {
 		return ""
 	}
-	return "spec.nodeMaintenanceWindow.inProgress: is true: until you set it to false, evictions are not held back, not even of the last instance"
+	return "spec.nodeMaintenanceWindow.inProgress: is true, so nothing blocks evictions, even of the last instance. Set " +
+		"it to false after the maintenance"
 }

@@ -145,7 +145,8 @@ func scratchVolume(path *field.Path, s *api.ScratchVolume) field.ErrorList {
 	}
 	var errs field.ErrorList
 	if s.Size != nil && s.Size.Cmp(smallest) < 0 {
-		errs = append(errs, field.Invalid(path.Child("size"), s.Size.String(), "cannot hold a copy of the data: give a size with a unit, such as 10Gi"))
+		errs = append(errs, field.Invalid(path.Child("size"), s.Size.String(), "cannot hold a copy of the data: set a size "+
+			"with a unit, such as 10Gi"))
 	}
 	if s.StorageClass != nil && *s.StorageClass != "" {
 		errs = append(errs, named(path.Child("storageClass"), *s.StorageClass)...)

@@ -41,24 +41,25 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 		name(path.Child("owner"), initdb.Owner, maxUserName),
 	)
 	if slices.Contains(serverDatabases, strings.ToLower(initdb.Database)) {
-		errs = append(errs, field.Invalid(path.Child("database"), initdb.Database, "is the server's own: use another name"))
+		errs = append(errs, field.Invalid(path.Child("database"), initdb.Database, "is reserved for a system schema: use another name"))
 	}
 	if api.ReservedAccount(initdb.Owner) {
-		errs = append(errs, field.Invalid(path.Child("owner"), initdb.Owner, "is the server's or the operator's own: use another name"))
+		errs = append(errs, field.Invalid(path.Child("owner"), initdb.Owner, "is reserved by MySQL or the operator: use another name"))
 	}
 	if initdb.Owner == "" && (initdb.Secret == nil || initdb.Secret.Name == "") {
 		// The owner is called like the database.
 		if utf8.RuneCountInString(initdb.Database) > maxUserName {
 			errs = append(errs, field.Required(path.Child("owner"), fmt.Sprintf(
-				"the database's name has more than the %d characters that an account may have: name the owner", maxUserName)))
+				"the owner defaults to the database name, which is longer than the %d characters allowed for an account: set owner", maxUserName)))
 		}
 		if api.ReservedAccount(initdb.Database) {
-			errs = append(errs, field.Required(path.Child("owner"), "the owner cannot be called like the database, because that account is the server's or the operator's own: name the owner"))
+			errs = append(errs, field.Required(path.Child("owner"), "the owner defaults to the database name, which is a "+
+				"reserved account name: set owner"))
 		}
 	}
 	for i, statement := range initdb.PostInitSQL {
 		if strings.Trim(statement, "; \t\r\n") == "" {
-			errs = append(errs, field.Invalid(path.Child("postInitSQL").Index(i), statement, "is no statement: remove it"))
+			errs = append(errs, field.Invalid(path.Child("postInitSQL").Index(i), statement, "is empty: remove it"))
 		}
 	}
 	return append(errs, characters(path, initdb.CharacterSet, initdb.Collation)...)
@@ -68,15 +69,18 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 func characters(path *field.Path, set, collation string) field.ErrorList {
 	var errs field.ErrorList
 	if set != "" && !slices.Contains(characterSets, charset(set)) {
-		errs = append(errs, field.Invalid(path.Child("characterSet"), set, "is no character set of MySQL: use one like utf8mb4, or leave it out"))
+		errs = append(errs, field.Invalid(path.Child("characterSet"), set, "is not a MySQL character set: use one such as "+
+			"utf8mb4, or remove it"))
 	}
 	of, kind, _ := strings.Cut(collation, "_") // it begins with its character set
 	switch {
 	case collation == "":
 	case !slices.Contains(characterSets, charset(of)) || kind == "" && charset(of) != "binary":
-		errs = append(errs, field.Invalid(path.Child("collation"), collation, "is no collation of MySQL: use one like utf8mb4_0900_ai_ci, or leave it out"))
+		errs = append(errs, field.Invalid(path.Child("collation"), collation, "is not a MySQL collation: use one such as "+
+			"utf8mb4_0900_ai_ci, or remove it"))
 	case set != "" && charset(of) != charset(set):
-		errs = append(errs, field.Invalid(path.Child("collation"), collation, fmt.Sprintf("is of another character set than %s: correct one of them, or leave one out", set)))
+		errs = append(errs, field.Invalid(path.Child("collation"), collation, fmt.Sprintf("does not belong to character set %s: "+
+			"correct or remove one of them", set)))
 	}
 	return errs
 }
@@ -96,7 +100,8 @@ func name(path *field.Path, value string, most int) field.ErrorList {
 	}
 	unfit := func(r rune) bool { return r > 0xFFFF || strings.ContainsRune("\x00\n\r", r) }
 	if strings.ContainsFunc(value, unfit) || !utf8.ValidString(value) || strings.HasSuffix(value, " ") {
-		errs = append(errs, field.Invalid(path, value, "holds a line break, a zero byte, an emoji or another character above U+FFFF, a space at the end or is no UTF-8: use another name"))
+		errs = append(errs, field.Invalid(path, value, "must be valid UTF-8 without line breaks, NUL bytes, trailing "+
+			"spaces or characters above U+FFFF (such as emoji): use another name"))
 	}
 	return errs
 }
@@ -107,7 +112,7 @@ func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 		return recoveryChange(before, after)
 	}
 	if before.Established() && !equality.Semantic.DeepEqual(before.Spec.Bootstrap, after.Spec.Bootstrap) {
-		return field.ErrorList{field.Forbidden(spec.Child("bootstrap"), "was used when the Cluster was made and has no effect any more: set it back")}
+		return field.ErrorList{field.Forbidden(spec.Child("bootstrap"), "is immutable once the Cluster is initialized: revert the change")}
 	}
 	return nil
 }
@@ -122,14 +127,17 @@ func Unfollowed(before, after *api.Cluster) []string {
 	switch now := after.Spec.EnableSuperuserAccess; {
 	case now == before.Spec.EnableSuperuserAccess:
 	case now:
-		all = append(all, "spec.enableSuperuserAccess: makes no account once there are data. For root to log in over the network say on the primary: "+
-			"CREATE USER root@'%' IDENTIFIED BY '…'; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION")
+		all = append(all, "spec.enableSuperuserAccess: creates no account after initialization. To let root log in over "+
+			"the network, run on the primary: CREATE USER root@'%' IDENTIFIED BY '…'; GRANT ALL ON *.* TO root@'%' WITH "+
+			"GRANT OPTION")
 	default:
-		all = append(all, "spec.enableSuperuserAccess: removes no account once there are data: root can still log in over the network. To end that say on the primary: DROP USER root@'%'")
+		all = append(all, "spec.enableSuperuserAccess: drops no account after initialization, so root can still log in "+
+			"over the network. To revoke that, run on the primary: DROP USER root@'%'")
 	}
 	if before.RootSecretName() != after.RootSecretName() {
-		all = append(all, "spec.rootPasswordSecret: changes no password once there are data. Unless the Secret holds the present one, run on the primary: "+
-			"ALTER USER IF EXISTS root@localhost IDENTIFIED BY '…', root@'%' IDENTIFIED BY '…'")
+		all = append(all, "spec.rootPasswordSecret: changes no password after initialization. Unless the Secret has the "+
+			"current password, run on the primary: ALTER USER IF EXISTS root@localhost IDENTIFIED BY '…', root@'%' "+
+			"IDENTIFIED BY '…'")
 	}
 	return all
 }
@@ -151,10 +159,10 @@ func secrets(c *api.Cluster) field.ErrorList {
 			errs = append(errs, field.Invalid(path, name, problem))
 		}
 		if whose, taken := own[name]; taken && whose != mine {
-			errs = append(errs, field.Invalid(path, name, "is the Secret of "+whose+": name another"))
+			errs = append(errs, field.Invalid(path, name, "is already the Secret of "+whose+": use another Secret"))
 		}
 		if issued(c, name) {
-			errs = append(errs, field.Invalid(path, name, "is a Secret with certificates of this Cluster: name another"))
+			errs = append(errs, field.Invalid(path, name, "is a certificate Secret of this Cluster: use another Secret"))
 		}
 	}
 	if r := c.Spec.RootPasswordSecret; r != nil {

@@ -206,14 +206,14 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		{"no size", func(c *api.Cluster) { c.Spec.Storage.Size = resource.Quantity{} }, "spec.storage.size", "10Gi"},
 		{"block volume", func(c *api.Cluster) {
 			c.Spec.Storage.PVCTemplate = &corev1.PersistentVolumeClaimSpec{VolumeMode: new(corev1.PersistentVolumeBlock)}
-		}, "spec.storage.pvcTemplate.volumeMode", "file system"},
+		}, "spec.storage.pvcTemplate.volumeMode", "Filesystem"},
 		{"one volume for all", func(c *api.Cluster) {
 			c.Spec.Storage.PVCTemplate = &corev1.PersistentVolumeClaimSpec{VolumeName: "pv1"}
-		}, "spec.storage.pvcTemplate.volumeName", "several"},
+		}, "spec.storage.pvcTemplate.volumeName", "cannot share"},
 		{"the server's database", func(c *api.Cluster) { c.Spec.Bootstrap = initdb("MySQL", "") }, "spec.bootstrap.initdb.database", "another"},
 		{"the operator's account", func(c *api.Cluster) { c.Spec.Bootstrap = initdb("", "cnmsql_control") }, "spec.bootstrap.initdb.owner", "another"},
 		{"owner of 33 characters", func(c *api.Cluster) { c.Spec.Bootstrap = initdb("", strings.Repeat("é", 33)) }, "spec.bootstrap.initdb.owner", "at most 32"},
-		{"database of 33 characters without an owner", func(c *api.Cluster) { c.Spec.Bootstrap = initdb(strings.Repeat("d", 33), "") }, "spec.bootstrap.initdb.owner", "name the owner"},
+		{"database of 33 characters without an owner", func(c *api.Cluster) { c.Spec.Bootstrap = initdb(strings.Repeat("d", 33), "") }, "spec.bootstrap.initdb.owner", "set owner"},
 		{"root's Secret is another's", func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "c1-replication"} }, "spec.rootPasswordSecret.name", "replication"},
 		{"alternative name", func(c *api.Cluster) {
 			c.Spec.Certificates = &api.CertificatesConfiguration{ServerAltDNSNames: []string{"ok", "not ok"}}
@@ -224,7 +224,7 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		{"annotations that no object can have", func(c *api.Cluster) {
 			c.Spec.InheritedMetadata = &api.EmbeddedMetadata{Annotations: map[string]string{"a": strings.Repeat("x", 256<<10)}}
 		}, "spec.inheritedMetadata.annotations", "262144"},
-		{"variable of the operator", func(c *api.Cluster) { c.Spec.Env = []corev1.EnvVar{{Name: "MYSQL_ROOT_PASSWORD"}} }, "spec.env[0].name", "operator's"},
+		{"variable of the operator", func(c *api.Cluster) { c.Spec.Env = []corev1.EnvVar{{Name: "MYSQL_ROOT_PASSWORD"}} }, "spec.env[0].name", "reserved"},
 		{"the same variable twice", func(c *api.Cluster) { c.Spec.Env = []corev1.EnvVar{{Name: "TZ"}, {Name: "TZ"}} }, "spec.env[1].name", ""},
 		{"anti-affinity", func(c *api.Cluster) { c.Spec.Affinity.PodAntiAffinityType = "perhaps" }, "spec.affinity.podAntiAffinityType", "required"},
 		{"request above limit", func(c *api.Cluster) {

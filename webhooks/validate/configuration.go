@@ -50,7 +50,7 @@ func configFiles(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	for _, name := range slices.Sorted(maps.Keys(c.Spec.MySQL.AdditionalConfigFiles)) {
 		if !strings.HasSuffix(name, ".cnf") {
-			errs = append(errs, field.Invalid(path.Key(name), name, "the name of the file must end in .cnf: rename it"))
+			errs = append(errs, field.Invalid(path.Key(name), name, "the file name must end in .cnf: rename it"))
 		}
 		for _, problem := range validation.IsConfigMapKey(name) {
 			errs = append(errs, field.Invalid(path.Key(name), name, problem))
@@ -74,7 +74,8 @@ func target(c *api.Cluster) mycnf.Target {
 // image refuses what is no name of one, and what its name says is no server that can be run.
 func image(c *api.Cluster) field.ErrorList {
 	if !imageName.MatchString(c.Spec.ImageName) {
-		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, "is no name of an image: write it like registry.example.com/mysql:9.7, without https:// and without blanks")}
+		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, "is not a valid image name: write it "+
+			"like registry.example.com/mysql:9.7, without https:// or spaces")}
 	}
 	if _, err := flavor.ForImage(c.Spec.ImageName); errors.Is(err, flavor.ErrNotSupported) {
 		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, err.Error())}
@@ -120,13 +121,16 @@ func certificates(c *api.Cluster) field.ErrorList {
 		}
 	}
 	if s.ServerTLSSecret != nil && s.ServerCASecret == nil {
-		errs = append(errs, field.Required(path.Child("serverCASecret"), "name the Secret with the authority of the certificate in serverTLSSecret, by which replicas know the servers"))
+		errs = append(errs, field.Required(path.Child("serverCASecret"), "name the Secret with the CA of serverTLSSecret, "+
+			"which replicas verify the servers with"))
 	}
 	if s.ReplicationTLSSecret != nil && s.ClientCASecret == nil {
-		errs = append(errs, field.Required(path.Child("clientCASecret"), "name the Secret with the authority of the certificate in replicationTLSSecret, by which servers know the replicas"))
+		errs = append(errs, field.Required(path.Child("clientCASecret"), "name the Secret with the CA of "+
+			"replicationTLSSecret, which servers verify the replicas with"))
 	}
 	if s.ServerTLSSecret != nil && s.IssuerRef != nil {
-		errs = append(errs, field.Invalid(path.Child("issuerRef"), s.IssuerRef.Name, "serverTLSSecret and issuerRef exclude each other: leave one of them out"))
+		errs = append(errs, field.Invalid(path.Child("issuerRef"), s.IssuerRef.Name, "serverTLSSecret and issuerRef are "+
+			"mutually exclusive: set only one"))
 	}
 	if s.IssuerRef != nil {
 		errs = append(errs, issuer(path.Child("issuerRef"), s.IssuerRef)...)
@@ -137,17 +141,18 @@ func certificates(c *api.Cluster) field.ErrorList {
 // secretOfCertificate: a Secret that is issued for this Cluster is no user's, and would be lost with what issues it.
 func secretOfCertificate(c *api.Cluster, path *field.Path, name string) field.ErrorList {
 	if name == "" {
-		return field.ErrorList{field.Required(path, "name the Secret, or leave the field out")}
+		return field.ErrorList{field.Required(path, "name the Secret, or remove the field")}
 	}
 	var errs field.ErrorList
 	for _, problem := range validation.IsDNS1123Subdomain(name) {
 		errs = append(errs, field.Invalid(path, name, problem))
 	}
 	if whose, taken := passwords(c)[name]; taken {
-		errs = append(errs, field.Invalid(path, name, "is the Secret with the password of "+whose+": name one with certificates"))
+		errs = append(errs, field.Invalid(path, name, "is the password Secret of "+whose+": name a Secret with certificates"))
 	}
 	if issued(c, name) {
-		errs = append(errs, field.Invalid(path, name, "is a Secret that is issued for this Cluster: name one of your own, or leave the field out"))
+		errs = append(errs, field.Invalid(path, name, "is a Secret that the operator issues for this Cluster: name your "+
+			"own, or remove the field"))
 	}
 	return errs
 }
@@ -192,7 +197,7 @@ func altNames(path *field.Path, names []string) field.ErrorList {
 			problems = validation.IsWildcardDNS1123Subdomain(name)
 		}
 		if _, err := netip.ParseAddr(name); err == nil {
-			problems = []string{"is an address: give names, by which clients know the servers"}
+			problems = []string{"is an IP address: use a DNS name"}
 		}
 		for _, problem := range problems {
 			errs = append(errs, field.Invalid(path.Index(i), name, problem))

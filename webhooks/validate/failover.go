@@ -16,20 +16,20 @@ func failoverPolicy(c *api.Cluster) field.ErrorList {
 	path := spec.Child("failoverPolicy")
 	var errs field.ErrorList
 	if n := f.MaxTransactionsBehind; n != nil && *n < 0 {
-		errs = append(errs, field.Invalid(path.Child("maxTransactionsBehind"), *n, "use 0 or more, or leave it out for no limit"))
+		errs = append(errs, field.Invalid(path.Child("maxTransactionsBehind"), *n, "use 0 or more, or remove it for no limit"))
 	}
 	for _, brake := range []struct {
 		name string
 		time *metav1.Duration
 	}{{"minTimeBetweenFailovers", f.MinTimeBetweenFailovers}, {"primaryStabilityWindow", f.PrimaryStabilityWindow}} {
 		if brake.time != nil && brake.time.Duration < 0 {
-			errs = append(errs, field.Invalid(path.Child(brake.name), brake.time.Duration.String(), "use a time like 10m, or leave it out"))
+			errs = append(errs, field.Invalid(path.Child(brake.name), brake.time.Duration.String(), "use a duration such as 10m, or remove it"))
 		}
 	}
 	for n, name := range f.PreferredPrimary {
 		at := path.Child("preferredPrimary").Index(n)
 		if _, ok := c.InstanceOrdinal(name); !ok {
-			errs = append(errs, field.Invalid(at, name, fmt.Sprintf("is no instance of this Cluster: use a name like %s", c.InstanceName(1))))
+			errs = append(errs, field.Invalid(at, name, fmt.Sprintf("is not an instance name of this Cluster: use a name such as %s", c.InstanceName(1))))
 		} else if slices.Contains(f.PreferredPrimary[:n], name) {
 			errs = append(errs, field.Duplicate(at, name))
 		}

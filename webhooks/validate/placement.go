@@ -64,9 +64,9 @@ func toleration(path *field.Path, t *corev1.Toleration) field.ErrorList {
 	case t.Operator != "" && !slices.Contains(operators, t.Operator):
 		errs = append(errs, field.NotSupported(path.Child("operator"), t.Operator, operators))
 	case t.Key == "" && t.Operator != corev1.TolerationOpExists:
-		errs = append(errs, field.Invalid(path.Child("operator"), t.Operator, "use Exists, or give a key"))
+		errs = append(errs, field.Invalid(path.Child("operator"), t.Operator, "use Exists, or set a key"))
 	case t.Operator == corev1.TolerationOpExists && t.Value != "":
-		errs = append(errs, field.Invalid(path.Child("value"), t.Value, "has no meaning with Exists: remove it, or use Equal"))
+		errs = append(errs, field.Invalid(path.Child("value"), t.Value, "is not allowed with Exists: remove it, or use Equal"))
 	}
 	for _, problem := range validation.IsValidLabelValue(t.Value) {
 		errs = append(errs, field.Invalid(path.Child("value"), t.Value, problem))
@@ -76,7 +76,8 @@ func toleration(path *field.Path, t *corev1.Toleration) field.ErrorList {
 		errs = append(errs, field.NotSupported(path.Child("effect"), t.Effect, effects))
 	}
 	if t.TolerationSeconds != nil && t.Effect != corev1.TaintEffectNoExecute {
-		errs = append(errs, field.Invalid(path.Child("tolerationSeconds"), *t.TolerationSeconds, "has a meaning for the effect NoExecute alone: remove it, or name that effect"))
+		errs = append(errs, field.Invalid(path.Child("tolerationSeconds"), *t.TolerationSeconds, "applies only to the effect NoExecute: "+
+			"remove it, or set that effect"))
 	}
 	return errs
 }
@@ -129,7 +130,7 @@ func nodes(path *field.Path, n *corev1.NodeAffinity) field.ErrorList {
 	var errs field.ErrorList
 	if s := n.RequiredDuringSchedulingIgnoredDuringExecution; s != nil {
 		if len(s.NodeSelectorTerms) == 0 {
-			errs = append(errs, field.Required(path.Child(required, "nodeSelectorTerms"), "name at least one, or remove "+required))
+			errs = append(errs, field.Required(path.Child(required, "nodeSelectorTerms"), "add at least one term, or remove "+required))
 		}
 		_, err := nodeaffinity.NewNodeSelector(s, field.WithPath(path.Child(required)))
 		errs = append(errs, fieldErrors(path.Child(required), err)...)
@@ -174,7 +175,7 @@ func neighbour(path *field.Path, t *corev1.PodAffinityTerm) field.ErrorList {
 // labelKeys: labels whose values are compared with the Pod's own. They complete a selector, and are named in one place.
 func labelKeys(path *field.Path, keys []string, s *metav1.LabelSelector, elsewhere []string) field.ErrorList {
 	if len(keys) > 0 && s == nil {
-		return field.ErrorList{field.Forbidden(path, "completes a labelSelector, and there is none: add one, or remove this")}
+		return field.ErrorList{field.Forbidden(path, "needs a labelSelector: add one, or remove this field")}
 	}
 	var errs field.ErrorList
 	for i, key := range keys {
@@ -182,7 +183,7 @@ func labelKeys(path *field.Path, keys []string, s *metav1.LabelSelector, elsewhe
 			errs = append(errs, field.Invalid(path.Index(i), key, problem))
 		}
 		if slices.Contains(elsewhere, key) {
-			errs = append(errs, field.Invalid(path.Index(i), key, "is named in the labelSelector or among other keys, too: remove one of them"))
+			errs = append(errs, field.Invalid(path.Index(i), key, "is also in the labelSelector or another key list: remove one of them"))
 		}
 	}
 	return errs

@@ -47,7 +47,8 @@ func environment(c *api.Cluster) field.ErrorList {
 // reserved refuses a variable, or the beginning of some, that the operator or the server means something by.
 func reserved(path *field.Path, name string) field.ErrorList {
 	if strings.HasPrefix(name, "CNMSQL_") || strings.HasPrefix(name, "MYSQL") {
-		return field.ErrorList{field.Invalid(path, name, "names beginning with CNMSQL_ or MYSQL are the operator's: use another")}
+		return field.ErrorList{field.Invalid(path, name, "names that start with CNMSQL_ or MYSQL are reserved by the "+
+			"operator: use another name")}
 	}
 	return nil
 }
@@ -62,7 +63,7 @@ func variables(path *field.Path, from *corev1.EnvFromSource) field.ErrorList {
 	}
 	switch {
 	case (from.ConfigMapRef == nil) == (from.SecretRef == nil):
-		return append(errs, field.Invalid(path, "", "name either a ConfigMap (configMapRef) or a Secret (secretRef), or remove it"))
+		return append(errs, field.Invalid(path, "", "set either configMapRef or secretRef, or remove the entry"))
 	case from.ConfigMapRef != nil:
 		return append(errs, named(path.Child("configMapRef", "name"), from.ConfigMapRef.Name)...)
 	}
@@ -77,7 +78,7 @@ func source(path *field.Path, e *corev1.EnvVar) field.ErrorList {
 	}
 	path = path.Child("valueFrom")
 	if e.Value != "" {
-		return field.ErrorList{field.Invalid(path, "", "value is given, too: remove one of them")}
+		return field.ErrorList{field.Invalid(path, "", "value is set too: remove one of them")}
 	}
 	given := 0
 	for _, is := range []bool{from.FieldRef != nil, from.ResourceFieldRef != nil, from.ConfigMapKeyRef != nil, from.SecretKeyRef != nil, from.FileKeyRef != nil} {
@@ -86,7 +87,7 @@ func source(path *field.Path, e *corev1.EnvVar) field.ErrorList {
 		}
 	}
 	if given != 1 {
-		return field.ErrorList{field.Invalid(path, "", fmt.Sprintf("names %d sources: name one", given))}
+		return field.ErrorList{field.Invalid(path, "", fmt.Sprintf("has %d sources: set exactly one", given))}
 	}
 	switch {
 	case from.ConfigMapKeyRef != nil:
@@ -132,14 +133,14 @@ func fieldOfPod(path *field.Path, f *corev1.ObjectFieldSelector) field.ErrorList
 
 func resourceOfPod(path *field.Path, r *corev1.ResourceFieldSelector) field.ErrorList {
 	if !podResource.MatchString(r.Resource) {
-		return field.ErrorList{field.Invalid(path.Child("resource"), r.Resource, "use a name like limits.memory or requests.cpu")}
+		return field.ErrorList{field.Invalid(path.Child("resource"), r.Resource, "use a name such as limits.memory or requests.cpu")}
 	}
 	cpu := strings.HasSuffix(r.Resource, ".cpu")
 	if unit := r.Divisor.String(); cpu && !slices.Contains([]string{"0", "1", "1m"}, unit) || !cpu && !podUnit.MatchString(unit) {
-		return field.ErrorList{field.Invalid(path.Child("divisor"), unit, "use a unit: 1m or 1 for CPU, one like 1Mi for bytes")}
+		return field.ErrorList{field.Invalid(path.Child("divisor"), unit, "use 1m or 1 for CPU, and a unit such as 1Mi for bytes")}
 	}
 	if name := r.ContainerName; name != "" && name != "mysql" {
-		return field.ErrorList{field.Invalid(path.Child("containerName"), name, "the server's container is called mysql: leave it out")}
+		return field.ErrorList{field.Invalid(path.Child("containerName"), name, "the server's container is named mysql: remove this field")}
 	}
 	return nil
 }
@@ -157,7 +158,7 @@ var smallest = resource.MustParse("1Mi")
 // bytes refuses a number of bytes that is none.
 func bytes(path *field.Path, q resource.Quantity) field.ErrorList {
 	if q.Sign() > 0 && q.Cmp(smallest) < 0 {
-		return field.ErrorList{field.Invalid(path, q.String(), fmt.Sprintf("is %d bytes: give it a unit, for example 10Gi", q.Value()))}
+		return field.ErrorList{field.Invalid(path, q.String(), fmt.Sprintf("is %d bytes: add a unit, such as 10Gi", q.Value()))}
 	}
 	return nil
 }
@@ -177,7 +178,7 @@ func requirements(path *field.Path, r *corev1.ResourceRequirements) field.ErrorL
 			q, at := list.values[name], path.Child(list.name).Key(string(name))
 			errs = slices.Concat(errs, resourceName(at, name), quantity(at, name, q))
 			if q.Sign() == 0 && list.name == "limits" {
-				errs = append(errs, field.Invalid(at, q.String(), "give a limit above zero, or none"))
+				errs = append(errs, field.Invalid(at, q.String(), "set a limit above zero, or remove it"))
 			}
 		}
 	}
@@ -185,17 +186,17 @@ func requirements(path *field.Path, r *corev1.ResourceRequirements) field.ErrorL
 		request, at := r.Requests[name], path.Child("requests").Key(string(name))
 		limit, limited := r.Limits[name]
 		if whole := strings.Contains(string(name), "/") || isHugePages(name); whole && (!limited || request.Cmp(limit) != 0) {
-			errs = append(errs, field.Invalid(at, request.String(), "is given as a whole: set the same limit"))
+			errs = append(errs, field.Invalid(at, request.String(), "cannot be overcommitted: set an equal limit"))
 		} else if limited && request.Cmp(limit) > 0 {
 			errs = append(errs, field.Invalid(at, request.String(), fmt.Sprintf("exceeds the limit (%s): lower it or raise the limit", limit.String())))
 		}
 	}
 	if len(r.Claims) > 0 {
-		errs = append(errs, field.Forbidden(path.Child("claims"), "the Pods have no resource claims to choose from: remove it"))
+		errs = append(errs, field.Forbidden(path.Child("claims"), "resource claims are not supported: remove it"))
 	}
 	names := slices.Concat(slices.Sorted(maps.Keys(r.Requests)), slices.Sorted(maps.Keys(r.Limits)))
 	if slices.ContainsFunc(names, isHugePages) && !slices.Contains(names, corev1.ResourceCPU) && !slices.Contains(names, corev1.ResourceMemory) {
-		errs = append(errs, field.Required(path.Child("requests"), "a container with huge pages has to ask for cpu or memory, too"))
+		errs = append(errs, field.Required(path.Child("requests"), "a container with huge pages must also request cpu or memory"))
 	}
 	return errs
 }
@@ -211,14 +212,14 @@ func quantity(path *field.Path, name corev1.ResourceName, q resource.Quantity) f
 		errs = append(errs, field.Invalid(path, q.String(), "cannot be negative"))
 	}
 	if device := strings.Contains(string(name), "/"); device && q.MilliValue()%1000 != 0 {
-		errs = append(errs, field.Invalid(path, q.String(), "is counted in whole numbers: use one"))
+		errs = append(errs, field.Invalid(path, q.String(), "must be a whole number"))
 	} else if !device && name != corev1.ResourceCPU {
 		errs = append(errs, bytes(path, q)...)
 	}
 	if isHugePages(name) {
 		page, err := resource.ParseQuantity(strings.TrimPrefix(string(name), corev1.ResourceHugePagesPrefix))
 		if err != nil || page.Value() < 1 || q.Value()%page.Value() != 0 {
-			errs = append(errs, field.Invalid(path, q.String(), "is no multiple of a page, whose size the name tells: use one"))
+			errs = append(errs, field.Invalid(path, q.String(), "must be a multiple of the page size in the resource name"))
 		}
 	}
 	return errs

@@ -42,7 +42,7 @@ func sysctls(path *field.Path, list []corev1.Sysctl) field.ErrorList {
 	for i, s := range list {
 		at := path.Index(i).Child("name")
 		if len(s.Name) > 253 || !sysctlName.MatchString(s.Name) {
-			errs = append(errs, field.Invalid(at, s.Name, "is no name of a sysctl: use one like net.core.somaxconn"))
+			errs = append(errs, field.Invalid(at, s.Name, "is not a valid sysctl name: use one such as net.core.somaxconn"))
 		}
 		if slices.ContainsFunc(list[:i], func(before corev1.Sysctl) bool { return before.Name == s.Name }) {
 			errs = append(errs, field.Duplicate(at, s.Name))
@@ -64,7 +64,8 @@ func rootUser(c *api.Cluster) field.ErrorList {
 	if user == nil || *user != 0 {
 		return nil
 	}
-	return field.ErrorList{field.Invalid(path, *user, "the server does not run as root: use another user, in the published images 999, or leave it out")}
+	return field.ErrorList{field.Invalid(path, *user, "mysqld must not run as root: use another UID (999 in the official "+
+		"images), or remove this field")}
 }
 
 // process is what both security contexts have.
@@ -74,7 +75,8 @@ func process(path *field.Path, user, group *int64, seccomp *corev1.SeccompProfil
 		at, file := path.Child("seccompProfile"), text(seccomp.LocalhostProfile)
 		errs = append(errs, profile(at, seccomp.Type, seccomp.LocalhostProfile)...)
 		if strings.HasPrefix(file, "/") || slices.Contains(strings.Split(file, "/"), "..") {
-			errs = append(errs, field.Invalid(at.Child("localhostProfile"), file, "is below the kubelet's folder of profiles: use a path like profiles/mysql.json"))
+			errs = append(errs, field.Invalid(at.Child("localhostProfile"), file, "must be relative to the kubelet's profile "+
+				"directory: use a path such as profiles/mysql.json"))
 		}
 	}
 	if appArmor != nil {
@@ -86,7 +88,8 @@ func process(path *field.Path, user, group *int64, seccomp *corev1.SeccompProfil
 func profile[T ~string](path *field.Path, kind T, name *string) field.ErrorList {
 	errs := oneOf(path.Child("type"), &kind, "RuntimeDefault", "Localhost", "Unconfined")
 	if local := kind == "Localhost"; local != (name != nil) || local && *name == "" {
-		errs = append(errs, field.Invalid(path.Child("localhostProfile"), text(name), "is given with the type Localhost, and with no other"))
+		errs = append(errs, field.Invalid(path.Child("localhostProfile"), text(name), "is required with type Localhost, and "+
+			"not allowed with other types"))
 	}
 	return errs
 }
@@ -97,7 +100,8 @@ func escalation(path *field.Path, s *corev1.SecurityContext) field.ErrorList {
 		return nil
 	}
 	if s.Privileged != nil && *s.Privileged || s.Capabilities != nil && slices.Contains(s.Capabilities.Add, "CAP_SYS_ADMIN") {
-		return field.ErrorList{field.Invalid(path.Child("allowPrivilegeEscalation"), false, "excludes privileged and the capability CAP_SYS_ADMIN: remove those, which the server does not need")}
+		return field.ErrorList{field.Invalid(path.Child("allowPrivilegeEscalation"), false, "conflicts with privileged and the "+
+			"capability CAP_SYS_ADMIN: remove those, since mysqld does not need them")}
 	}
 	return nil
 }

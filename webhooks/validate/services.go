@@ -26,7 +26,7 @@ func managedServices(c *api.Cluster) field.ErrorList {
 		switch at := path.Child("disabledDefaultServices").Index(n); role {
 		case "ro", "r":
 		case "rw":
-			errs = append(errs, field.Invalid(at, role, "the Service rw cannot be disabled: it is how applications write"))
+			errs = append(errs, field.Invalid(at, role, "the rw Service cannot be disabled, because applications write through it"))
 		default:
 			errs = append(errs, field.NotSupported(at, role, []api.DefaultService{"ro", "r"}))
 		}
@@ -34,10 +34,12 @@ func managedServices(c *api.Cluster) field.ErrorList {
 	if t := s.Template; t != nil {
 		errs = append(errs, serviceTemplate(path.Child("template"), t, api.ServiceTemplateSpec{}.Over(t.Spec))...)
 		if t.Spec.Type == corev1.ServiceTypeExternalName {
-			errs = append(errs, field.Invalid(path.Child("template", "spec", "type"), t.Spec.Type, "the default Services lead to the instances: use this type for an additional Service"))
+			errs = append(errs, field.Invalid(path.Child("template", "spec", "type"), t.Spec.Type, "the default Services must route to the "+
+				"instances: use ExternalName only for an additional Service"))
 		}
 		if port := t.Spec.HealthCheckNodePort; port != 0 {
-			errs = append(errs, field.Invalid(path.Child("template", "spec", "healthCheckNodePort"), port, "a port of the nodes belongs to one Service, and this template is for several: leave it out, and one is chosen for each, or set it for an additional Service"))
+			errs = append(errs, field.Invalid(path.Child("template", "spec", "healthCheckNodePort"), port, "the default Services cannot share a "+
+				"node port: remove healthCheckNodePort to have one assigned to each, or set it on an additional Service"))
 		}
 	}
 	for n := range s.Additional {
@@ -86,7 +88,7 @@ func balancerChange(path *field.Path, before, after api.ServiceTemplateSpec) fie
 	if before.Type != corev1.ServiceTypeLoadBalancer || after.Type != corev1.ServiceTypeLoadBalancer {
 		return nil
 	}
-	const remedy = "cannot change while the Service is a LoadBalancer: set it back, or give the Service another type first"
+	const remedy = "cannot change while the Service is a LoadBalancer: revert the change, or change the Service's type first"
 	var errs field.ErrorList
 	if class := text(before.LoadBalancerClass); class != "" && class != text(after.LoadBalancerClass) {
 		errs = append(errs, field.Forbidden(path.Child("loadBalancerClass"), remedy))
@@ -109,7 +111,7 @@ func additionalName(c *api.Cluster, path *field.Path, name string) field.ErrorLi
 		errs = append(errs, field.Invalid(path, name, problem))
 	}
 	if full := c.ServiceName(name); len(full) > validation.DNS1035LabelMaxLength {
-		errs = append(errs, field.Invalid(path, name, fmt.Sprintf("makes the name %s, which has more than %d characters: shorten it", full, validation.DNS1035LabelMaxLength)))
+		errs = append(errs, field.Invalid(path, name, fmt.Sprintf("results in the name %s, which is longer than %d characters: shorten it", full, validation.DNS1035LabelMaxLength)))
 	}
 	return errs
 }
@@ -122,7 +124,8 @@ func serviceTemplate(path *field.Path, t *api.ServiceTemplate, merged api.Servic
 	path = path.Child("spec")
 	fits := func(name string, given bool) {
 		if types := api.ServiceTypesWith[name]; given && !slices.Contains(types, merged.Type) {
-			errs = append(errs, field.Invalid(path.Child(name), name, fmt.Sprintf("has no effect in a Service of type %s: set type to one of %v, or leave it out", merged.Type, types)))
+			errs = append(errs, field.Invalid(path.Child(name), name, fmt.Sprintf("has no effect in a Service of type %s: "+
+				"set type to one of %v, or remove it", merged.Type, types)))
 		}
 	}
 	fits("externalTrafficPolicy", s.ExternalTrafficPolicy != "")
@@ -134,7 +137,7 @@ func serviceTemplate(path *field.Path, t *api.ServiceTemplate, merged api.Servic
 		errs = append(errs, field.Invalid(path.Child("healthCheckNodePort"), s.HealthCheckNodePort, "needs externalTrafficPolicy: Local"))
 	}
 	if merged.Type == corev1.ServiceTypeExternalName && s.ExternalName == "" {
-		errs = append(errs, field.Required(path.Child("externalName"), "a Service of type ExternalName leads there"))
+		errs = append(errs, field.Required(path.Child("externalName"), "a Service of type ExternalName needs a DNS name"))
 	}
 	if s.ExternalName != "" {
 		for _, problem := range validation.IsDNS1123Subdomain(strings.TrimSuffix(s.ExternalName, ".")) {
@@ -148,7 +151,7 @@ func serviceTemplate(path *field.Path, t *api.ServiceTemplate, merged api.Servic
 	}
 	for n, text := range s.LoadBalancerSourceRanges {
 		if _, err := netip.ParsePrefix(text); err != nil {
-			errs = append(errs, field.Invalid(path.Child("loadBalancerSourceRanges").Index(n), text, "use a range of addresses such as 10.0.0.0/8"))
+			errs = append(errs, field.Invalid(path.Child("loadBalancerSourceRanges").Index(n), text, "use a CIDR range such as 10.0.0.0/8"))
 		}
 	}
 	return errs

@@ -22,7 +22,7 @@ func storage(c *api.Cluster) field.ErrorList {
 func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 	var errs field.ErrorList
 	if s.Size.Sign() <= 0 {
-		errs = append(errs, field.Invalid(path.Child("size"), s.Size.String(), "give a size above zero, for example 10Gi"))
+		errs = append(errs, field.Invalid(path.Child("size"), s.Size.String(), "set a size above zero, such as 10Gi"))
 	}
 	errs = append(errs, bytes(path.Child("size"), s.Size)...)
 	if class := text(classOf(s)); class != "" {
@@ -30,10 +30,11 @@ func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 	}
 	if t := s.PVCTemplate; t != nil {
 		if t.VolumeMode != nil && *t.VolumeMode != corev1.PersistentVolumeFilesystem {
-			errs = append(errs, field.Invalid(path.Child("pvcTemplate", "volumeMode"), *t.VolumeMode, "the server needs a file system: remove it"))
+			errs = append(errs, field.Invalid(path.Child("pvcTemplate", "volumeMode"), *t.VolumeMode, "must be Filesystem: remove it"))
 		}
 		if t.VolumeName != "" {
-			errs = append(errs, field.Invalid(path.Child("pvcTemplate", "volumeName"), t.VolumeName, "one volume cannot serve several instances: remove it"))
+			errs = append(errs, field.Invalid(path.Child("pvcTemplate", "volumeName"), t.VolumeName, "instances cannot share a volume: remove "+
+				"it"))
 		}
 		errs = append(errs, accessModes(path.Child("pvcTemplate", "accessModes"), t.AccessModes)...)
 		errs = append(errs, selector(path.Child("pvcTemplate", "selector"), t.Selector)...)
@@ -41,7 +42,7 @@ func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 			errs = append(errs, named(path.Child("pvcTemplate", "volumeAttributesClassName"), class)...)
 		}
 		if t.DataSource != nil || t.DataSourceRef != nil {
-			errs = append(errs, field.Forbidden(path.Child("pvcTemplate", "dataSource"), "volumes begin empty, the operator fills them: remove it"))
+			errs = append(errs, field.Forbidden(path.Child("pvcTemplate", "dataSource"), "volumes must start empty: remove it"))
 		}
 	}
 	return errs
@@ -67,10 +68,10 @@ func accessModes(path *field.Path, modes []corev1.PersistentVolumeAccessMode) fi
 		}
 	}
 	if !writes {
-		errs = append(errs, field.Invalid(path, modes, "the server writes to its volume: use ReadWriteOnce, or leave it out"))
+		errs = append(errs, field.Invalid(path, modes, "the volume must be writable: use ReadWriteOnce, or remove it"))
 	}
 	if len(modes) > 1 && slices.Contains(modes, corev1.ReadWriteOncePod) {
-		errs = append(errs, field.Invalid(path, modes, "ReadWriteOncePod excludes all others: leave one of them out"))
+		errs = append(errs, field.Invalid(path, modes, "ReadWriteOncePod cannot be combined with other modes: remove it or the others"))
 	}
 	return errs
 }
@@ -85,7 +86,8 @@ func immutable(before, after *api.Cluster) field.ErrorList {
 		errs = append(errs, field.Forbidden(spec.Child("replication", "mode"), fmt.Sprintf("is immutable: set it back to %s", before.Spec.Replication.Mode)))
 	}
 	if (before.Spec.BinlogStorage == nil) != (after.Spec.BinlogStorage == nil) {
-		errs = append(errs, field.Forbidden(spec.Child("binlogStorage"), "cannot be added or removed later, because existing instances have their binary logs elsewhere: set it back"))
+		errs = append(errs, field.Forbidden(spec.Child("binlogStorage"), "cannot be added or removed later, because "+
+			"existing instances would lose their binary and relay logs: revert the change"))
 	}
 	return errs
 }
@@ -105,14 +107,14 @@ func storageChange(before, after *api.Cluster) field.ErrorList {
 func volumeChange(path *field.Path, before, after *api.StorageConfiguration) field.ErrorList {
 	var errs field.ErrorList
 	if after.Size.Cmp(before.Size) < 0 {
-		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s: set it back", before.Size.String(), after.Size.String())))
+		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s: revert the change", before.Size.String(), after.Size.String())))
 	}
 	if was, is := classOf(before), classOf(after); text(was) != text(is) || (was == nil) != (is == nil) {
 		where := path.Child("storageClass")
 		if after.StorageClass == nil && before.StorageClass == nil {
 			where = path.Child("pvcTemplate", "storageClassName")
 		}
-		errs = append(errs, field.Forbidden(where, "is immutable, because existing volumes cannot change it: set it back"))
+		errs = append(errs, field.Forbidden(where, "is immutable, because existing volumes cannot change class: revert the change"))
 	}
 	return errs
 }

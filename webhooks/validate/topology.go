@@ -49,7 +49,8 @@ func instanceCount(c *api.Cluster) field.ErrorList {
 func primaryLease(c *api.Cluster) field.ErrorList {
 	if !c.LeaseEnabled() && c.Spec.Instances > 1 {
 		return field.ErrorList{field.Invalid(spec.Child("enablePrimaryLease"), false,
-			"is for a single instance, because without the lease nobody could tell whether a primary that is not heard still accepts writes: set it to true, or instances to 1")}
+			"is for a single instance, because the lease prevents split-brain when the primary is unreachable: set it to "+
+				"true, or instances to 1")}
 	}
 	return nil
 }
@@ -61,7 +62,7 @@ func maintenance(c *api.Cluster) field.ErrorList {
 		return nil
 	}
 	return field.ErrorList{field.Invalid(spec.Child("nodeMaintenanceWindow", "reusePVC"), false,
-		"would discard the data of whichever instance is evicted: leave it out, and discard those of one that will not come back by name, with kubectl cnmsql reinit")}
+		"would discard the data of any evicted instance: remove it, and use kubectl cnmsql reinit for an instance whose node will not return")}
 }
 
 // syncReplicas: the primary cannot acknowledge to itself.
@@ -77,7 +78,7 @@ func syncReplicas(c *api.Cluster) field.ErrorList {
 		}
 		if f.value > 0 && f.value >= s.Instances {
 			errs = append(errs, field.Invalid(spec.Child(f.name), f.value, fmt.Sprintf(
-				"must be below instances (%d), because the primary cannot acknowledge to itself: lower it or raise instances", s.Instances)))
+				"must be below instances (%d), because only replicas acknowledge commits: lower it or raise instances", s.Instances)))
 		}
 	}
 	if s.MinSyncReplicas > s.MaxSyncReplicas {
@@ -110,7 +111,7 @@ func heartbeat(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	interval := c.HeartbeatInterval()
 	if given := c.Spec.Replication.Heartbeat.Interval.Duration; given < api.MinHeartbeatInterval || given > api.MaxHeartbeatInterval {
-		errs = append(errs, field.Invalid(path.Child("heartbeat", "interval"), given.String(), fmt.Sprintf("use a time from %s to %s", api.MinHeartbeatInterval, api.MaxHeartbeatInterval)))
+		errs = append(errs, field.Invalid(path.Child("heartbeat", "interval"), given.String(), fmt.Sprintf("use a duration from %s to %s", api.MinHeartbeatInterval, api.MaxHeartbeatInterval)))
 	}
 	bounds := []struct {
 		path  *field.Path
@@ -125,10 +126,11 @@ func heartbeat(c *api.Cluster) field.ErrorList {
 		switch {
 		case b.value == nil:
 		case !c.HeartbeatEnabled():
-			errs = append(errs, field.Invalid(b.path, b.value.Duration.String(), "needs the heartbeat, by which it is measured: enable spec.replication.heartbeat, or leave this out"))
+			errs = append(errs, field.Invalid(b.path, b.value.Duration.String(), "needs the heartbeat to measure lag: enable "+
+				"spec.replication.heartbeat, or remove this field"))
 		case b.value.Duration < time.Duration(b.least)*interval:
 			errs = append(errs, field.Invalid(b.path, b.value.Duration.String(), fmt.Sprintf(
-				"must be at least %s, which is %d times the heartbeat's interval: a replica that is not behind is measured to be up to one interval behind", time.Duration(b.least)*interval, b.least)))
+				"must be at least %s (%d times the heartbeat interval), because a replica that is caught up can show one interval of lag", time.Duration(b.least)*interval, b.least)))
 		}
 	}
 	return errs

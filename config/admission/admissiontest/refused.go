@@ -75,71 +75,71 @@ func foreignFields() (list []Write) {
 
 const (
 	// What the CRD's own rules say.
-	byOne    = "grows by exactly one"
-	together = "is written by the instance that is promoted"
-	decided  = "becomes the instance that status.primaryTransition names"
+	byOne    = "must increase by 1, and only with a promotion"
+	together = "is written only by the promoted instance"
+	decided  = "must match the instance and generation in status.primaryTransition"
 )
 
 var claims = []Write{
 	{
 		Name: "a replica that is not the target", By: Pod("c1-3", "u3"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-3}}`},
-		Refused: "the role is going to c1-2, not to c1-3", Rule: decided,
+		Refused: "the instance to promote is c1-2, not c1-3", Rule: decided,
 	},
 	{
 		Name: "a replica in the name of the target", By: Pod("c1-3", "u3"), To: ClusterStatus, Change: []string{promotion},
-		Refused: "status.currentPrimary: c1-3 may name itself alone, not c1-2",
+		Refused: "status.currentPrimary: c1-3 may name only itself, not c1-2",
 	},
 	{
 		Name: "the target in the name of another", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-3}}`},
-		Refused: "status.currentPrimary: c1-2 may name itself alone, not c1-3", Rule: decided,
+		Refused: "status.currentPrimary: c1-2 may name only itself, not c1-3", Rule: decided,
 	},
 	{
 		Name: "the old primary takes the role again", By: Pod("c1-1", "u1"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-1}}`},
-		Refused: "the role is going to c1-2, not to c1-1", Rule: decided,
+		Refused: "the instance to promote is c1-2, not c1-1", Rule: decided,
 	},
 	{
 		Name: "a generation without a primary", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: null}}`},
-		Refused: "status.currentPrimary: c1-2 may name itself alone, not nobody", Rule: byOne,
+		Refused: "status.currentPrimary: c1-2 may name only itself, not an empty value", Rule: byOne,
 	},
 	{
 		Name: "a primary without a generation", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimaryGeneration: 4}}`},
-		Refused: "status.currentPrimaryGeneration: a promotion makes 5 of 4, not 4", Rule: together,
+		Refused: "status.currentPrimaryGeneration: must increase by 1: expected 5, got 4", Rule: together,
 	},
 	{
 		Name: "two generations at once", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimaryGeneration: 6}}`},
-		Refused: "a promotion makes 5 of 4, not 6", Rule: byOne,
+		Refused: "must increase by 1: expected 5, got 6", Rule: byOne,
 	},
 	{
 		Name: "a generation of the past", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimaryGeneration: 3}}`},
-		Refused: "a promotion makes 5 of 4, not 3", Rule: byOne,
+		Refused: "must increase by 1: expected 5, got 3", Rule: byOne,
 	},
 	{
 		Name: "no generation any more", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimaryGeneration: null}}`},
-		Refused: "a promotion makes 5 of 4, not 0", Rule: byOne,
+		Refused: "must increase by 1: expected 5, got 0", Rule: byOne,
 	},
 	{
 		Name: "a promotion without its time", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimaryTimestamp: null}}`},
-		Refused: "status.currentPrimaryTimestamp: a promotion has one",
+		Refused: "status.currentPrimaryTimestamp: is required for a promotion",
 	},
 	{
 		Name: "a promotion that nobody decided", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {primaryTransition: null}}`}, Refused: "no change of the primary is under way", Rule: decided,
+		Before: []string{`{status: {primaryTransition: null}}`}, Refused: "no change of primary is in progress", Rule: decided,
 	},
 	{
 		Name: "a promotion before anybody was elected", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {primaryTransition: {kind: failover, cause: unreachable, to: "", deadline: null}}}`}, Refused: "nobody was elected yet", Rule: decided,
+		Before: []string{`{status: {primaryTransition: {kind: failover, cause: unreachable, to: "", deadline: null}}}`}, Refused: "no instance is elected until the old primary has stopped", Rule: decided,
 	},
 	{
 		Name: "a person has named it, and the operator has not agreed", By: Pod("c1-3", "u3"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-3}}`},
-		Before: []string{`{status: {primaryTransition: null, targetPrimary: c1-3}}`}, Refused: "no change of the primary is under way", Rule: decided,
+		Before: []string{`{status: {primaryTransition: null, targetPrimary: c1-3}}`}, Refused: "no change of primary is in progress", Rule: decided,
 	},
 	{
 		Name: "the role is going to another", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {primaryTransition: {to: c1-3}}}`}, Refused: "the role is going to c1-3, not to c1-2", Rule: decided,
+		Before: []string{`{status: {primaryTransition: {to: c1-3}}}`}, Refused: "the instance to promote is c1-3, not c1-2", Rule: decided,
 	},
 	{
 		Name: "a promotion that has been made already", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {primaryTransition: {generation: 4}}}`}, Refused: "status.primaryTransition is for generation 4, and the one after the present is 5", Rule: decided,
+		Before: []string{`{status: {primaryTransition: {generation: 4}}}`}, Refused: "status.primaryTransition is for generation 4, but the next generation is 5", Rule: decided,
 	},
 	{
 		Name: "a transition of another time", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
@@ -147,15 +147,15 @@ var claims = []Write{
 	},
 	{
 		Name: "an instance that was removed", By: Pod("c1-4", "u4"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-4}}`},
-		Refused: "c1-4 is no instance of this Cluster any more", Rule: decided,
+		Refused: "c1-4 is no longer an instance of this Cluster", Rule: decided,
 	},
 	{
 		Name: "a target that was removed", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {instanceNames: [c1-1, c1-3]}}`}, Refused: "c1-2 is no instance of this Cluster any more",
+		Before: []string{`{status: {instanceNames: [c1-1, c1-3]}}`}, Refused: "c1-2 is no longer an instance of this Cluster",
 	},
 	{
 		Name: "no instances are known", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
-		Before: []string{`{status: {instanceNames: null}}`}, Refused: "c1-2 is no instance of this Cluster any more",
+		Before: []string{`{status: {instanceNames: null}}`}, Refused: "c1-2 is no longer an instance of this Cluster",
 	},
 	{
 		Name: "an instance of another Cluster", By: Pod("c2-2", "u2"), To: ClusterStatus, Change: []string{promotion},
@@ -171,16 +171,16 @@ var claims = []Write{
 	},
 	{
 		Name: "what the primary had executed, later", By: Pod("c1-1", "u1"), To: ClusterStatus, Change: []string{`{status: {promotionGTIDExecuted: "11111111-1111-1111-1111-111111111111:1-2"}}`},
-		Refused: "the role is going to c1-2, not to c1-1",
+		Refused: "the instance to promote is c1-2, not c1-1",
 	},
-	{Name: "nothing", By: Pod("c1-2", "u2"), To: ClusterStatus, Refused: "c1-2 may name itself alone, not c1-1"},
+	{Name: "nothing", By: Pod("c1-2", "u2"), To: ClusterStatus, Refused: "c1-2 may name only itself, not c1-1"},
 	{Name: "no status any more", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{`{status: null}`}, Refused: "an instance may not change this", Rule: byOne},
 }
 
 const (
-	promotionAlone  = "nothing of a Cluster but its own promotion"
-	neitherSpecNor  = "an instance may change neither spec nor metadata of its Cluster"
-	nothingOfAPod   = "an instance may write nothing of a Pod"
+	promotionAlone  = "may write only its own promotion"
+	neitherSpecNor  = "an instance may not change the spec or metadata of its Cluster"
+	nothingOfAPod   = "an instance may not write to Pods"
 	ownLabels       = `{metadata: {labels: {team: other}}}`
 	ownAnnotation   = `{metadata: {annotations: {mysql.cnmsql.co/accept-loss: "c1-2="}}}`
 	ownFinalizer    = `{metadata: {finalizers: [example.com/kept]}}`
@@ -207,32 +207,32 @@ var beyondTheStatus = []Write{
 }
 
 var leases = []Write{
-	{Name: "the Lease for another", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c1-3/u3}}`}, Refused: "c1-2 may take the Lease for itself alone, as c1-2/u2, not as c1-3/u3"},
+	{Name: "the Lease for another", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c1-3/u3}}`}, Refused: "c1-2 may acquire the Lease only for itself, as c1-2/u2, not as c1-3/u3"},
 	{Name: "the Lease for another Pod of the same name", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c1-2/u0}}`}, Refused: "as c1-2/u2, not as c1-2/u0"},
 	{Name: "the Lease for an instance whose name is longer", By: Instance("c1-2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c1-22/u3}}`}, Refused: "as c1-2/<UID of its Pod>, not as c1-22/u3"},
-	{Name: "another's Lease is given back", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{free}, Refused: "the Lease is held by c1-1/u1, so c1-2 may take it and cannot give it back"},
+	{Name: "another's Lease is given back", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{free}, Refused: "the Lease is held by c1-1/u1, so c1-2 cannot release it"},
 	{Name: "the Lease of its predecessor is given back", By: Pod("c1-1", "u9"), To: PrimaryLease, Change: []string{free}, Refused: "the Lease is held by c1-1/u1"},
-	{Name: "another's Lease is renewed", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{renewal}, Refused: "c1-2 may take the Lease for itself alone"},
+	{Name: "another's Lease is renewed", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{renewal}, Refused: "c1-2 may acquire the Lease only for itself"},
 	{Name: "a free Lease is renewed", By: Pod("c1-1", "u1"), To: PrimaryLease, Before: []string{free}, Change: []string{renewal}, Refused: "the Lease is free"},
-	{Name: "the Lease of another Cluster", By: Pod("c2-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c2-2/u2}}`}, Refused: "may write Lease " + Namespace + "/c2-primary and no other"},
-	{Name: "the Lease of another namespace", By: Account(Elsewhere, "c1-2-instance"), To: PrimaryLease, Change: []string{taking}, Refused: "may write Lease " + Elsewhere + "/c1-primary and no other"},
-	{Name: "no label any more", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {labels: null}}`}, Refused: "an instance may change nothing of the metadata"},
-	{Name: "a label less", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, withoutOneLabel}, Refused: "an instance may change nothing of the metadata"},
-	{Name: "a label of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, ownLabels}, Refused: "an instance may change nothing of the metadata"},
-	{Name: "a finalizer of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, ownFinalizer}, Refused: "an instance may change nothing of the metadata"},
-	{Name: "an owner of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, owner}, Refused: "an instance may change nothing of the metadata"},
+	{Name: "the Lease of another Cluster", By: Pod("c2-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {holderIdentity: c2-2/u2}}`}, Refused: "may write only Lease " + Namespace + "/c2-primary, not"},
+	{Name: "the Lease of another namespace", By: Account(Elsewhere, "c1-2-instance"), To: PrimaryLease, Change: []string{taking}, Refused: "may write only Lease " + Elsewhere + "/c1-primary, not"},
+	{Name: "no label any more", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {labels: null}}`}, Refused: "an instance may not change metadata"},
+	{Name: "a label less", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, withoutOneLabel}, Refused: "an instance may not change metadata"},
+	{Name: "a label of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, ownLabels}, Refused: "an instance may not change metadata"},
+	{Name: "a finalizer of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, ownFinalizer}, Refused: "an instance may not change metadata"},
+	{Name: "an owner of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, owner}, Refused: "an instance may not change metadata"},
 	{Name: "an annotation of somebody else", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {example.com/note: x}}}`}, Refused: "metadata.annotations: an instance may not change example.com/note"},
-	{Name: "a handoff without giving the Lease back", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/handoff-attempt: a5}}}`}, Refused: "a handoff is written by the holder that gives the Lease back"},
-	{Name: "a handoff of another, by who takes the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/handoff-gtid: ""}}}`}, Refused: "a handoff is written by the holder that gives the Lease back"},
-	{Name: "a handoff is removed", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking, `{metadata: {annotations: null}}`}, Refused: "a handoff is written by the holder that gives the Lease back"},
-	{Name: "an opening is recorded by who takes the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/reasserted: x}}}`}, Refused: "mysql.cnmsql.co/reasserted is written by the holder"},
-	{Name: "the Lease for an hour", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseDurationSeconds: 3600}}`}, Refused: "an instance takes the Lease for 15 seconds"},
-	{Name: "a Lease without a duration", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: null}}`}, Refused: "an instance takes the Lease for 15 seconds"},
-	{Name: "the Lease is taken and not counted", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseTransitions: 3}}`}, Refused: "spec.leaseTransitions: counts those who took the Lease from another, so it is 4 now"},
-	{Name: "the count begins anew", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseTransitions: 0}}`}, Refused: "so it is 3 now"},
-	{Name: "the holder moves the time at which it took the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {acquireTime: "2026-01-02T03:30:05.000001Z"}}`}, Refused: "spec.acquireTime: is when the Lease was taken"},
+	{Name: "a handoff without giving the Lease back", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/handoff-attempt: a5}}}`}, Refused: "only the holder may write a handoff"},
+	{Name: "a handoff of another, by who takes the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/handoff-gtid: ""}}}`}, Refused: "only the holder may write a handoff"},
+	{Name: "a handoff is removed", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking, `{metadata: {annotations: null}}`}, Refused: "only the holder may write a handoff"},
+	{Name: "an opening is recorded by who takes the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/reasserted: x}}}`}, Refused: "mysql.cnmsql.co/reasserted may be written only by the holder"},
+	{Name: "the Lease for an hour", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseDurationSeconds: 3600}}`}, Refused: "spec.leaseDurationSeconds: must be 15"},
+	{Name: "a Lease without a duration", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: null}}`}, Refused: "spec.leaseDurationSeconds: must be 15"},
+	{Name: "the Lease is taken and not counted", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseTransitions: 3}}`}, Refused: "spec.leaseTransitions: must count changes of holder: expected 4"},
+	{Name: "the count begins anew", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseTransitions: 0}}`}, Refused: "expected 3"},
+	{Name: "the holder moves the time at which it took the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {acquireTime: "2026-01-02T03:30:05.000001Z"}}`}, Refused: "spec.acquireTime: may change only when the holder changes"},
 	{Name: "a coordinated election", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {strategy: OldestEmulationVersion}}`}, Refused: "spec.strategy: an instance may not change this", Dropped: true},
-	{Name: "the Lease is deleted", By: Pod("c1-1", "u1"), To: PrimaryLease, Verb: Delete, Refused: "an instance may neither make nor delete a Lease"},
+	{Name: "the Lease is deleted", By: Pod("c1-1", "u1"), To: PrimaryLease, Verb: Delete, Refused: "an instance may not create or delete a Lease"},
 }
 
 var pods = []Write{

@@ -1,5 +1,5 @@
-# Two operators. One works; the other has everything read and takes over within seconds of its end. Both answer
-# admission requests, so that a specification can be changed while one restarts or its node is drained.
+# Two operator replicas. The standby keeps its caches warm and takes over within seconds. Both serve admission
+# requests, so specs can be changed while one restarts or its node is drained.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

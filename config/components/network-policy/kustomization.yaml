@@ -1,5 +1,5 @@
-# Who may connect to the operator. What instances let in is for their namespace to say: see
-# config/samples/network_policy.yaml and docs/network.md.
+# Restricts ingress to the operator. Policies for instances belong in their namespace: see
+# config/samples/network_policy.yaml and docs/security.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

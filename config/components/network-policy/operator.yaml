@@ -13,11 +13,11 @@ spec:
       app.kubernetes.io/component: operator
   policyTypes: [Ingress]
   ingress:
-  # The API server asks about Clusters. It is no Pod, and no policy can name it: so this is open to all. What is served there
-  # tells nobody anything but whether a Cluster is valid.
+  # The webhooks. A NetworkPolicy cannot select the API server, so this port is open to all. It reveals only whether a
+  # submitted object is valid.
   - ports:
     - {protocol: TCP, port: webhook}
-  # Prometheus, wherever in this namespace it runs.
+  # Prometheus: any Pod in this namespace.
   - ports:
     - {protocol: TCP, port: metrics}
     from:

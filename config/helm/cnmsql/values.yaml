@@ -1,25 +1,25 @@
-# Without any change this is what config/default installs. values.schema.json refuses what is misspelt.
+# The defaults install the same objects as config/default. values.schema.json rejects misspelled keys.
 
 image:
   repository: cnmsql/operator
-  # The chart's appVersion when empty. The operator also gives this image to every instance, for the instance manager.
+  # Default: the chart's appVersion. Instances get their instance manager from this image too.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Two stay up while one restarts or its node is drained: then they also have a disruption budget and are spread over nodes.
+# With 2, one replica stays up during a restart or node drain. They get a disruption budget and are spread over nodes.
 replicas: 1
 
-# Namespaces to work in, none other of which the operator can then read or change. They must exist. Empty means all, and then
+# Namespaces to watch, which must exist. The operator has no access to others. Empty means all namespaces, and then
 # this must be the only operator.
 watchNamespaces: []
-# With watchNamespaces: whether it may also read nodes, storage classes and admission policies, which are in no namespace.
-# Without, no primary is moved away before its node is drained, and nothing warns of missing policies.
+# With watchNamespaces: also allow reading nodes, storage classes and admission policies. Without that, cordoning a
+# node does not start a switchover, and missing policies are not reported.
 clusterReads: true
 
 # error, info or debug.
 logLevel: info
-# Clusters that each controller works on at once.
+# Number of Clusters that each controller reconciles concurrently.
 maxConcurrentReconciles: 8
 
 resources:
@@ -28,11 +28,11 @@ resources:
     memory: 64Mi
   limits:
     memory: 256Mi
-# Below the memory limit, so that memory is collected rather than the Pod killed.
+# Keep this below the memory limit, so that the garbage collector runs before the Pod is OOM-killed.
 goMemoryLimit: 230MiB
 
 nodeSelector: {}
-# Beside the two with which an operator leaves a lost node after ten seconds.
+# Added to the two tolerations that evict the operator from a failed node after ten seconds.
 tolerations: []
 affinity: {}
 priorityClassName: ""
@@ -41,32 +41,33 @@ podLabels: {}
 serviceAccountAnnotations: {}
 
 crds:
-  # The CRD is upgraded with the release, and stays when the release is uninstalled: with it every Cluster and its data would
-  # go. Of several operators let one install it.
+  # The CRDs are upgraded with the release and kept on uninstall, because deleting them deletes every Cluster and its
+  # data. With several operators, let only one install them.
   install: true
 
 webhook:
-  # Whether Clusters are judged and filled in when they are applied. Without, what is wrong with one shows in its conditions.
+  # Validate and default Clusters when they are applied. Without webhooks, errors appear only in the Cluster's
+  # conditions.
   enabled: true
-  # What happens to a new or changed specification while no operator can be asked: Fail or Ignore.
+  # What happens to a new or changed spec while the operator is unreachable: Fail or Ignore.
   failurePolicy: Fail
-  # That of kubelets, which firewalls between a managed control plane and its nodes let through. Where the operator shares its address with a
-  # kubelet, as on EKS Fargate, take another.
+  # The kubelet's port, which firewalls of managed control planes allow. Choose another if the operator shares its IP
+  # address with a kubelet, as on EKS Fargate.
   port: 10250
 
 policies:
-  # Whether the API server limits what instances may write, see docs/identity.md.
+  # Install the admission policies that restrict what instances may write. See docs/security.md.
   enabled: true
 
 networkPolicy:
-  # Who may connect to the operator, see docs/network.md.
+  # Restrict ingress to the operator. See docs/security.md.
   enabled: false
-  # Namespaces whose Pods may read its metrics.
+  # Namespaces whose Pods may scrape the operator's metrics.
   monitoringNamespaces: [monitoring]
 
 monitoring:
-  # PodMonitor, ServiceMonitor, PrometheusRule and a Grafana dashboard, see docs/metrics.md. Needs the CRDs of the Prometheus
-  # operator.
+  # PodMonitor, ServiceMonitor, PrometheusRule and a Grafana dashboard; see docs/monitoring.md. Needs the Prometheus
+  # operator's CRDs.
   enabled: false
-  # More labels for them, by which a Prometheus chooses: for kube-prometheus-stack, release: <its name>.
+  # Extra labels that your Prometheus selects them by. For kube-prometheus-stack, set release: <its release name>.
   labels: {}

@@ -1,6 +1,5 @@
-# What can only be read of the whole Kubernetes cluster, since it is in no namespace. The operator works without it, and
-# then does without: nodes, to give the primary's role away before a node is drained; storage classes, to say why a volume
-# is not made; policies, to warn when those that limit instances are missing.
+# Optional read access to cluster-scoped resources: nodes, to switch over before a drain; storage classes, to explain
+# why a PVC is not bound; admission policies, to warn when those that restrict instances are missing.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# The operator without the namespaces that it works in; those are in ../kustomization.yaml.
+# The operator itself. Its watched namespaces are in ../kustomization.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: cnmsql-shop
@@ -11,7 +11,7 @@ resources:
 - ../../admission
 - cluster_reads.yaml
 patches:
-# Its rules are given in single namespaces instead.
+# The ClusterRole is bound per namespace instead.
 - patch: |-
     $patch: delete
     apiVersion: rbac.authorization.k8s.io/v1
@@ -24,7 +24,7 @@ labels:
 transformers:
 - ../../transformers
 - |-
-  # What is in no namespace needs a name that no other operator's has: the operator's namespace stands before it.
+  # Cluster-scoped objects are prefixed with the operator's namespace, so that several operators do not collide.
   apiVersion: builtin
   kind: PrefixTransformer
   metadata: {name: of-this-operator}

@@ -1,12 +1,11 @@
-# An instance writes nothing of Pods, its own or others': labels lead the Services, and an image, a container or an
-# annotation more would be a way into a server. Its Role gives it no such right either. Pods that are not cnmsql's are
-# never looked at.
+# An instance may not write to any Pod: labels control Service routing, and a changed image, container or annotation
+# could give access to a server. Its Role does not allow it either. Pods that do not belong to cnmsql are not matched.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: instance-pods
   labels:
-    mysql.cnmsql.co/policy: instance-pods # by which the operator sees that it is there
+    mysql.cnmsql.co/policy: instance-pods # the operator finds the policy by this label
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -25,7 +24,7 @@ spec:
       request.userInfo.username.matches('^system:serviceaccount:[^:]+:[a-z]([-a-z0-9]*[a-z0-9])?-[1-9][0-9]*-instance$')
   validations:
   - expression: 'false'
-    message: an instance may write nothing of a Pod; the operator alone does
+    message: an instance may not write to Pods
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

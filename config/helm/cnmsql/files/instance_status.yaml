@@ -1,14 +1,14 @@
-# An instance writes one thing into its Cluster: that it is the primary now, when status.primaryTransition names it. The
-# API server itself judges that, so a promotion needs no operator that runs.
+# An instance may write only its own promotion to its Cluster, and only when status.primaryTransition names it. The API
+# server enforces this, so a promotion does not need a running operator.
 #
-# A validation that comes first speaks first. None fails where fields are missing: a failure would be a refusal without
-# words.
+# The first failing validation gives the message. Every expression tolerates missing fields, because an evaluation
+# error would deny the request without a useful message.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: instance-status
   labels:
-    mysql.cnmsql.co/policy: instance-status # by which the operator sees that it is there
+    mysql.cnmsql.co/policy: instance-status # the operator finds the policy by this label
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -32,7 +32,7 @@ spec:
     expression: variables.account.substring(0, variables.account.lastIndexOf('-instance'))
   - name: cluster
     expression: variables.instance.substring(0, variables.instance.lastIndexOf('-'))
-  # The metadata before and after, and what the write changes of it.
+  # The old and new metadata, and the fields that the request changes.
   - name: metadataBefore
     expression: 'oldObject != null ? dyn(oldObject.metadata) : dyn({})'
   - name: metadataAfter
@@ -41,7 +41,7 @@ spec:
     expression: >-
       (variables.metadataAfter.filter(f, !(f in variables.metadataBefore) || variables.metadataBefore[f] != variables.metadataAfter[f]) +
       variables.metadataBefore.filter(f, !(f in variables.metadataAfter))).filter(f, !(f in ['managedFields', 'resourceVersion']))
-  # The same of the status.
+  # The same for the status.
   - name: was
     expression: 'oldObject != null && has(oldObject.status) ? dyn(oldObject.status) : dyn({})'
   - name: now
@@ -60,48 +60,48 @@ spec:
     expression: 'has(variables.now.currentPrimaryGeneration) ? int(variables.now.currentPrimaryGeneration) : 0'
   - name: primaryAfter
     expression: "has(variables.now.currentPrimary) ? string(variables.now.currentPrimary) : ''"
-  # The change of the primary that is under way.
+  # The change of primary in progress.
   - name: target
     expression: "has(variables.was.primaryTransition) ? string(variables.was.primaryTransition.to) : ''"
   - name: targetGeneration
     expression: 'has(variables.was.primaryTransition) ? int(variables.was.primaryTransition.generation) : 0'
   validations:
   - expression: request.operation == 'UPDATE' && has(request.subResource) && request.subResource == 'status'
-    message: an instance may write nothing of a Cluster but its own promotion, into the status
+    message: an instance may write only its own promotion to the status of a Cluster
   - expression: variables.home == request.namespace && variables.cluster == request.name
     messageExpression: >-
       variables.account + ' of namespace ' + variables.home + ' is an instance of Cluster ' +
       variables.home + '/' + variables.cluster + ' and may not write to Cluster ' +
       request.namespace + '/' + request.name
   - expression: size(variables.metadata) == 0 && (object == null || oldObject == null || object.spec == oldObject.spec)
-    message: an instance may change neither spec nor metadata of its Cluster
+    message: an instance may not change the spec or metadata of its Cluster
   - expression: size(variables.foreign) == 0
     messageExpression: >-
-      variables.foreign.map(f, 'status.' + string(f)).join(', ') + ': an instance may not change this, only what ' +
-      'its promotion consists of: currentPrimary, currentPrimaryGeneration, currentPrimaryTimestamp, ' +
+      variables.foreign.map(f, 'status.' + string(f)).join(', ') + ': an instance may not change this, only the ' +
+      'promotion fields: currentPrimary, currentPrimaryGeneration, currentPrimaryTimestamp, ' +
       'promotionGTIDExecuted and currentPrimaryServerUUID'
   - expression: has(variables.was.instanceNames) && variables.instance in variables.was.instanceNames
     messageExpression: >-
-      'status.currentPrimary: ' + variables.instance + ' is no instance of this Cluster any more; status.instanceNames does not name it'
+      'status.currentPrimary: ' + variables.instance + ' is no longer an instance of this Cluster (status.instanceNames)'
   - expression: variables.primaryAfter == variables.instance
     messageExpression: >-
-      'status.currentPrimary: ' + variables.instance + ' may name itself alone, not ' +
-      (variables.primaryAfter == '' ? 'nobody' : variables.primaryAfter)
+      'status.currentPrimary: ' + variables.instance + ' may name only itself, not ' +
+      (variables.primaryAfter == '' ? 'an empty value' : variables.primaryAfter)
   - expression: variables.target == variables.instance
     messageExpression: >-
-      'status.currentPrimary: ' + (!has(variables.was.primaryTransition) ? 'no change of the primary is under way' :
-      variables.target == '' ? 'the primary has still to stop, and nobody was elected yet' :
-      'the role is going to ' + variables.target + ', not to ' + variables.instance) + ' (status.primaryTransition)'
+      'status.currentPrimary: ' + (!has(variables.was.primaryTransition) ? 'no change of primary is in progress' :
+      variables.target == '' ? 'no instance is elected until the old primary has stopped' :
+      'the instance to promote is ' + variables.target + ', not ' + variables.instance) + ' (status.primaryTransition)'
   - expression: variables.targetGeneration == variables.generationBefore + 1
     messageExpression: >-
       'status.currentPrimaryGeneration: status.primaryTransition is for generation ' + string(variables.targetGeneration) +
-      ', and the one after the present is ' + string(variables.generationBefore + 1)
+      ', but the next generation is ' + string(variables.generationBefore + 1)
   - expression: variables.generationAfter == variables.generationBefore + 1
     messageExpression: >-
-      'status.currentPrimaryGeneration: a promotion makes ' + string(variables.generationBefore + 1) + ' of ' +
-      string(variables.generationBefore) + ', not ' + string(variables.generationAfter)
+      'status.currentPrimaryGeneration: must increase by 1: expected ' + string(variables.generationBefore + 1) +
+      ', got ' + string(variables.generationAfter)
   - expression: has(variables.now.currentPrimaryTimestamp)
-    message: 'status.currentPrimaryTimestamp: a promotion has one'
+    message: 'status.currentPrimaryTimestamp: is required for a promotion'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

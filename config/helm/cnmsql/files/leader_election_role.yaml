@@ -1,4 +1,4 @@
-# Of several operators one works. They agree on it by a Lease in their own namespace.
+# Leader election among operator replicas, with a Lease in their own namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

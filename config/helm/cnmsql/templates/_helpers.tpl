@@ -10,7 +10,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
-{{/* By which Services, budgets and policies find the operator's Pods. */}}
+{{/* The selector of the operator's Pods. */}}
 {{- define "cnmsql.selector" -}}
 app.kubernetes.io/name: cnmsql
 app.kubernetes.io/component: operator
@@ -20,7 +20,7 @@ app.kubernetes.io/component: operator
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
-{{/* A selector of the namespaces that the operator works in. */}}
+{{/* The selector of the watched namespaces. */}}
 {{- define "cnmsql.namespaces" -}}
 matchExpressions:
 - key: kubernetes.io/metadata.name

@@ -13,7 +13,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
   {{- if .Values.webhook.enabled }}
-  # The API server is no Pod, and no policy can name it.
+  # A NetworkPolicy cannot select the API server.
   - ports:
     - {protocol: TCP, port: webhook}
   {{- end }}

@@ -33,7 +33,8 @@ spec:
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      # A lost node may have had a primary as well: another operator is to run soon, and not after the five minutes that are the default.
+      # A failed node may also have hosted a primary, so reschedule the operator sooner than the default of five
+      # minutes.
       tolerations:
       - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}

@@ -16,7 +16,7 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has no writable primary"
-        description: "No instance of {{ $labels.namespace }}/{{ $labels.cluster }} has accepted writes for two minutes, longer than a failover takes. Every write fails."
+        description: "No instance of {{ $labels.namespace }}/{{ $labels.cluster }} has accepted writes for two minutes, which is longer than a failover takes. All writes fail."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlnowritableprimary
     - alert: CnmsqlTwoWritableInstances
       expr: |-
@@ -25,7 +25,7 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has more than one writable instance"
-        description: "More than one instance of {{ $labels.namespace }}/{{ $labels.cluster }} says that it accepts writes. This must never be: look at once whether it is true."
+        description: "More than one instance of {{ $labels.namespace }}/{{ $labels.cluster }} reports that it accepts writes. Check immediately for split-brain."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqltwowritableinstances
     - alert: CnmsqlFailoverBlocked
       expr: |-
@@ -33,8 +33,8 @@ spec:
       for: 1m
       labels: {severity: critical}
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is without a primary, and none may be promoted: {{ $labels.reason }}"
-        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} has failed, and the operator promotes nobody because of {{ $labels.reason }}. Some of these reasons end only when a person does something."
+        summary: "failover of {{ $labels.namespace }}/{{ $labels.cluster }} is blocked: {{ $labels.reason }}"
+        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} has failed, and {{ $labels.reason }} blocks the promotion of a replica. It may need your decision: run kubectl cnmsql explain."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlfailoverblocked
     - alert: CnmsqlPrimaryFailedOver
       expr: |-
@@ -42,8 +42,8 @@ spec:
       for: 0m
       labels: {severity: warning}
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has another primary after a failure"
-        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} failed, or no client reached it, and a replica was promoted in its place. Writes work again; why it failed is to be found out."
+        summary: "{{ $labels.namespace }}/{{ $labels.cluster }} failed over to a new primary"
+        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} failed or was unreachable for clients, and a replica was promoted. Writes have resumed; investigate the cause."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlprimaryfailedover
     - alert: CnmsqlPrimaryMovesOften
       expr: |-
@@ -52,7 +52,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has changed its primary more than three times in an hour"
-        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} moves again and again. Each move ends all connections of clients."
+        description: "The primary of {{ $labels.namespace }}/{{ $labels.cluster }} keeps changing. Each change disconnects all clients."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlprimarymovesoften
     - alert: CnmsqlClusterNotReady
       expr: |-
@@ -63,7 +63,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is not Ready"
-        description: "For 15 minutes {{ $labels.namespace }}/{{ $labels.cluster }} has not been what was asked for: an instance is missing, not ready, or held back. The Cluster says which and why."
+        description: "{{ $labels.namespace }}/{{ $labels.cluster }} has not been Ready for 15 minutes: an instance is missing, not Ready or out of service. Run kubectl cnmsql status for the cause."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlclusternotready
     - alert: CnmsqlInstanceDiverged
       expr: |-
@@ -72,7 +72,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} has diverged from its primary"
-        description: "{{ $labels.namespace }}/{{ $labels.instance }} holds transactions that the primary does not have. It is kept out of every Service, with its data, until a person decides."
+        description: "{{ $labels.namespace }}/{{ $labels.instance }} has errant transactions, which the primary does not have. It keeps its data and stays out of every Service until you re-clone it."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlinstancediverged
     - alert: CnmsqlCertificateExpires
       expr: |-
@@ -80,8 +80,8 @@ spec:
       for: 1h
       labels: {severity: warning}
       annotations:
-        summary: "a certificate of {{ $labels.namespace }}/{{ $labels.cluster }} ends in {{ $value | humanizeDuration }}"
-        description: "A certificate of {{ $labels.namespace }}/{{ $labels.cluster }} has not been renewed in time. When it has ended, replicas do not connect any more and the operator reaches no instance."
+        summary: "a certificate of {{ $labels.namespace }}/{{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
+        description: "A certificate of {{ $labels.namespace }}/{{ $labels.cluster }} was not renewed in time. Once it expires, replicas cannot connect and the operator cannot reach the instances."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlcertificateexpires
   - name: cnmsql-operator
     rules:
@@ -91,8 +91,8 @@ spec:
       for: 5m
       labels: {severity: critical}
       annotations:
-        summary: "no operator in cnmsql-system works, or it cannot be scraped"
-        description: "Nobody fails over, follows the replicas with acknowledgements, or makes Pods anew. Servers that work go on working."
+        summary: "the operator in cnmsql-system is down or cannot be scraped"
+        description: "Without the operator there is no failover, the semi-sync acknowledgement count is not adjusted, and Pods are not recreated. Running servers keep serving."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqloperatorabsent
     - alert: CnmsqlReconcileErrors
       expr: |-
@@ -100,8 +100,8 @@ spec:
       for: 30m
       labels: {severity: warning}
       annotations:
-        summary: "the operator's controller {{ $labels.controller }} meets errors"
-        description: "The controller {{ $labels.controller }} does not get done with at least one Cluster. The log of the operator says which and why."
+        summary: "the operator's controller {{ $labels.controller }} reports errors"
+        description: "The controller {{ $labels.controller }} keeps failing to reconcile at least one Cluster. The operator's log has the Cluster and the error."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlreconcileerrors
     - alert: CnmsqlIdentityPolicyMissing
       expr: |-
@@ -110,7 +110,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "the admission policy {{ $labels.policy }} is not in force"
-        description: "Nothing but its Role limits what an instance may write. Whoever breaks into a database server could name itself the primary."
+        description: "Only its Role restricts what an instance may write, so a compromised instance could promote itself."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlidentitypolicymissing
   - name: cnmsql-instances
     rules:
@@ -121,7 +121,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} cannot be scraped"
-        description: "Nothing is known of {{ $labels.namespace }}/{{ $labels.instance }}: its manager does not answer on its metrics' port."
+        description: "The instance manager of {{ $labels.namespace }}/{{ $labels.instance }} does not respond on its metrics port, so its state is unknown."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlinstancenotscraped
     - alert: CnmsqlServerDown
       expr: |-
@@ -131,8 +131,8 @@ spec:
       for: 2m
       labels: {severity: warning}
       annotations:
-        summary: "the server of {{ $labels.namespace }}/{{ $labels.instance }} does not answer"
-        description: "mysqld of {{ $labels.namespace }}/{{ $labels.instance }} is down or hangs, and neither is it fenced nor are its data being made."
+        summary: "mysqld on {{ $labels.namespace }}/{{ $labels.instance }} is not responding"
+        description: "mysqld on {{ $labels.namespace }}/{{ $labels.instance }} is down or hung, and the instance is neither fenced nor being provisioned."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlserverdown
     - alert: CnmsqlServerRestarts
       expr: |-
@@ -142,8 +142,8 @@ spec:
       for: 0m
       labels: {severity: warning}
       annotations:
-        summary: "the server of {{ $labels.namespace }}/{{ $labels.instance }} ends again and again"
-        description: "mysqld of {{ $labels.namespace }}/{{ $labels.instance }}, or its container, has ended more than twice within an hour."
+        summary: "mysqld on {{ $labels.namespace }}/{{ $labels.instance }} keeps restarting"
+        description: "mysqld on {{ $labels.namespace }}/{{ $labels.instance }}, or its container, has exited more than twice in an hour."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlserverrestarts
     - alert: CnmsqlSelfFenced
       expr: |-
@@ -151,8 +151,8 @@ spec:
       for: 0m
       labels: {severity: warning}
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.instance }} has made itself read-only"
-        description: "{{ $labels.namespace }}/{{ $labels.instance }} was the primary and could not renew its lease, nor did all others vouch for it. It stopped writes so that another may take over."
+        summary: "{{ $labels.namespace }}/{{ $labels.instance }} fenced itself and is read-only"
+        description: "The primary {{ $labels.namespace }}/{{ $labels.instance }} could not renew its lease or get confirmation from all its peers. It stopped accepting writes to prevent split-brain."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlselffenced
     - alert: CnmsqlPrimaryMadeReadOnly
       expr: |-
@@ -160,8 +160,8 @@ spec:
       for: 0m
       labels: {severity: warning}
       annotations:
-        summary: "somebody made the primary {{ $labels.namespace }}/{{ $labels.instance }} read-only"
-        description: "Somebody or something other than the operator set read_only on the primary {{ $labels.namespace }}/{{ $labels.instance }}. It was opened again."
+        summary: "a client made the primary {{ $labels.namespace }}/{{ $labels.instance }} read-only"
+        description: "A client other than the operator set read_only on the primary {{ $labels.namespace }}/{{ $labels.instance }}. The instance manager made it writable again."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlprimarymadereadonly
     - alert: CnmsqlInstanceFenced
       expr: |-
@@ -170,7 +170,7 @@ spec:
       labels: {severity: info}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} has been fenced for hours"
-        description: "A person took {{ $labels.namespace }}/{{ $labels.instance }} out of service and has not put it back. The Cluster is short of an instance meanwhile."
+        description: "A user fenced {{ $labels.namespace }}/{{ $labels.instance }} and has not unfenced it. The Cluster has one instance fewer in service."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlinstancefenced
     - alert: CnmsqlConfigurationOutdated
       expr: |-
@@ -179,7 +179,7 @@ spec:
       labels: {severity: info}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} runs with an old configuration"
-        description: "The specification has changed a day ago, and {{ $labels.namespace }}/{{ $labels.instance }} has not been started with it."
+        description: "The spec changed a day ago, and {{ $labels.namespace }}/{{ $labels.instance }} has not been restarted to apply it. Run kubectl cnmsql restart."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlconfigurationoutdated
     - alert: CnmsqlServerMetricsMissing
       expr: |-
@@ -187,8 +187,8 @@ spec:
       for: 10m
       labels: {severity: warning}
       annotations:
-        summary: "the server's own metrics of {{ $labels.namespace }}/{{ $labels.instance }} are missing"
-        description: "The server of {{ $labels.namespace }}/{{ $labels.instance }} answers its manager, and cannot be asked for its metrics. Alerts and panels that rest on mysql_* see nothing."
+        summary: "the mysqld metrics of {{ $labels.namespace }}/{{ $labels.instance }} are missing"
+        description: "mysqld on {{ $labels.namespace }}/{{ $labels.instance }} responds to its instance manager, but its metrics cannot be collected. Alerts and panels that use mysql_* metrics have no data."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlservermetricsmissing
   - name: cnmsql-replication
     rules:
@@ -198,8 +198,8 @@ spec:
       for: 2m
       labels: {severity: warning}
       annotations:
-        summary: "{{ $labels.namespace }}/{{ $labels.instance }} does not replicate"
-        description: "The receiver or the applier of {{ $labels.namespace }}/{{ $labels.instance }} does not run."
+        summary: "replication on {{ $labels.namespace }}/{{ $labels.instance }} is stopped"
+        description: "The receiver (I/O) or applier (SQL) thread on {{ $labels.namespace }}/{{ $labels.instance }} is not running."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlreplicationstopped
     - alert: CnmsqlReplicaBehind
       expr: |-
@@ -212,7 +212,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} is more than a minute behind its primary"
-        description: "What is read from {{ $labels.namespace }}/{{ $labels.instance }} is {{ $value | humanizeDuration }} old."
+        description: "Replication lag on {{ $labels.namespace }}/{{ $labels.instance }} is {{ $value | humanizeDuration }}, so reads from it are stale."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlreplicabehind
     - alert: CnmsqlCommitsWait
       expr: |-
@@ -224,8 +224,8 @@ spec:
       for: 1m
       labels: {severity: critical}
       annotations:
-        summary: "commits on {{ $labels.namespace }}/{{ $labels.instance }} do not come to an end"
-        description: "Commits on the primary {{ $labels.namespace }}/{{ $labels.instance }} wait: for acknowledgements of replicas that are not there, or for room on a volume."
+        summary: "commits on {{ $labels.namespace }}/{{ $labels.instance }} are stalled"
+        description: "Commits on the primary {{ $labels.namespace }}/{{ $labels.instance }} are waiting for semi-sync acknowledgements from missing replicas, or for disk space."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlcommitswait
     - alert: CnmsqlSemiSyncOff
       expr: |-
@@ -236,7 +236,7 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} commits without acknowledgements"
-        description: "The primary {{ $labels.namespace }}/{{ $labels.instance }} is to wait for acknowledgements, has waited too long and goes on without them. What is committed now may be lost by a failover."
+        description: "Semi-sync timed out on the primary {{ $labels.namespace }}/{{ $labels.instance }}, which fell back to asynchronous replication. A failover may lose what it commits now."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlsemisyncoff
     - alert: CnmsqlCommitsUnacknowledged
       expr: |-
@@ -244,8 +244,8 @@ spec:
       for: 30m
       labels: {severity: warning}
       annotations:
-        summary: "commits of {{ $labels.namespace }}/{{ $labels.cluster }} are on its primary alone"
-        description: "For 30 minutes {{ $labels.namespace }}/{{ $labels.cluster }} has committed without the acknowledgements that are asked for, or its replicas have not received what was committed so. A failover may lose it, or wait for the primary."
+        summary: "commits of {{ $labels.namespace }}/{{ $labels.cluster }} may exist only on its primary"
+        description: "For 30 minutes {{ $labels.namespace }}/{{ $labels.cluster }} has committed without the configured acknowledgements, or its replicas have not received those commits. A failover may lose them or be blocked."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlcommitsunacknowledged
     - alert: CnmsqlHeartbeatFails
       expr: |-
@@ -254,7 +254,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "the primary {{ $labels.namespace }}/{{ $labels.instance }} cannot write its heartbeat"
-        description: "{{ $labels.namespace }}/{{ $labels.instance }} cannot write into heartbeat.heartbeat. How far its replicas are behind is not known, and with maxReadyLag they leave the read Services."
+        description: "{{ $labels.namespace }}/{{ $labels.instance }} cannot write to heartbeat.heartbeat. Replication lag is unknown, and with maxReadyLag the replicas are removed from the read Services."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlheartbeatfails
   - name: cnmsql-resources
     rules:
@@ -267,7 +267,7 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: "the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} will be full within three days"
-        description: "If it goes on as in the last six hours, the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} is full within three days."
+        description: "At the rate of the last six hours, the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} will be full within three days."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlvolumefillsup
     - alert: CnmsqlVolumeAlmostFull
       expr: |-
@@ -276,7 +276,7 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: "the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} is almost full"
-        description: "{{ $value | humanizePercentage }} of the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} are left. When it is full, commits wait."
+        description: "Only {{ $value | humanizePercentage }} of the {{ $labels.volume }} volume of {{ $labels.namespace }}/{{ $labels.instance }} is free. Commits stall when it is full."
         runbook_url: https://cnmsql.co/operator/docs/alerts.md#cnmsqlvolumealmostfull
     - alert: CnmsqlConnectionsNearLimit
       expr: |-

@@ -1,5 +1,5 @@
-# Every instance of every Cluster, in all namespaces. The labels namespace, cluster and instance are those that the
-# operator's metrics have, too: alerts and dashboard join by them.
+# Scrapes every instance in all namespaces. The labels namespace, cluster and instance match those of the operator's
+# metrics, because the alerts and the dashboard join on them.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:

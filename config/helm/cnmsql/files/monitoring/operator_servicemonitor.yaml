@@ -1,4 +1,4 @@
-# The names below hold the prefix and the namespace of config/operator: change them together.
+# The names below include the prefix and namespace of config/operator: change them together.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -16,12 +16,12 @@ spec:
     path: /metrics
     interval: 30s
     scrapeTimeout: 10s
-    honorLabels: true # namespace, cluster and instance are of whom a metric tells, not of the operator's Pod
+    honorLabels: true # namespace, cluster and instance describe the metric's subject, not the operator's Pod
     tlsConfig:
       serverName: cnmsql-operator-metrics.cnmsql-system.svc
       ca:
         secret:
-          name: cnmsql-operator-metrics-tls # made by cert-manager, see config/certmanager
+          name: cnmsql-operator-metrics-tls # issued by cert-manager, see config/certmanager
           key: ca.crt
     relabelings:
     - {targetLabel: job, replacement: cnmsql-operator}
