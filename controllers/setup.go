@@ -77,7 +77,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		return err
 	}
 	if err := mgr.Add(scope.Gain{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
-		return fmt.Errorf("adding the look for namespaces that may be read later: %w", err)
+		return fmt.Errorf("adding the check for namespaces that become readable: %w", err)
 	}
 	instances := observer.New(observer.Options{Log: mgr.GetLogger().WithName("observer")})
 	if err := mgr.Add(instances); err != nil {

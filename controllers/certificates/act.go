@@ -31,7 +31,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster) (ctrl.Result, erro
 		result = result.And(apply.All(ctx, r.Client, Manager, c, wanted))
 	}
 	if result.Written > 0 {
-		ctrl.LoggerFrom(ctx).Info("asked cert-manager", "changed", result.Written)
+		ctrl.LoggerFrom(ctx).Info("applied cert-manager resources", "changed", result.Written)
 	}
 	f, err := r.observe(ctx, c, wanted)
 	if err != nil {
@@ -81,14 +81,14 @@ func (r *Reconciler) issue(ctx context.Context, list []reissue) error {
 		now := metav1.NewTime(r.Now())
 		next.Status.Conditions = append(next.Status.Conditions, cmv1.CertificateCondition{
 			Type: cmv1.CertificateConditionIssuing, Status: cmmeta.ConditionTrue, LastTransitionTime: &now, ObservedGeneration: c.Generation,
-			Reason: "AuthorityReplaced", Message: "the authority that signed it is not the present one",
+			Reason: "AuthorityReplaced", Message: "the certificate was signed by a previous CA",
 		})
 		err := r.Client.Status().Patch(ctx, next, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{}), client.FieldOwner(Manager))
 		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("asking for Certificate %s to be issued anew: %w", c.Name, err))
+			failed = errors.Join(failed, fmt.Errorf("requesting reissue of Certificate %s: %w", c.Name, err))
 			continue
 		}
-		ctrl.LoggerFrom(ctx).Info("asked for a certificate to be issued anew: its authority has been replaced", "certificate", c.Name)
+		ctrl.LoggerFrom(ctx).Info("requested reissue of a certificate because its CA was replaced", "certificate", c.Name)
 	}
 	return failed
 }

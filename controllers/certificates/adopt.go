@@ -51,7 +51,7 @@ func (r *Reconciler) adoptSecret(ctx context.Context, c *api.Cluster, cert *cmv1
 	if err := r.Client.Patch(ctx, owned, patch, client.FieldOwner(Manager)); err != nil {
 		return fmt.Errorf("setting the owner of Secret %s: %w", name, err)
 	}
-	ctrl.LoggerFrom(ctx).Info("set the owner with which the Secret goes", "secret", name)
+	ctrl.LoggerFrom(ctx).Info("set the Secret's owner for garbage collection", "secret", name)
 	return nil
 }
 

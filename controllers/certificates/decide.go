@@ -18,21 +18,21 @@ import (
 // condition counts only for the generation that it speaks of: after a change it is still that of the old one.
 func issued(c *cmv1.Certificate) (bool, string) {
 	if c == nil {
-		return false, "nothing yet"
+		return false, "no status yet"
 	}
 	for _, condition := range c.Status.Conditions {
 		if condition.Type != cmv1.CertificateConditionReady {
 			continue
 		}
 		if condition.ObservedGeneration != c.Generation {
-			return false, "nothing yet about what was asked for last"
+			return false, "no status for the latest request yet"
 		}
 		if condition.Status == cmmeta.ConditionTrue {
 			return true, ""
 		}
 		return false, condition.Message
 	}
-	return false, "nothing yet (see that its controller runs)"
+	return false, "no status yet (check that cert-manager's controller is running)"
 }
 
 // expirations are the ends of validity by Secret; nil when nothing was issued.
@@ -77,7 +77,7 @@ func (f *facts) deadlines() []deadline {
 		}
 	}
 	for secret, c := range f.givenEnds() {
-		list = append(list, deadline{"the Secret " + secret + ", which you are to renew,", c.NotAfter.Add(-warning(c)), c.NotAfter})
+		list = append(list, deadline{"the user-provided Secret " + secret + ", which you must renew,", c.NotAfter.Add(-warning(c)), c.NotAfter})
 	}
 	slices.SortFunc(list, func(a, b deadline) int { return strings.Compare(a.name, b.name) })
 	return list
@@ -105,7 +105,7 @@ func (f *facts) expiring() []string {
 	var names []string
 	for _, d := range f.deadlines() {
 		if !d.told.After(f.now) {
-			names = append(names, fmt.Sprintf("%s ends at %s", d.name, d.end.UTC().Format(time.RFC3339)))
+			names = append(names, fmt.Sprintf("%s expires at %s", d.name, d.end.UTC().Format(time.RFC3339)))
 		}
 	}
 	return names
@@ -130,7 +130,7 @@ func (f *facts) pending() (names []string, first string) {
 func (f *facts) condition(r apply.Result, t trusted, late []reissue) metav1.Condition {
 	message := "every certificate is issued"
 	if t.former != "" {
-		message += "; an authority that signs no more is trusted still, as long as it is not known that these instances show what is issued now: " + t.former
+		message += "; the previous CA stays trusted until these instances are known to present the new certificates: " + t.former
 	}
 	out := r.Condition(api.ConditionCertificatesReady, message)
 	if out.Status != metav1.ConditionTrue {
@@ -146,14 +146,14 @@ func (f *facts) condition(r apply.Result, t trusted, late []reissue) metav1.Cond
 		return fail(api.ReasonCertificateUnusable, "%s", strings.Join(wrong.list, "; "))
 	}
 	if names, first := f.pending(); len(names) > 0 {
-		return fail(api.ReasonCertificatePending, "waiting for cert-manager to issue %s; of %s it says: %s", strings.Join(names, ", "), names[0], first)
+		return fail(api.ReasonCertificatePending, "waiting for cert-manager to issue %s; %s: %s", strings.Join(names, ", "), names[0], first)
 	}
 	if len(late) > 0 {
 		return fail(api.ReasonCertificatePending, "%s", waiting(late, f.now))
 	}
 	if ends := f.expiring(); len(ends) > 0 {
-		return fail(api.ReasonCertificateExpiring, "certificates should have been renewed by now, without which connections will fail: %s; of one that cert-manager "+
-			"issues, kubectl describe certificate tells why it has not been", strings.Join(ends, ", "))
+		return fail(api.ReasonCertificateExpiring, "certificates are overdue for renewal, and connections fail once they "+
+			"expire: %s; for those from cert-manager, run kubectl describe certificate", strings.Join(ends, ", "))
 	}
 	return out
 }
@@ -163,6 +163,6 @@ func absent() metav1.Condition {
 	return metav1.Condition{
 		Type: api.ConditionCertificatesReady, Status: metav1.ConditionFalse, Reason: api.ReasonCertManagerMissing,
 		Message: "cert-manager is not installed (no kinds Certificate and Issuer in " + cmv1.SchemeGroupVersion.String() +
-			"): install cert-manager 1.16 or later; the Cluster goes on by itself within a minute",
+			"): install cert-manager 1.16 or later; the operator detects it within a minute",
 	}
 }

@@ -138,8 +138,9 @@ func (f *facts) issuerProblem() string {
 			known = append(known, f.authorities(s.ServerCASecret.Name, api.SecretKeyCA)...)
 		}
 		if why := vouched(chain, known, x509.ExtKeyUsageServerAuth, f.now); why != nil {
-			return fmt.Sprintf("the issuer %s, named in spec.certificates.issuerRef: by the authority that it tells (ca.crt of what it issued) and that in spec.certificates.serverCASecret, "+
-				"replicas do not know the servers (%s): name a Secret with its root authority as ca.crt in serverCASecret", s.IssuerRef.Name, why)
+			return fmt.Sprintf("the issuer %s, named in spec.certificates.issuerRef: replicas cannot verify its certificates "+
+				"with their ca.crt or with spec.certificates.serverCASecret (%s): set serverCASecret to a Secret with its "+
+				"root CA as ca.crt", s.IssuerRef.Name, why)
 		}
 	}
 	return ""
@@ -181,15 +182,15 @@ func (g given) problem(s *corev1.Secret, authorities func(secret, key string) []
 	}
 	if g.private != "" {
 		if _, err := tls.X509KeyPair(s.Data[g.key], s.Data[g.private]); err != nil {
-			return fmt.Sprintf("%s and %s do not belong together (%s): replace them", g.key, g.private, err)
+			return fmt.Sprintf("%s and %s do not match (%s): replace them", g.key, g.private, err)
 		}
 	}
 	if end := g.last(list).NotAfter; !now.Before(end) {
-		return fmt.Sprintf("%s ended at %s: replace it", g.key, end.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("%s expired at %s: replace it", g.key, end.UTC().Format(time.RFC3339))
 	}
 	if g.authority == "" {
 		if len(authorities(g.secret, g.key)) == 0 || g.private != "" && !list[0].IsCA {
-			return g.key + " is the certificate of no authority (CA:TRUE): name the Secret with the authority"
+			return g.key + " is not a CA certificate (CA:TRUE): name the Secret with the CA"
 		}
 		return ""
 	}
@@ -211,7 +212,7 @@ func (g given) last(list []*x509.Certificate) *x509.Certificate {
 // unfit is what keeps a certificate from being accepted by those who will be shown it.
 func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) string {
 	if g.subject != "" && chain[0].Subject.String() != "CN="+g.subject {
-		return fmt.Sprintf("the subject is %q and must be the common name %s alone, by which servers know the account: replace it", chain[0].Subject, g.subject)
+		return fmt.Sprintf("the subject is %q, but the replication account requires exactly CN=%s: replace it", chain[0].Subject, g.subject)
 	}
 	var lacking []string
 	for _, host := range g.hosts {
@@ -220,13 +221,15 @@ func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) stri
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Sprintf("the certificate is not valid for %s: replace it by one whose subject alternative names hold them; a wildcard such as *.NAMESPACE.svc may stand for the instances", strings.Join(lacking, ", "))
+		return fmt.Sprintf("the certificate is not valid for %s: replace it with one that has these subject alternative "+
+			"names; a wildcard such as *.NAMESPACE.svc covers the instances", strings.Join(lacking, ", "))
 	}
 	if len(authorities) == 0 {
 		return "" // what is wrong with the authority is said of it
 	}
 	if err := vouched(chain, authorities, g.usage, now); err != nil {
-		return fmt.Sprintf("the authority in Secret %s does not vouch for it (%s): replace one of the two; ca.crt holds the way up to an authority that signed itself", g.authority, err)
+		return fmt.Sprintf("it cannot be verified with the CA in Secret %s (%s): replace the certificate or the CA; ca.crt "+
+			"must contain the chain up to a self-signed root", g.authority, err)
 	}
 	return ""
 }

@@ -267,7 +267,7 @@ func TestARenewalThatIsOverdueIsTold(t *testing.T) {
 		}
 	}
 	c := b.condition(t)
-	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "c1-2-server-tls ends at 2027-03-01T12:00:00Z") {
+	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "c1-2-server-tls expires at 2027-03-01T12:00:00Z") {
 		t.Errorf("15 days before the end: %+v", c)
 	}
 	told := 0

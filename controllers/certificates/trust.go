@@ -242,12 +242,12 @@ func waiting(list []reissue, now time.Time) string {
 		}
 	}
 	slices.Sort(unaware)
-	wait := "cert-manager is asked to"
+	wait := "reissue is requested"
 	switch unaware = slices.Compact(unaware); {
 	case len(unaware) > 0:
-		wait = "waiting until it is known that these instances trust the new authority: " + strings.Join(unaware, ", ")
+		wait = "waiting for these instances to confirm that they trust the new CA: " + strings.Join(unaware, ", ")
 	case !later.IsZero():
-		wait = "cert-manager is asked to at " + later.UTC().Format(time.RFC3339)
+		wait = "reissue will be requested at " + later.UTC().Format(time.RFC3339)
 	}
-	return fmt.Sprintf("an authority has been replaced, and these certificates are to be issued anew: %s; %s", strings.Join(names, ", "), wait)
+	return fmt.Sprintf("a CA was replaced, so these certificates must be reissued: %s; %s", strings.Join(names, ", "), wait)
 }

@@ -179,18 +179,18 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	if i.trusts(t) != [3]int{2, 2, 2} || i.issuing(t) != "" {
 		t.Errorf("replaced: trusted %v, issuing %q", i.trusts(t), i.issuing(t))
 	}
-	if c := i.condition(t); c.Reason != api.ReasonCertificatePending || !strings.Contains(c.Message, "trust the new authority: c1-1, c1-2") {
+	if c := i.condition(t); c.Reason != api.ReasonCertificatePending || !strings.Contains(c.Message, "trust the new CA: c1-1, c1-2") {
 		t.Errorf("replaced: %+v", c)
 	}
 	i.mount(t, "c1-1")
 	i.reconcile(t)
-	if c := i.condition(t); !strings.Contains(c.Message, "trust the new authority: c1-2") || i.issuing(t) != "" {
+	if c := i.condition(t); !strings.Contains(c.Message, "trust the new CA: c1-2") || i.issuing(t) != "" {
 		t.Errorf("one trusts it: %+v, issuing %q", c, i.issuing(t))
 	}
 	delete(i.used, "c1-1") // silent: what it trusts is not known
 	i.mount(t, "c1-2")
 	i.reconcile(t)
-	if c := i.condition(t); !strings.Contains(c.Message, "trust the new authority: c1-1") || i.issuing(t) != "" {
+	if c := i.condition(t); !strings.Contains(c.Message, "trust the new CA: c1-1") || i.issuing(t) != "" {
 		t.Errorf("one is silent: %+v, issuing %q", c, i.issuing(t))
 	}
 	i.mount(t, "c1-1")
@@ -398,7 +398,7 @@ func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 	if n := i.trusts(t); n != [3]int{1, 3, 1} {
 		t.Errorf("trusted %v: the former authority is for servers alone, by now", n)
 	}
-	if c := i.condition(t); c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, "trusted still") || !strings.Contains(c.Message, "c1-1, c1-2") {
+	if c := i.condition(t); c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, "stays trusted") || !strings.Contains(c.Message, "c1-1, c1-2") {
 		t.Errorf("condition %+v", c)
 	}
 	restarted = true
@@ -525,18 +525,18 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 	}{
 		"a key is missing": {func(s map[string]map[string][]byte) { delete(s["server"], "tls.key") }, []string{"Secret server,", "serverTLSSecret", "tls.key missing or empty"}},
 		"words":            {func(s map[string]map[string][]byte) { s["replica"]["tls.crt"] = []byte("words") }, []string{"Secret replica,", "holds no certificate"}},
-		"another's key":    {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not belong together"}},
+		"another's key":    {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
 		"not for all instances": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{CommonName: "db", Hosts: []string{"c1-1.shop.svc"}, NotAfter: end}))
 		}, []string{"not valid for c1-2.shop.svc, db.example.com, *.db.example.com"}},
-		"of another authority": {func(s map[string]map[string][]byte) { s["server"] = data(clients.Issue(t, server)) }, []string{"Secret server-ca does not vouch"}},
+		"of another authority": {func(s map[string]map[string][]byte) { s["server"] = data(clients.Issue(t, server)) }, []string{"cannot be verified with the CA in Secret server-ca"}},
 		"another account's": {func(s map[string]map[string][]byte) {
 			s["replica"] = data(clients.Issue(t, pkitest.Leaf{CommonName: "app", NotAfter: end}))
 		}, []string{`"CN=app"`, "cnmsql-replication"}},
 		"at its end": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{Hosts: hosts, NotAfter: i.now.Add(-time.Hour)}))
-		}, []string{"ended at"}},
-		"no authority": {func(s map[string]map[string][]byte) { s["client-ca"]["ca.crt"] = s["replica"]["tls.crt"] }, []string{"Secret client-ca,", "no authority"}},
+		}, []string{"expired at"}},
+		"no authority": {func(s map[string]map[string][]byte) { s["client-ca"]["ca.crt"] = s["replica"]["tls.crt"] }, []string{"Secret client-ca,", "not a CA certificate"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wrong := good()
@@ -569,7 +569,7 @@ func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 	i.settle(t)
 	i.put(t, "ca", map[string][]byte{"ca.crt": next.Certificate}, nil)
 	i.settle(t)
-	if c := i.condition(t); i.trusts(t) != [3]int{1, 3, 1} || !strings.Contains(c.Message, "does not vouch") {
+	if c := i.condition(t); i.trusts(t) != [3]int{1, 3, 1} || !strings.Contains(c.Message, "cannot be verified") {
 		t.Errorf("trusted %v, %+v", i.trusts(t), c)
 	}
 	i.put(t, "server", data(next.Issue(t, leaf)), nil)
@@ -579,7 +579,7 @@ func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 	}
 	i.now = end.Add(-10 * day)
 	i.reconcile(t)
-	if c := i.condition(t); c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "the Secret server, which you are to renew, ends at") {
+	if c := i.condition(t); c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "Secret server, which you must renew, expires at") {
 		t.Errorf("ten days before the end: %+v", c)
 	}
 }
@@ -595,7 +595,7 @@ func TestAShortLivedCertificateOfTheUsersIsNotAlwaysExpiring(t *testing.T) {
 	for left, told := range map[time.Duration]bool{7 * day: false, 2 * day: false, day: true} {
 		i.now = end.Add(-left)
 		i.settle(t)
-		if c := i.condition(t); strings.Contains(c.Message, "the Secret server, which you are to renew") != told {
+		if c := i.condition(t); strings.Contains(c.Message, "Secret server, which you must renew") != told {
 			t.Errorf("%s before the end: %+v", left, c)
 		}
 	}

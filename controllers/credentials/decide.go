@@ -103,7 +103,7 @@ func (p *plan) account(a account, f found, established bool) {
 		}
 		if a.name == "app" && !applicationName(a.username) {
 			// It would have to be deleted again: what has a value is not overwritten.
-			p.problems = append(p.problems, fmt.Sprintf("the application's account cannot be called %q: name it in spec.bootstrap.initdb.owner", a.username))
+			p.problems = append(p.problems, fmt.Sprintf("the application account cannot be named %q: set spec.bootstrap.initdb.owner", a.username))
 			return
 		}
 		p.steps = append(p.steps, step{account: a, create: true, needUsername: true, needPassword: true})
@@ -130,9 +130,11 @@ func missing(a account, established bool) string {
 	text := fmt.Sprintf("Secret %s%s does not exist: create it with %s", a.secret, where, keys(a))
 	switch {
 	case established && a.kept:
-		text += fmt.Sprintf(", as every instance that runs still has them in %s/%s; a new password is not generated, because the servers would not accept it", objects.PathCredentials, a.name)
+		text += fmt.Sprintf("; every running instance still has the values in %s/%s. A new password is not generated, "+
+			"because the servers would reject it", objects.PathCredentials, a.name)
 	case established:
-		text += ", holding the password that the servers know, or another that you have given them by ALTER USER; none is generated, because they would not accept it"
+		text += ", using the password that the servers know (or one that you set with ALTER USER). A new password is not " +
+			"generated, because the servers would reject it"
 	}
 	return text
 }
@@ -167,13 +169,13 @@ func faults(a account, f found) []string {
 	}
 	password, username := f.value(api.SecretKeyPassword), f.value(api.SecretKeyUsername)
 	if strings.ContainsAny(password, "\n\r\x00") {
-		fault("the password holds a line break or a zero byte (a trailing newline is easily left by a shell): remove it")
+		fault("the password contains a line break or a NUL byte (often a trailing newline from a shell): remove it")
 	}
 	if !utf8.ValidString(password) {
 		fault("the password is not UTF-8: use another")
 	}
 	if n := len(password); a.maxPassword > 0 && n > a.maxPassword {
-		fault("the password has %d bytes: replication takes at most %d", n, a.maxPassword)
+		fault("the password has %d bytes: replication accepts at most %d", n, a.maxPassword)
 	}
 	if a.anonymous {
 		return out
@@ -182,7 +184,7 @@ func faults(a account, f found) []string {
 		fault("the username is %q and must be %q", username, a.username)
 	}
 	if !a.fixed && username != a.username && !applicationName(username) || a.name == "app" && !applicationName(username) {
-		fault("the username %q is the server's own, or longer than %d characters, or holds a line break: use another", username, maxUsername)
+		fault("the username %q is reserved, is longer than %d characters, or contains a line break: use another", username, maxUsername)
 	}
 	return out
 }

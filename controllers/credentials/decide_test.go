@@ -74,7 +74,7 @@ func TestDecide(t *testing.T) {
 		{
 			"a deleted Secret whose files running Pods keep",
 			func(c *api.Cluster, f []found) { c.Status.CurrentPrimary = "c1-1"; f[control] = found{} },
-			nil, api.ReasonSecretMissing, []string{"c1-control", "create it", "/etc/cnmsql/credentials/control;"},
+			nil, api.ReasonSecretMissing, []string{"c1-control", "create it", "/etc/cnmsql/credentials/control."},
 		},
 		{
 			"an emptied password of an established Cluster",

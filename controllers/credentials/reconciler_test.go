@@ -142,7 +142,7 @@ func TestSecretThatCannotBeMadeIsSaidInConditionAndEvent(t *testing.T) {
 			t.Error("no error: nobody would try again")
 		}
 	}
-	if c := b.condition(t); c.Reason != api.ReasonApplyFailed || !strings.Contains(c.Message, "c1-root") || !strings.Contains(c.Message, "tried again") {
+	if c := b.condition(t); c.Reason != api.ReasonApplyFailed || !strings.Contains(c.Message, "c1-root") || !strings.Contains(c.Message, "retries") {
 		t.Errorf("condition %+v", c)
 	}
 	if n := len(b.events.Events); n != 1 {

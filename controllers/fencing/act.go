@@ -20,7 +20,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 		// The version makes it fail when the annotation may have been changed meanwhile.
 		there := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}}
 		if err := r.annotate(ctx, there, map[string]any{"uid": c.UID, "resourceVersion": c.ResourceVersion}, *d.annotation); err != nil {
-			return fmt.Errorf("moving a request for a fence to the Cluster: %w", err)
+			return fmt.Errorf("moving a fencing request to the Cluster: %w", err)
 		}
 		c = c.DeepCopy()
 		c.ResourceVersion = there.ResourceVersion
@@ -58,10 +58,11 @@ func (r *Reconciler) tell(c *api.Cluster, d decision) {
 		r.Events.Eventf(c, nil, kind, reason, "Fence", format, args...)
 	}
 	for _, name := range d.began {
-		say(corev1.EventTypeWarning, api.EventFenced, "%s is fenced: it leaves every Service and its server stops; kubectl cnmsql fence off %s %s ends that", name, c.Name, name)
+		say(corev1.EventTypeWarning, api.EventFenced, "%s is fenced: it is removed from every Service and mysqld stops; to "+
+			"unfence it, run kubectl cnmsql fence off %s %s", name, c.Name, name)
 	}
 	for _, name := range d.ended {
-		say(corev1.EventTypeNormal, api.EventUnfenced, "%s is not fenced any more", name)
+		say(corev1.EventTypeNormal, api.EventUnfenced, "%s is no longer fenced", name)
 	}
 	if d.condition.Reason == api.ReasonUnknownInstance && status.Changed(c, d.condition) {
 		say(corev1.EventTypeWarning, api.EventFencingRefused, "%s", status.Note(d.condition.Message))

@@ -49,13 +49,13 @@ func decide(c *api.Cluster, onPods []string) decision {
 func condition(fenced, unknown, known []string) metav1.Condition {
 	out := metav1.Condition{Type: api.ConditionFencingReady, Status: metav1.ConditionTrue, Reason: api.ReasonNoneFenced, Message: "no instance is fenced"}
 	if len(fenced) > 0 {
-		out.Reason, out.Message = api.ReasonFenced, "fenced: "+strings.Join(fenced, ", ")+" (kubectl cnmsql fence off ends that)"
+		out.Reason, out.Message = api.ReasonFenced, "fenced: "+strings.Join(fenced, ", ")+" (to unfence, run kubectl cnmsql fence off)"
 	}
 	if len(unknown) > 0 {
 		out.Status, out.Reason = metav1.ConditionFalse, api.ReasonUnknownInstance
-		out.Message += fmt.Sprintf("; the annotation %s names %s, which is no instance: correct it", api.AnnotationFencing, strings.Join(unknown, ", "))
+		out.Message += fmt.Sprintf("; the annotation %s names %s, which is not an instance: correct it", api.AnnotationFencing, strings.Join(unknown, ", "))
 		if len(known) > 0 {
-			out.Message += " (there are " + strings.Join(known, ", ") + ")"
+			out.Message += " (the instances are " + strings.Join(known, ", ") + ")"
 		}
 	}
 	return out

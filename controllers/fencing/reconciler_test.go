@@ -80,10 +80,10 @@ func TestWhatTheAnnotationNamesIsFenced(t *testing.T) {
 		reason, message  string
 	}{
 		{"nothing", "", nil, api.ReasonNoneFenced, "no instance is fenced"},
-		{"one", "c1-2", []string{"c1-2"}, api.ReasonFenced, "fenced: c1-2 (kubectl cnmsql fence off ends that)"},
-		{"several, as people write them", " c1-3,c1-1 ,, c1-3", []string{"c1-1", "c1-3"}, api.ReasonFenced, "fenced: c1-1, c1-3 (kubectl cnmsql fence off ends that)"},
+		{"one", "c1-2", []string{"c1-2"}, api.ReasonFenced, "fenced: c1-2 (to unfence, run kubectl cnmsql fence off)"},
+		{"several, as people write them", " c1-3,c1-1 ,, c1-3", []string{"c1-1", "c1-3"}, api.ReasonFenced, "fenced: c1-1, c1-3 (to unfence, run kubectl cnmsql fence off)"},
 		{"one that does not exist", "c1-2,c1-9", []string{"c1-2"}, api.ReasonUnknownInstance,
-			"fenced: c1-2 (kubectl cnmsql fence off ends that); the annotation mysql.cnmsql.co/fencing names c1-9, which is no instance: correct it (there are c1-1, c1-2, c1-3)"},
+			"fenced: c1-2 (to unfence, run kubectl cnmsql fence off); the annotation mysql.cnmsql.co/fencing names c1-9, which is not an instance: correct it (the instances are c1-1, c1-2, c1-3)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			b := newBench(t, aCluster(tc.annotation))
@@ -111,7 +111,7 @@ func TestEachFenceAndEachEndOfOneIsTold(t *testing.T) {
 	c.Status.FencedInstances = []string{"c1-3"}
 	b := newBench(t, c)
 	b.reconcile(t)
-	want := []string{"Warning InstanceFenced c1-1 is fenced", "Normal InstanceUnfenced c1-3 is not fenced", "Warning FencingRefused fenced: c1-1 (kubectl cnmsql fence off ends that); the annotation"}
+	want := []string{"Warning InstanceFenced c1-1 is fenced", "Normal InstanceUnfenced c1-3 is no longer fenced", "Warning FencingRefused fenced: c1-1 (to unfence, run kubectl cnmsql fence off); the annotation"}
 	told := b.told()
 	if len(told) != len(want) {
 		t.Fatalf("told %q", told)

@@ -28,6 +28,8 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 	result := r.identities(ctx, c)
 	sweepErr := sweep.Removed(ctx, r.Client, r.Live, c, &rbacv1.RoleBindingList{}, &rbacv1.RoleList{}, &corev1.ServiceAccountList{})
 	switch {
+	case !c.UsesLease():
+		lease = nil
 	case lease == nil:
 		var made apply.Result
 		lease, made = r.make(ctx, client.ObjectKeyFromObject(c))
@@ -35,7 +37,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 	case !metav1.IsControlledBy(lease, c):
 		lease, result = nil, foreignLease(lease).And(result)
 	}
-	now := result.Condition(api.ConditionLeaseReady, "the primary Lease and every instance's identity exist as they should")
+	now := result.Condition(api.ConditionLeaseReady, "the primary Lease and every instance's ServiceAccount, Role and RoleBinding exist")
 	status.Tell(r.Events, c, now)
 	before := c.Status.PrimaryLease
 	holder, later := shown(before, lease), time.Duration(0)
@@ -73,7 +75,7 @@ func (r *Reconciler) make(ctx context.Context, key client.ObjectKey) (*coordinat
 	lease := objects.Lease(o.cluster, firstHolder(o), r.Now())
 	err = r.Client.Create(ctx, lease, client.FieldOwner(Manager))
 	if err == nil {
-		ctrl.LoggerFrom(ctx).Info("made the primary Lease", "holder", holderOf(lease))
+		ctrl.LoggerFrom(ctx).Info("created the primary Lease", "holder", holderOf(lease))
 		return lease, apply.Result{Written: 1}
 	}
 	if !apierrors.IsAlreadyExists(err) {

@@ -29,21 +29,24 @@ func over(general, particular map[string]string) map[string]string {
 	return out
 }
 
-// Role is what one instance may do: follow its own Cluster and write its status, follow and renew the primary Lease
-// (but neither make nor delete it), see whether its own Pod is to be stopped. No other verb has a call in the instance manager, whose watches select one name
-// and need no list. Nothing about Secrets: those it needs are mounted. What it may write into both, the policies in config/admission say.
+// Role is what one instance may do: watch its Cluster and get its own Pod. If the Cluster uses the primary Lease, it may
+// also write its promotion to the status and watch and update the Lease, but not create or delete it. The policies in
+// config/admission restrict those writes. The instance manager watches by name and mounts its Secrets, so it needs
+// neither list nor access to Secrets.
 //
-// A promotion is a patch of the status. update is for Pods that run on from an earlier operator, whose managers write all of it.
+// A promotion patches the status. update is for instance managers of earlier releases, which write the whole status.
 func Role(c *api.Cluster, instance string) *rbacv1.Role {
-	return &rbacv1.Role{
-		ObjectMeta: instanceMeta(c, instance, api.InstanceServiceAccountName(instance)),
-		Rules: []rbacv1.PolicyRule{
-			{APIGroups: []string{api.GroupVersion.Group}, Resources: []string{"clusters"}, ResourceNames: []string{c.Name}, Verbs: []string{"get", "watch"}},
-			{APIGroups: []string{api.GroupVersion.Group}, Resources: []string{"clusters/status"}, ResourceNames: []string{c.Name}, Verbs: []string{"patch", "update"}},
-			{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, ResourceNames: []string{c.LeaseName()}, Verbs: []string{"get", "update", "watch"}},
-			{APIGroups: []string{corev1.GroupName}, Resources: []string{"pods"}, ResourceNames: []string{instance}, Verbs: []string{"get"}},
-		},
+	rule := func(group, resource, name string, verbs ...string) rbacv1.PolicyRule {
+		return rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, ResourceNames: []string{name}, Verbs: verbs}
 	}
+	rules := []rbacv1.PolicyRule{rule(api.GroupVersion.Group, "clusters", c.Name, "get", "watch")}
+	if c.UsesLease() {
+		rules = append(rules,
+			rule(api.GroupVersion.Group, "clusters/status", c.Name, "patch", "update"),
+			rule("coordination.k8s.io", "leases", c.LeaseName(), "get", "update", "watch"))
+	}
+	rules = append(rules, rule(corev1.GroupName, "pods", instance, "get"))
+	return &rbacv1.Role{ObjectMeta: instanceMeta(c, instance, api.InstanceServiceAccountName(instance)), Rules: rules}
 }
 
 // RoleBinding gives the Role to the ServiceAccount.

@@ -49,8 +49,7 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 		Type: user.Type, ExternalTrafficPolicy: user.ExternalTrafficPolicy, SessionAffinity: user.SessionAffinity,
 		LoadBalancerSourceRanges: user.LoadBalancerSourceRanges, LoadBalancerClass: user.LoadBalancerClass,
 		ExternalName: user.ExternalName, HealthCheckNodePort: user.HealthCheckNodePort,
-		// One that is held back by the bound is out of service by not being Ready.
-		PublishNotReadyAddresses: role != api.ServiceRW && c.MaxReadyLag() == 0,
+		PublishNotReadyAddresses: role != api.ServiceRW && readsIgnoreReadiness(c),
 		Selector:                 c.Selector(),
 		Ports:                    []corev1.ServicePort{servicePort("mysql", api.PortMySQL)},
 	}
@@ -64,6 +63,10 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 	}
 	return s
 }
+
+// readsIgnoreReadiness reports whether the read Services also route to Pods that are not Ready. An asynchronous replica
+// keeps serving reads while it has no primary, unless maxReadyLag makes its readiness depend on its lag.
+func readsIgnoreReadiness(c *api.Cluster) bool { return c.UsesLease() && c.MaxReadyLag() == 0 }
 
 // lay puts a user's labels and annotations over others.
 func lay(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {

@@ -131,7 +131,7 @@ func TestWhatIsMissingIsSaidOnceAndMeasured(t *testing.T) {
 			{"one is deleted", func() { s.policies = s.policies[1:] }, `"instance-lease"`, []float64{1, 0, 0}},
 			{"it may not look", func() {
 				s.err = apierrors.NewForbidden(schema.GroupResource{Resource: "policies"}, "", errors.New("no right"))
-			}, "not known", nil},
+			}, "cannot check", nil},
 			{"still not", func() {}, "", nil},
 			{"the API server is too old", func() { s.err = &meta.NoKindMatchError{GroupKind: kind} }, "not in force", all},
 		} {

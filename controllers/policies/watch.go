@@ -26,7 +26,8 @@ const (
 const patience = 10 * time.Second
 
 var absent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-	Name: "cnmsql_identity_policy_missing", Help: "1 while an admission policy that limits what instances may write is not in force. Absent while it is not known.",
+	Name: "cnmsql_identity_policy_missing", Help: "1 while an admission policy that restricts what instances may write " +
+		"is not in force; absent while unknown.",
 }, []string{"policy"})
 
 func init() { metrics.Registry.MustRegister(absent) }
@@ -35,7 +36,7 @@ func init() { metrics.Registry.MustRegister(absent) }
 func SetupWithManager(mgr manager.Manager, namespaces ...string) error {
 	w := &watch{live: mgr.GetAPIReader(), namespaces: namespaces, log: mgr.GetLogger().WithName("policies")}
 	if err := mgr.Add(manager.RunnableFunc(w.run)); err != nil {
-		return fmt.Errorf("adding the watch over the policies: %w", err)
+		return fmt.Errorf("adding the admission policy check: %w", err)
 	}
 	return nil
 }
@@ -91,7 +92,7 @@ func (w *watch) say(missing []string, err error) {
 	absent.Reset()
 	if err != nil {
 		if w.problem != err.Error() {
-			w.log.Info("it is not known whether the policies that limit what instances may write are in force", "error", err.Error())
+			w.log.Info("cannot check whether the admission policies that restrict instances are in force", "error", err.Error())
 		}
 		w.problem, w.said = err.Error(), false
 		return
@@ -104,10 +105,11 @@ func (w *watch) say(missing []string, err error) {
 	}
 	switch news := !w.said || !slices.Equal(missing, w.missing); {
 	case news && len(missing) > 0:
-		w.log.Info("policies that limit what instances may write are not in force: whoever breaks into a server could name itself the primary; install config/admission, on Kubernetes 1.33 or later",
+		w.log.Info("the admission policies that restrict instances are not in force, so a compromised instance could "+
+			"promote itself; install config/admission (Kubernetes 1.33 or later)",
 			"missing", missing, "namespaces", w.namespaces)
 	case news && (len(w.missing) > 0 || w.problem != ""):
-		w.log.Info("the policies that limit what instances may write are in force")
+		w.log.Info("the admission policies that restrict instances are in force")
 	}
 	w.said, w.missing, w.problem = true, missing, ""
 }

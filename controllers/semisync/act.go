@@ -42,7 +42,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 		call, cancel := context.WithTimeout(ctx, SetTimeout)
 		defer cancel()
 		if err := r.Instances.SetSemiSync(call, key, d.Primary, *d.Settings); err != nil {
-			return ctrl.Result{}, fmt.Errorf("asking %s: %s: %w", d.Primary, d.wish(), err)
+			return ctrl.Result{}, fmt.Errorf("requesting that %s %s: %w", d.Primary, d.wish(), err)
 		}
 		r.remember(key, d.Granted())
 		r.tell(ctx, c, d)
@@ -72,7 +72,7 @@ func (d Decision) onlyTells(before *api.SemiSyncStatus) bool {
 // wish is what the primary is asked for.
 func (d Decision) wish() string {
 	if d.Settings.LetGo {
-		return "let go the commits that wait"
+		return "release blocked commits"
 	}
 	return "wait for " + api.Acknowledgements(d.Settings.WaitFor)
 }
@@ -80,11 +80,12 @@ func (d Decision) wish() string {
 func (r *Reconciler) tell(ctx context.Context, c *api.Cluster, d Decision) {
 	log := ctrl.LoggerFrom(ctx).WithValues("primary", d.Primary, "waitFor", d.Settings.WaitFor)
 	if !d.Settings.LetGo {
-		log.Info("asked the primary for another number of acknowledgements")
+		log.Info("requested a new acknowledgement count on the primary")
 		return
 	}
-	log.Info("asked the primary to let go commits that wait: a replica cannot be cloned meanwhile", "cloning", d.Cloning)
+	log.Info("requested that the primary release blocked commits, which prevent cloning", "cloning", d.Cloning)
 	r.Events.Eventf(c, nil, corev1.EventTypeWarning, api.EventCommitsLetGo, "LetCommitsGo",
-		"%s is asked to end its clients' sessions and then the wait of commits for acknowledgements that do not come: while they wait, %s cannot be cloned. They are kept, and no client was told so",
+		"Disconnecting clients of %s to release commits that are waiting for a semi-sync acknowledgement, because they "+
+			"block the clone of %s. The commits are kept, but no client was told that they succeeded",
 		d.Primary, strings.Join(d.Cloning, ", "))
 }

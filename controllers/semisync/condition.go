@@ -20,9 +20,9 @@ func say(is metav1.ConditionStatus, reason, format string, args ...any) metav1.C
 func offCondition(primary *protocol.Report) metav1.Condition {
 	if primary != nil && primary.MySQL.SemiSync.SourceEnabled {
 		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied,
-			"semi-synchronous replication is not asked for, and the primary's server still has it on")
+			"semi-sync is disabled in the spec but still enabled on the primary")
 	}
-	return say(metav1.ConditionTrue, api.ReasonSemiSyncNotConfigured, "semi-synchronous replication is not asked for")
+	return say(metav1.ConditionTrue, api.ReasonSemiSyncNotConfigured, "semi-synchronous replication is not enabled")
 }
 
 // condition compares what is configured with what the running servers say; the first difference speaks.
@@ -38,7 +38,7 @@ func (f Facts) condition(primary *protocol.Report, ackers []string, want int) me
 		return say(metav1.ConditionUnknown, api.ReasonWaking, "the Cluster is waking; %s has not started yet", c.Status.CurrentPrimary)
 	}
 	if primary == nil {
-		return say(metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "%s does not answer as the primary", c.Status.CurrentPrimary)
+		return say(metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "the primary %s is unreachable or does not report the primary role", c.Status.CurrentPrimary)
 	}
 	return f.primaryCondition(primary, ackers, want)
 }
@@ -56,23 +56,29 @@ func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want 
 	c, s := f.Cluster, primary.MySQL.SemiSync
 	switch {
 	case s.SourceMissing:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "the server of %s has no plugin for it until it starts anew: kubectl cnmsql restart %s", primary.Instance, c.Name)
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "the semi-sync plugin is not loaded on %s; to load it, "+
+			"run kubectl cnmsql restart %s", primary.Instance, c.Name)
 	case !s.SourceEnabled && !c.Status.AcksBegan():
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s goes on without acknowledgements until replicas can give them; who can: %s", primary.Instance, nobodyOr(ackers))
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s commits without acknowledgements until enough "+
+			"replicas are ready; replicas that can acknowledge: %s", primary.Instance, listOrNone(ackers))
 	case !s.SourceEnabled:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s has it switched off: commits are not acknowledged", primary.Instance)
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "semi-sync is switched off on %s, so commits are not acknowledged", primary.Instance)
 	case !s.SourceActive:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "clients of %s were answered without acknowledgements, and may still be until enough replicas hold everything again (%d of %d acknowledge)",
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s fell back to asynchronous replication and commits "+
+			"without acknowledgements until enough replicas catch up (%d of %d acknowledge)",
 			primary.Instance, len(ackers), want)
 	case s.WaitFor != want && !primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "%s waits for %s, not for %d", primary.Instance, api.Acknowledgements(s.WaitFor), want)
+		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "%s waits for %s instead of %d", primary.Instance, api.Acknowledgements(s.WaitFor), want)
 	case len(s.Outsiders) > 0 && !primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "servers that are no instances acknowledge commits, too: %s; %s should the primary fail: set rpl_semi_sync_replica_enabled to OFF there, and start its receiver anew",
+		return say(metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "external replicas also acknowledge commits: %s; "+
+			"if the primary fails, %s. On those replicas, set rpl_semi_sync_replica_enabled to OFF and restart the "+
+			"receiver (I/O) thread",
 			strings.Join(s.Outsiders, ", "), f.outsidersCost())
 	case len(ackers) < s.WaitFor:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits wait for %s, and who can give one: %s", api.Acknowledgements(s.WaitFor), nobodyOr(ackers))
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s; replicas that can acknowledge: %s", api.Acknowledgements(s.WaitFor), listOrNone(ackers))
 	case primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits wait for %s, and none comes, although these should give one: %s", api.Acknowledgements(s.WaitFor), nobodyOr(ackers))
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s, and none is "+
+			"arriving; replicas that should acknowledge: %s", api.Acknowledgements(s.WaitFor), listOrNone(ackers))
 	}
 	return f.workingCondition(ackers, want)
 }
@@ -82,14 +88,16 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	c := f.Cluster
 	switch {
 	case want < int(c.Spec.MinSyncReplicas) && len(ackers) > want:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s and not for %d, until more of %s have received what was committed while they were away; dataDurability is %s",
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d until more of "+
+			"%s have caught up; dataDurability is %s",
 			api.Acknowledgements(want), c.Spec.MinSyncReplicas, strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
 	case want < int(c.Spec.MinSyncReplicas):
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s and not for %d, since only %s can give one; dataDurability is %s",
+		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d, because only "+
+			"%s can acknowledge; dataDurability is %s",
 			api.Acknowledgements(want), c.Spec.MinSyncReplicas, strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
 	}
 	if deaf := f.deaf(); len(deaf) > 0 {
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "the replica side is off on %s", strings.Join(deaf, ", "))
+		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "replica-side semi-sync is off on %s", strings.Join(deaf, ", "))
 	}
 	return say(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s", api.Acknowledgements(want))
 }
@@ -97,15 +105,15 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 // outsidersCost is what comes of their acknowledgements in a failover.
 func (f Facts) outsidersCost() string {
 	if f.lowers() {
-		return "what no replica has received yet would be lost"
+		return "commits that no instance has received are lost"
 	}
-	return "with required durability nobody could be promoted"
+	return "dataDurability required blocks the failover"
 }
 
-// nobodyOr lists instances.
-func nobodyOr(names []string) string {
+// listOrNone lists instances for a message.
+func listOrNone(names []string) string {
 	if len(names) == 0 {
-		return "nobody"
+		return "none"
 	}
 	return strings.Join(names, ", ")
 }

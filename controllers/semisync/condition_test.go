@@ -36,7 +36,7 @@ func TestAStallIsReportedWithTheNumberThatTheServerWaitsFor(t *testing.T) {
 	delete(f.Reports, "c1-3")
 	f.Reports["c1-1"].MySQL.SemiSync.Clients = 1
 	f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000}
-	if c := Decide(f).Condition; c.Reason != api.ReasonSemiSyncStalled || !strings.Contains(c.Message, "wait for 2 acknowledgements") {
+	if c := Decide(f).Condition; c.Reason != api.ReasonSemiSyncStalled || !strings.Contains(c.Message, "waiting for 2 acknowledgements") {
 		t.Errorf("%+v", c)
 	}
 }

@@ -82,7 +82,7 @@ func TestDecide(t *testing.T) {
 				f.Reports["c1-1"].MySQL.SemiSync.SourceEnabled = false
 				f.Cluster.Status.SemiSync = nil
 			},
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncOff, "until replicas can give them; who can: c1-2, c1-3", 0, both, false, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncOff, "until enough replicas are ready; replicas that can acknowledge: c1-2, c1-3", 0, both, false, 0},
 		},
 		{
 			"the server went on without acknowledgements", func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.SourceActive = false },
@@ -90,7 +90,7 @@ func TestDecide(t *testing.T) {
 		},
 		{
 			"nobody acknowledges", func(f *Facts) { delete(f.Reports, "c1-2"); delete(f.Reports, "c1-3") },
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "who can give one: nobody", 1, nil, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "can acknowledge: none", 1, nil, true, 0},
 		},
 		{
 			"a diverged replica does not count", func(f *Facts) { f.Cluster.Status.DivergedInstances = []string{"c1-3"} },
@@ -108,7 +108,7 @@ func TestDecide(t *testing.T) {
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 				f.Cluster.Status.FencedInstances = []string{"c1-3"}
 			},
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits wait for 2 acknowledgements, and who can give one: c1-2", 2, []string{"c1-2"}, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "waiting for 2 acknowledgements; replicas that can acknowledge: c1-2", 2, []string{"c1-2"}, true, 0},
 		},
 		{
 			"a replica without room does not count, although it is connected",
@@ -124,12 +124,12 @@ func TestDecide(t *testing.T) {
 				f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 5000}
 				f.Reports["c1-1"].MySQL.SemiSync.Waiting = 1
 			},
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "none comes, although these should give one: c1-2, c1-3", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "none is arriving; replicas that should acknowledge: c1-2, c1-3", 1, both, true, 0},
 		},
 		{
 			"a server outside acknowledges, too",
 			func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"} },
-			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dr@10.0.0.9; what no replica has received yet would be lost should the primary fail", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dr@10.0.0.9; if the primary fails, commits that no instance has received are lost", 1, both, true, 0},
 		},
 		{
 			"the same where durability is required",
@@ -137,7 +137,7 @@ func TestDecide(t *testing.T) {
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 				f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"}
 			},
-			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "nobody could be promoted should the primary fail", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dataDurability required blocks the failover", 1, both, true, 0},
 		},
 		{
 			"it hangs like all others",
@@ -145,7 +145,7 @@ func TestDecide(t *testing.T) {
 				f.Reports["c1-1"].MySQL.SemiSync.Outsiders, f.Reports["c1-1"].MySQL.SemiSync.Waiting = []string{"dr@10.0.0.9"}, 1
 				f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 10_000}
 			},
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "none comes, although these should give one: c1-2, c1-3", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "none is arriving; replicas that should acknowledge: c1-2, c1-3", 1, both, true, 0},
 		},
 		{
 			"a replica whose receiver stopped does not count", func(f *Facts) { f.Reports["c1-2"].MySQL.Replication.IORunning = false },
@@ -186,12 +186,12 @@ func TestDecide(t *testing.T) {
 		{
 			"two are wanted, and one it is",
 			func(f *Facts) { two(f, 1, 1); delete(f.Reports, "c1-3") },
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "waits for 1 acknowledgement and not for 2, since only c1-2", 1, []string{"c1-2"}, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "waits for 1 acknowledgement instead of 2, because only c1-2", 1, []string{"c1-2"}, true, 0},
 		},
 		{
 			"never below one",
 			func(f *Facts) { two(f, 1, 1); delete(f.Reports, "c1-2"); delete(f.Reports, "c1-3") },
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "who can give one: nobody", 1, nil, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "can acknowledge: none", 1, nil, true, 0},
 		},
 		{
 			"one that is back raises it again: the primary is told, the status waits",
@@ -201,7 +201,7 @@ func TestDecide(t *testing.T) {
 		{
 			"one that is back and has much to receive raises nothing yet",
 			func(f *Facts) { two(f, 1, 1); f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-95") },
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "1 acknowledgement and not for 2, until more of c1-2, c1-3 have received", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "1 acknowledgement instead of 2 until more of c1-2, c1-3 have caught up", 1, both, true, 0},
 		},
 		{
 			"one that has much to receive lowers nothing",
@@ -238,7 +238,7 @@ func TestDecide(t *testing.T) {
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 				delete(f.Reports, "c1-3")
 			},
-			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits wait for 2 acknowledgements, and who can give one: c1-2", 2, []string{"c1-2"}, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "waiting for 2 acknowledgements; replicas that can acknowledge: c1-2", 2, []string{"c1-2"}, true, 0},
 		},
 		{
 			"of a silent primary nothing is lowered",

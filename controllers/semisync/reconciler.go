@@ -85,7 +85,7 @@ func lookedAt(s *api.ClusterStatus) any {
 // Reconcile compares one Cluster's servers with what is configured.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
-	if c == nil {
+	if c == nil || !c.UsesLease() { // semi-sync applies only to asynchronous replication
 		r.remember(req.NamespacedName, Memory{})
 		return ctrl.Result{}, err
 	}

@@ -275,11 +275,21 @@ func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
 	if len(m.calls) != 1 || !m.calls[0].LetGo {
 		t.Errorf("calls %v", m.calls)
 	}
-	if told := <-m.events.Events; !strings.Contains(told, api.EventCommitsLetGo) || !strings.Contains(told, "c1-3 cannot be cloned") {
+	if told := <-m.events.Events; !strings.Contains(told, api.EventCommitsLetGo) || !strings.Contains(told, "block the clone of c1-3") {
 		t.Errorf("told %q", told)
 	}
 	m.reports["c1-3"].Provision.Stalled = false
 	if result, err := reconcile(); err != nil || result.RequeueAfter != 0 {
 		t.Errorf("when the clone goes on: %+v, %v", result, err)
+	}
+}
+
+func TestAModeWithoutALeaseIsLeftAlone(t *testing.T) {
+	s, m, reconcile := newBench(t, func(f *Facts) { f.Cluster.Spec.Replication.Mode = "another" })
+	if _, err := reconcile(); err != nil {
+		t.Fatal(err)
+	}
+	if writes := s.Taken(); len(writes) > 0 || len(m.calls) > 0 {
+		t.Errorf("writes %v, calls %v", writes, m.calls)
 	}
 }

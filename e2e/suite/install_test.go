@@ -126,7 +126,7 @@ func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited
 	log, err := e.Kubectl(t.Context(), "-n", l.operator, "logs", "deployment/"+framework.OperatorName)
 	must(t, err)
 	for line := range strings.Lines(log) {
-		if strings.Contains(line, "forbidden") || strings.Contains(line, "may not be read") || strings.Contains(line, "not known") {
+		if strings.Contains(line, "forbidden") || strings.Contains(line, "may not read") || strings.Contains(line, "cannot check") {
 			t.Errorf("%s says %s", l.operator, line)
 		}
 	}

@@ -163,7 +163,7 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	}
 	trouble := func() string { return told(status(t, e, key), api.ConditionServicesReady) }
 	s.user(fmt.Sprintf(`{"healthCheckNodePort":%d,`, another) + balancer + `["10.1.0.0/16"]}`)
-	s.Eventually(trouble, "10s", "50ms").Should(And(HavePrefix(api.ReasonApplyFailed), ContainSubstring("spec.healthCheckNodePort"), ContainSubstring("set the field that is named back")))
+	s.Eventually(trouble, "10s", "50ms").Should(And(HavePrefix(api.ReasonApplyFailed), ContainSubstring("spec.healthCheckNodePort"), ContainSubstring("revert the named field")))
 	s.user(`{` + balancer + `["10.1.0.0/16"]}`)
 	s.Eventually(trouble, "10s", "50ms").Should(BeEmpty(), "it is taken back")
 	s.Expect(s.ask(`{` + strings.Replace(balancer, "example.com/lab", "example.com/other", 1) + `["10.1.0.0/16"]}`)).To(MatchError(ContainSubstring("serviceTemplate.spec.loadBalancerClass: Forbidden")))

@@ -153,7 +153,7 @@ func renumber(ctx context.Context, c client.Client, manager string, want, now cl
 	}
 	patch := client.MergeFromWithOptions(live, client.MergeFromWithOptimisticLock{})
 	if err := c.Patch(ctx, right, patch, client.FieldOwner(manager)); err != nil {
-		return fmt.Errorf("putting back the ports of %s: %w", name(want), err)
+		return fmt.Errorf("restoring the ports of %s: %w", name(want), err)
 	}
 	return nil
 }

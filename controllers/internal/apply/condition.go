@@ -26,12 +26,12 @@ func (r Result) Condition(kind, ready string) metav1.Condition {
 
 // FailedMessage says what could not be written, and what a person can do; err names the object.
 func FailedMessage(err error) string {
-	remedy := "it is tried again by itself; if that does not help, see that quotas, admission policies and the operator's ClusterRole allow it"
+	remedy := "the operator retries; if this persists, check quotas, admission policies and the operator's ClusterRole"
 	if namespaces.Refused(err) {
 		return "the namespace is being deleted, so nothing is created in it"
 	}
 	if apierrors.IsInvalid(err) {
-		remedy = "no other try will do better: set the field that is named back, or to what the API server accepts"
+		remedy = "retrying will not help: revert the named field, or set it to a value that the API server accepts"
 	}
 	return strings.ReplaceAll(err.Error(), "\n", "; ") + " (" + remedy + ")"
 }

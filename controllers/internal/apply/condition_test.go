@@ -21,9 +21,9 @@ func TestWhatIsRefusedForGoodIsToBeCorrectedAndTheRestIsTriedAgain(t *testing.T)
 		err  error
 		says string
 	}{
-		{fmt.Errorf("applying Service shop/c1-rw: %w", immutable), "set the field that is named back"},
-		{errors.Join(errors.New("quota exceeded"), fmt.Errorf("applying Service shop/c1-rw: %w", immutable)), "set the field that is named back"},
-		{errors.New("quota exceeded"), "tried again by itself"},
+		{fmt.Errorf("applying Service shop/c1-rw: %w", immutable), "revert the named field"},
+		{errors.Join(errors.New("quota exceeded"), fmt.Errorf("applying Service shop/c1-rw: %w", immutable)), "revert the named field"},
+		{errors.New("quota exceeded"), "the operator retries"},
 	} {
 		got := apply.FailedMessage(tc.err)
 		if !strings.Contains(got, tc.says) || strings.Contains(got, "\n") {

@@ -38,7 +38,7 @@ func (g *group) use(c pki.Identity) error {
 	}
 	client, err := ask.NewClient(c, g.dial)
 	if err != nil {
-		return fmt.Errorf("asking the instances of %s: %w", g.key, err)
+		return fmt.Errorf("creating the client for the instances of %s: %w", g.key, err)
 	}
 	g.credentials = c
 	g.client.Store(client)
@@ -52,7 +52,7 @@ func (g *group) use(c pki.Identity) error {
 func (g *group) dial(ctx context.Context, instance string) (net.Conn, error) {
 	w := g.observer.watcher(g.key, instance)
 	if w == nil {
-		return nil, fmt.Errorf("%s is not followed any more", instance)
+		return nil, fmt.Errorf("%s is no longer observed", instance)
 	}
 	dialer := net.Dialer{Timeout: dialTimeout}
 	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(w.target.PodIP, strconv.Itoa(g.observer.o.Port)))

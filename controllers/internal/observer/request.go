@@ -27,7 +27,7 @@ func (o *Observer) Refresh(ctx context.Context, cluster types.NamespacedName) ma
 		group.Go(func() {
 			r, err := w.ask(ctx)
 			if err != nil {
-				w.log().V(1).Info("an instance did not answer a question", "error", err.Error())
+				w.log().V(1).Info("status request to an instance failed", "error", err.Error())
 				return
 			}
 			w.took(r)
@@ -59,7 +59,7 @@ func (o *Observer) all(cluster types.NamespacedName) []*watcher {
 func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName, instance string, s protocol.SemiSyncSettings) error {
 	w := o.watcher(cluster, instance)
 	if w == nil {
-		return fmt.Errorf("instance %s of %s is not followed", instance, cluster)
+		return fmt.Errorf("instance %s of %s is not observed", instance, cluster)
 	}
 	body, err := json.Marshal(s)
 	if err != nil {

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"sync"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/ask"
 	"cnmsql.co/operator/instance/protocol"
@@ -20,8 +23,8 @@ const (
 )
 
 var (
-	errSilent    = errors.New("nothing was heard in time")
-	errReconnect = errors.New("connecting anew with other credentials")
+	errSilent    = errors.New("timed out waiting for a report")
+	errReconnect = errors.New("reconnecting with new credentials")
 )
 
 // watcher follows one Pod.
@@ -49,10 +52,14 @@ func newWatcher(g *group, t Target) *watcher {
 	return &watcher{group: g, target: t, ctx: ctx, stop: stop, read: g.observer.o.Now()}
 }
 
-// run streams until the watcher is stopped. A stream that breaks is tried again at once, and then with
-// growing pauses.
+// reconnectBackoff doubles from firstPause to longestPause and then stays there.
+func reconnectBackoff() wait.Backoff {
+	return wait.Backoff{Duration: firstPause, Factor: 2, Cap: longestPause, Steps: math.MaxInt}
+}
+
+// run streams until the watcher is stopped, and reconnects with exponential backoff.
 func (w *watcher) run() {
-	pause := firstPause
+	backoff := reconnectBackoff()
 	for w.ctx.Err() == nil {
 		started := w.group.observer.o.Now()
 		heard, err := w.stream()
@@ -63,16 +70,15 @@ func (w *watcher) run() {
 			w.lost(err)
 		}
 		if heard && w.group.observer.o.Now().Sub(started) >= longestPause {
-			pause = firstPause
+			backoff = reconnectBackoff()
 		}
-		timer := time.NewTimer(pause)
+		timer := time.NewTimer(backoff.Step())
 		select {
 		case <-w.ctx.Done():
 			timer.Stop()
 			return
 		case <-timer.C:
 		}
-		pause = min(2*pause, longestPause)
 	}
 }
 
@@ -104,7 +110,7 @@ func (w *watcher) stream() (heard bool, err error) {
 	if err := lines.Err(); err != nil {
 		return heard, because(ctx, fmt.Errorf("reading reports of %s: %w", w.target.Instance, err))
 	}
-	return heard, fmt.Errorf("%s ended its stream of reports", w.target.Instance)
+	return heard, fmt.Errorf("%s closed its report stream", w.target.Instance)
 }
 
 // because prefers the reason for which we ended a request to what the transport says of it.
@@ -138,7 +144,7 @@ func (w *watcher) took(r *protocol.Report) {
 	}
 	w.mu.Unlock()
 	if first {
-		w.log().V(1).Info("an instance answers")
+		w.log().V(1).Info("instance is reachable")
 	}
 	if changed {
 		w.group.observer.wake(w.group.key)
@@ -153,7 +159,7 @@ func (w *watcher) lost(err error) {
 	w.asked, w.report, w.silence = true, nil, cause
 	w.mu.Unlock()
 	if news {
-		w.log().Info("an instance does not answer", "error", err.Error())
+		w.log().Info("instance is unreachable", "error", err.Error())
 	}
 	if before != nil || !known {
 		w.group.observer.wake(w.group.key)

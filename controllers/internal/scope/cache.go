@@ -56,10 +56,10 @@ func Secrets(mgr manager.Manager, namespaces ...string) (cache.Cache, error) {
 		DefaultTransform:  identity,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("making the cache of Secrets' metadata: %w", err)
+		return nil, fmt.Errorf("creating the cache of Secret metadata: %w", err)
 	}
 	if err := mgr.Add(early{c}); err != nil {
-		return nil, fmt.Errorf("adding the cache of Secrets' metadata: %w", err)
+		return nil, fmt.Errorf("adding the cache of Secret metadata: %w", err)
 	}
 	return c, nil
 }

@@ -84,7 +84,7 @@ func (g Gain) Start(ctx context.Context) error {
 		}
 		for _, n := range g.Refused {
 			if readable(ctx, g.Live, n) == nil {
-				return fmt.Errorf("the Clusters of namespace %s can be read by now: starting anew, to work there as well", n)
+				return fmt.Errorf("the Clusters of namespace %s are now readable: restarting to watch it", n)
 			}
 		}
 	}
@@ -97,13 +97,15 @@ func readable(ctx context.Context, live client.Reader, namespace string) error {
 	case err == nil:
 		return nil
 	case apierrors.IsNotFound(err), meta.IsNoMatchError(err):
-		return fmt.Errorf("the CRD of Clusters is not installed (config/crd): %w", err)
+		return fmt.Errorf("the Cluster CRD is not installed (config/crd): %w", err)
 	case !apierrors.IsForbidden(err):
 		return fmt.Errorf("reading Clusters: %w", err)
 	case namespace == "":
-		return fmt.Errorf("the operator is to work in all namespaces and may not read their Clusters; name those that it is for in WATCH_NAMESPACE, or bind its ClusterRole by a ClusterRoleBinding: %w", err)
+		return fmt.Errorf("the operator watches all namespaces but may not read their Clusters; list its namespaces in "+
+			"WATCH_NAMESPACE, or bind its ClusterRole with a ClusterRoleBinding: %w", err)
 	default:
-		return fmt.Errorf("the operator is to work in namespace %s (WATCH_NAMESPACE) and may not read its Clusters; the namespace must exist and have a RoleBinding to the operator's ClusterRole: %w", namespace, err)
+		return fmt.Errorf("the operator watches namespace %s (WATCH_NAMESPACE) but may not read its Clusters; the "+
+			"namespace must exist and have a RoleBinding to the operator's ClusterRole: %w", namespace, err)
 	}
 }
 

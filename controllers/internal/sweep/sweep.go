@@ -37,7 +37,7 @@ func Unwanted(ctx context.Context, c client.Client, cluster *api.Cluster, list c
 		if o.GetLabels()[api.LabelInstance] != "" || slices.Contains(wanted, o.GetName()) {
 			return nil
 		}
-		return discard(ctx, c, o, "it is not asked for any more")
+		return discard(ctx, c, o, "it is no longer in the spec")
 	})
 }
 
@@ -52,7 +52,7 @@ func Needless(ctx context.Context, c client.Client, cluster *api.Cluster, list c
 		if slices.Contains(needed, o.GetName()) || instance != "" && !slices.Contains(cluster.Status.InstanceNames, instance) {
 			return nil // those of instances that are gone, or to be made, are Removed's
 		}
-		return discard(ctx, c, o, "it is not asked for any more")
+		return discard(ctx, c, o, "it is no longer in the spec")
 	})
 }
 
