@@ -140,7 +140,7 @@ func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited
 // follow runs the line of the installation page that begins so, as it stands there. The others need what the lab has not.
 func follow(t *testing.T, shell *framework.Shell, begin string) {
 	t.Helper()
-	lines := commands(t, "docs/install.md")
+	lines := commands(t, "docs/installation.md")
 	n := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, begin) })
 	if n < 0 {
 		t.Fatalf("the page does not say %q any more", begin)
