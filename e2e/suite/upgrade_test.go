@@ -48,8 +48,7 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	t.Logf("longest write gap during the upgrade: %s", w.Ledger.Gap(begin, time.Now()))
 
 	t.Log("failing over with the old instance managers")
-	must(t, e.KillServer(ctx, named(key, before.CurrentPrimary)))
-	promoted, err := e.AwaitPrimary(ctx, key, before.CurrentPrimary, 2*time.Minute)
+	promoted, err := e.ForceFailover(ctx, key, before.CurrentPrimary, readyWithin)
 	must(t, err)
 	writeMore(t, w)
 	g.Expect(pod(t, e, key, promoted).UID).To(Equal(pods[promoted]), "the promoted instance still has its old manager")
