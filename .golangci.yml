@@ -44,7 +44,8 @@ linters:
           - "**/api/{v1alpha1,schedule}/*.go"
           - "**/instance/internal/{archive,binlog}/*.go"
           - "**/instance/{gtid,flavor,mycnf,protocol,role,lease,pace}/*.go"
-          - "**/controllers/topology/{core,facts}/*.go"
+          - "**/controllers/topology/{core,facts,snapshot,explain}/*.go"
+          - "**/controllers/topology/internal/*/*.go"
           - "**/controllers/objects/*.go"
           - "**/webhooks/validate/*.go"
           - "**/plugin/view/*.go"
@@ -150,7 +151,7 @@ linters:
       linters: [revive]
       text: (dot-imports|exported|argument-limit|unused-parameter)
     # Only pure packages have no clock.
-    - path-except: (api/(v1alpha1|schedule)|instance/(gtid|flavor|mycnf|protocol|role|lease|internal/(archive|binlog))|controllers/(topology/(core|facts)|objects)|webhooks/validate|plugin/view)/
+    - path-except: (api/(v1alpha1|schedule)|instance/(gtid|flavor|mycnf|protocol|role|lease|internal/(archive|binlog))|controllers/(topology/(core|facts|snapshot|explain|internal)|objects)|webhooks/validate|plugin/view)/
       linters: [forbidigo]
       text: time is an input
     - path: (cmd|framework)/ # what the end-to-end tests use finds programs as a shell does

@@ -19,6 +19,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 )
@@ -74,7 +75,7 @@ type failer interface {
 // carryOut makes everything that the reconcilers would.
 func carryOut(t failer, c *api.Cluster) {
 	t.Helper()
-	core.Decide(core.Snapshot{Cluster: c.DeepCopy(), Now: time.Now()})
+	core.Decide(snapshot.Snapshot{Cluster: c.DeepCopy(), Now: time.Now()})
 	c.Default()
 	c.Status.InstanceNames = nil
 	for n := range min(c.Spec.Instances, 3) {

@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/mycnf"
 )
 
@@ -59,7 +60,7 @@ func healed(c *api.Cluster) bool {
 		}
 	}
 	f := facts.Of(c, nil, claims)
-	f.Now, f.Lease, f.Fresh, f.Secrets = time.Now(), core.Lease{Known: true}, true, map[string]bool{}
+	f.Now, f.Lease, f.Fresh, f.Secrets = time.Now(), snapshot.Lease{Known: true}, true, map[string]bool{}
 	for _, name := range f.SecretNames() {
 		f.Secrets[name] = true
 	}

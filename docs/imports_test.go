@@ -30,6 +30,10 @@ type goPackage struct {
 var pure = []string{
 	"api/v1alpha1", "instance/gtid", "instance/flavor", "instance/mycnf", "instance/protocol", "instance/role", "instance/lease", "instance/pace",
 	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
+	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
+	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
+	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
+	"controllers/topology/internal/decide",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

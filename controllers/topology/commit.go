@@ -63,7 +63,7 @@ func (r *Reconciler) log(ctx context.Context, read *api.Cluster, d core.Decision
 	for _, line := range d.Logs {
 		log.Info(line.Message, line.Fields...)
 	}
-	log.Info(api.LogDecided, "rule", d.Rule, "actions", actions, "phase", d.Status.Phase, "reason", d.Status.PhaseReason)
+	log.Info(api.LogDecided, "rule", d.Rule, "code", d.Code, "actions", actions, "phase", d.Status.Phase, "reason", d.Status.PhaseReason)
 }
 
 func onlyRecords(before, after *api.ClusterStatus) bool {

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // leases remembers when this process saw each primary Lease change, by its own monotonic clock. A record
@@ -62,4 +62,4 @@ func (l *leases) gone(cluster types.NamespacedName) {
 	delete(l.seen, cluster)
 }
 
-func (l leaseRecord) snapshot(now time.Time) core.Lease { return l.Snapshot(now.Sub(l.changedAt)) }
+func (l leaseRecord) snapshot(now time.Time) snapshot.Lease { return l.Snapshot(now.Sub(l.changedAt)) }

@@ -16,8 +16,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/observer"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -57,24 +57,24 @@ func (r *Reconciler) lease(ctx context.Context, from client.Reader, c *api.Clust
 }
 
 // observe reads everything that a rule may look at. asked is nil unless the instances were asked anew.
-func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answers) (core.Snapshot, error) {
+func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answers) (snapshot.Snapshot, error) {
 	lease, known, err := r.lease(ctx, r.Client, read)
 	if err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	f, err := r.objects(ctx, read)
 	if err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	listens, err := r.follow(ctx, f.Cluster, f.Pods())
 	if err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	f.Now, f.NewAttempt, f.Deaf = r.Now(), r.NewAttempt(), !listens
 	if known {
 		f.Lease = lease.snapshot(f.Now)
 	}
-	f.Fresh = asked != nil && known && lease.same(asked.lease) && f.Now.Sub(asked.at) < core.AnswersHold
+	f.Fresh = asked != nil && known && lease.same(asked.lease) && f.Now.Sub(asked.at) < snapshot.AnswersHold
 	key := client.ObjectKeyFromObject(read)
 	for _, name := range f.Names() {
 		text, reason := r.refusals.shown(key, name)

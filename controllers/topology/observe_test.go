@@ -19,6 +19,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -101,7 +102,7 @@ func TestLeaseAgesFromWhenItsChangeWasSeen(t *testing.T) {
 	lease.ResourceVersion = "1"
 	b := newBench(t, aCluster(), lease)
 	b.clock = start.Add(24 * time.Hour)
-	look := func() core.Lease { b.must(); return b.last().Lease }
+	look := func() snapshot.Lease { b.must(); return b.last().Lease }
 	if got := look(); !got.Known || got.Holder != "c1-1/x" || got.Unchanged != 0 {
 		t.Errorf("first look: %+v", got)
 	}

@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/status"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -50,7 +51,7 @@ type Reconciler struct {
 	Events    events.EventRecorder
 	Objects   objects.Options
 	// Decide is core.Decide.
-	Decide func(core.Snapshot) core.Decision
+	Decide func(snapshot.Snapshot) core.Decision
 	// Now is a clock with a monotonic reading, NewAttempt makes an id that was never used before.
 	Now        func() time.Time
 	NewAttempt func() string

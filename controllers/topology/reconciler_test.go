@@ -26,6 +26,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -73,8 +74,8 @@ type bench struct {
 	events    *events.FakeRecorder
 	clock     time.Time
 	// seen are the snapshots that were decided on; say is what is decided.
-	seen []core.Snapshot
-	say  func(core.Snapshot) core.Decision
+	seen []snapshot.Snapshot
+	say  func(snapshot.Snapshot) core.Decision
 }
 
 func aCluster() *api.Cluster {
@@ -109,10 +110,10 @@ func newBench(t *testing.T, existing ...client.Object) *bench {
 		existing = append(existing, aSecret(name))
 	}
 	b := &bench{Server: fakeapi.New(t, existing...), t: t, instances: &instances{}, events: events.NewFakeRecorder(50), clock: start}
-	b.say = func(s core.Snapshot) core.Decision { return core.Decision{Status: s.Cluster.Status} }
+	b.say = func(s snapshot.Snapshot) core.Decision { return core.Decision{Status: s.Cluster.Status} }
 	b.r = &Reconciler{
 		Client: b.Server, Live: b.Live, Secrets: b.Live, Instances: b.instances, Events: b.events,
-		Decide:     func(s core.Snapshot) core.Decision { b.seen = append(b.seen, s); return b.say(s) },
+		Decide:     func(s snapshot.Snapshot) core.Decision { b.seen = append(b.seen, s); return b.say(s) },
 		Now:        func() time.Time { return b.clock },
 		NewAttempt: func() string { return "attempt" },
 	}
@@ -121,7 +122,7 @@ func newBench(t *testing.T, existing ...client.Object) *bench {
 
 // does scripts a decision: the status as it is with a new phase reason (none: unchanged), then actions.
 func (b *bench) does(reason string, actions ...core.Action) {
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decision{Rule: "scripted", Actions: actions, Recheck: 7 * time.Second, Events: []core.Event{{Reason: "Told", Message: "it"}}}
 		s.Cluster.Status.DeepCopyInto(&d.Status)
 		if reason != "" {
@@ -145,7 +146,7 @@ func (b *bench) must() ctrl.Result {
 	return result
 }
 
-func (b *bench) last() core.Snapshot { return b.seen[len(b.seen)-1] }
+func (b *bench) last() snapshot.Snapshot { return b.seen[len(b.seen)-1] }
 
 func (b *bench) told() (all []string) {
 	for {
@@ -207,7 +208,7 @@ func TestConflictMeansThatNothingIsDone(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.does("new", core.Action{Kind: core.CreatePod, Instance: "c1-1"})
 	decide := b.say
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		b.touchCluster()
 		return decide(s)
 	}
@@ -239,7 +240,7 @@ func TestNothingIsDoneByAnOldCopyOfTheCluster(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("", core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
 	decide := b.say
-	b.say = func(s core.Snapshot) core.Decision { b.touchCluster(); return decide(s) }
+	b.say = func(s snapshot.Snapshot) core.Decision { b.touchCluster(); return decide(s) }
 	if result := b.must(); result.RequeueAfter != core.Soon {
 		t.Errorf("result %+v", result)
 	}
@@ -333,7 +334,7 @@ func TestNoPrimarysLabelIsGivenAfterALabelThatCouldNotBeTaken(t *testing.T) {
 			b.does("", take, give, create)
 			if first {
 				decide := b.say
-				b.say = func(s core.Snapshot) core.Decision {
+				b.say = func(s snapshot.Snapshot) core.Decision {
 					d := decide(s)
 					d.First, d.Actions = []core.Action{take}, []core.Action{give, create}
 					return d
@@ -435,7 +436,7 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("new")
 	decide := b.say
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := decide(s)
 		d.First = []core.Action{{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
 		return d
@@ -443,7 +444,7 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 	b.must()
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
 	// What keeps it from being given does not keep the status from being told.
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := decide(s)
 		d.Status.PhaseReason = "newer"
 		d.First = []core.Action{{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
@@ -461,11 +462,11 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 	b.Fail("c1-1", nil)
 	// Not by an old copy of the Cluster, though.
 	scripted := b.say
-	b.say = func(s core.Snapshot) core.Decision { b.touchCluster(); return scripted(s) }
+	b.say = func(s snapshot.Snapshot) core.Decision { b.touchCluster(); return scripted(s) }
 	b.must()
 	b.wrote()
 	// What another reconciler tells meanwhile takes nothing from it. The status has to be decided on again.
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		live := &api.Cluster{}
 		if err := b.Live.Get(b.t.Context(), shop, live); err != nil {
 			b.t.Fatal(err)
@@ -569,7 +570,9 @@ func TestFreshFactsAreAskedForOnce(t *testing.T) {
 	b := newBench(t, c, aPod("c1-1"), aPod("c1-2"), aLease("c1-1/x"))
 	b.instances.reports = map[string]*protocol.Report{"c1-1": said("c1-1"), "c1-2": said("c1-2")}
 	b.instances.answers = map[string]*protocol.Report{"c1-2": said("c1-2")}
-	b.say = func(s core.Snapshot) core.Decision { return core.Decision{Refresh: !s.Fresh, Status: s.Cluster.Status} }
+	b.say = func(s snapshot.Snapshot) core.Decision {
+		return core.Decision{Refresh: !s.Fresh, Status: s.Cluster.Status}
+	}
 	b.must()
 	if b.instances.refreshed != 1 || len(b.seen) != 2 || b.seen[0].Fresh || !b.seen[1].Fresh {
 		t.Fatalf("refreshed %d times, decided %d times", b.instances.refreshed, len(b.seen))
@@ -577,7 +580,7 @@ func TestFreshFactsAreAskedForOnce(t *testing.T) {
 	if s := b.last(); s.Instances[0].Report == nil || s.Instances[0].Report.MySQL != nil || s.Instances[1].Report.MySQL == nil {
 		t.Errorf("of who did not answer the server's facts must go, and only those: %+v", s.Instances)
 	}
-	b.instances.onRefresh = func() { b.clock = b.clock.Add(core.AnswersHold) }
+	b.instances.onRefresh = func() { b.clock = b.clock.Add(snapshot.AnswersHold) }
 	if result := b.must(); result.RequeueAfter != core.Soon || b.last().Fresh {
 		t.Errorf("the operator stood still: result %+v, fresh %t", result, b.last().Fresh)
 	}

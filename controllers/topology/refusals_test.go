@@ -16,6 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 func forbidden(why string) error {
@@ -113,7 +114,7 @@ func TestWhatIsRefusedIsTriedAgainInGrowingIntervalsThatDelayNothingElse(t *test
 	if wait != scope.LongestRetry || tries > 15 {
 		t.Errorf("%d tries in a minute, the last two %s apart", tries, wait)
 	}
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		d.Recheck = time.Second
 		return d

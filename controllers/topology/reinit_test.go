@@ -15,6 +15,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -153,7 +154,7 @@ func TestNoClaimIsDeletedThatTheStatusDoesNotName(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := replicated(t)
 			tc.action.Kind = core.DeleteVolume
-			b.say = func(s core.Snapshot) core.Decision {
+			b.say = func(s snapshot.Snapshot) core.Decision {
 				d := core.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []core.Action{tc.action}}
 				if d.Status.Reinit = tc.remembered; tc.first {
 					d.First, d.Actions = d.Actions, nil
@@ -193,7 +194,7 @@ func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
 			claim.Status.Phase = corev1.ClaimPending
 			tc.change(claim)
 			b := newBench(t, aCluster(), claim)
-			b.say = func(s core.Snapshot) core.Decision {
+			b.say = func(s snapshot.Snapshot) core.Decision {
 				d := core.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []core.Action{{Kind: core.DeleteUnbound, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}}}
 				if tc.first {
 					d.First, d.Actions = d.Actions, nil
@@ -278,7 +279,7 @@ func TestARightThatIsMissingIsSaidToBeSo(t *testing.T) {
 	b.Taken()
 	b.does("", core.Action{Kind: core.DeleteVolume, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"})
 	decide := b.say
-	b.say = func(s core.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := decide(s)
 		d.Status.Reinit = []api.ReinitStatus{{Instance: "c1-1", Claims: []api.DiscardedClaim{{Name: "c1-1", UID: "claim-1"}}}}
 		return d

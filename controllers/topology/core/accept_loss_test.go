@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
 )
 
 // torn is a Cluster whose primary is dead and whose replicas each hold what the other does not.
@@ -62,7 +63,7 @@ func TestAnAcceptedLossIsRefusedWithTheReasonAndTheAnnotationRemoved(t *testing.
 		{"it does not reach the API server", func() *world {
 			w := torn().accepting("c1-2", "3:1")
 			w.transition(api.TransitionFailover, "c1-3")
-			w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-noticeWithin))
+			w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-election.NoticeTimeout))
 			w.i(2).Report.Role.Attempt = new("an earlier one")
 			return w
 		}(), "c1-2 does not reach the API server"},

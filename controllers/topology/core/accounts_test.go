@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -46,7 +47,7 @@ func TestDamagedAccountsAreReportedOnceWithARemedy(t *testing.T) {
 func TestAManagerThatRepairsItsAccountsNeedsNoAdviceAboutTheSecret(t *testing.T) {
 	i := sound().i(2)
 	i.Report.Server, i.Report.Accounts = protocol.Server{State: protocol.ServerStarting, LoginRefused: true}, &protocol.Accounts{}
-	if message, _ := trouble(i); !strings.HasSuffix(message, "is repairing the internal accounts from the Secrets") {
+	if message, _ := health.Problem(i); !strings.HasSuffix(message, "is repairing the internal accounts from the Secrets") {
 		t.Error(message)
 	}
 }

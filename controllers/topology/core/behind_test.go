@@ -7,6 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // late makes a replica be behind in applying what it has received.
@@ -45,7 +48,7 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 			if m.now {
 				return
 			}
-			if d.Recheck > lookAgain {
+			if d.Recheck > plan.PollInterval {
 				t.Errorf("looks again after %s", d.Recheck)
 			}
 			// The other one has more, and still lacks minutes.
@@ -106,7 +109,7 @@ func TestAKilledServerIsWaitedForWhereNobodyCouldOpenBefore(t *testing.T) {
 		t.Errorf("one is waited for that ended long before: %s", d.Status.PhaseReason)
 	}
 	w.then(d)
-	w.Now = w.Now.Add(witnessBound)
+	w.Now = w.Now.Add(snapshot.ReturnTimeout)
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
 		t.Errorf("45 s later: %+v", tr)
 	}
@@ -116,7 +119,7 @@ func TestAKilledServerIsWaitedForWhereNobodyCouldOpenBefore(t *testing.T) {
 		"one long transaction is being applied":     func(w *world) { w.lag(2, 0).lag(3, 0) },
 		"nobody knows how far behind they are":      func(w *world) { w.i(2).Report.MySQL.Replication.SecondsBehind = nil },
 		"the server does not start":                 func(w *world) { w.i(1).Report.Server.FailedStarts = 1 },
-		"the server ends again and again":           func(w *world) { w.i(1).Report.Server.EndsInARow = crashLoop },
+		"the server ends again and again":           func(w *world) { w.i(1).Report.Server.EndsInARow = health.CrashLoop },
 		"the primary's Pod is being stopped":        func(w *world) { w.i(1).Pod.Terminating = true },
 		"the primary's Pod is gone":                 func(w *world) { w.lose(1) },
 		"the primary is fenced":                     func(w *world) { w.fence(1) },

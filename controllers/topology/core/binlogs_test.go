@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -133,7 +135,7 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 		}
 	}
 	tried()
-	if why := begin(&w.Snapshot).unfit("c1-2"); !strings.Contains(why, "error 1062") {
+	if why := election.SwitchoverBlocker(plan.New(&w.Snapshot).View, "c1-2"); !strings.Contains(why, "error 1062") {
 		t.Errorf("it may become the primary: %q", why)
 	}
 	report := w.i(2).Report

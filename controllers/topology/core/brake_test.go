@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -74,7 +76,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 			if tc.left == 0 {
 				return
 			}
-			if want := min(tc.left, recordEvery); d.Recheck != want {
+			if want := min(tc.left, record.Interval); d.Recheck != want {
 				t.Errorf("looks again after %s, want %s", d.Recheck, want)
 			}
 			if c := condition(d, api.ConditionFailoverBlocked); d.Status.Phase != api.PhaseBlocked || c.Reason != api.ReasonFailoverBraked || c.Status != "True" {
@@ -135,7 +137,7 @@ func TestTheBrakeHoldsNothingElseBack(t *testing.T) {
 		w := braked(deadPrimary())
 		w.Cluster.Spec.FailoverDelay, w.Cluster.Status.TargetPrimary = 300, "c1-3"
 		tr := Decide(w.Snapshot).Status.PrimaryTransition
-		if tr == nil || tr.To != "c1-3" || tr.Cause != api.CauseAsked || counts(tr) {
+		if tr == nil || tr.To != "c1-3" || tr.Cause != api.CauseAsked || primary.StartsCooldown(tr) {
 			t.Errorf("transition %+v", tr)
 		}
 		w.Cluster.Status.TargetPrimary = "c1-9"

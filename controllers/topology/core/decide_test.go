@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -144,7 +146,7 @@ func TestDecidingTwiceIsDecidingOnce(t *testing.T) {
 
 func TestEverySituationIsLookedAtAgain(t *testing.T) {
 	for _, s := range situations {
-		if d := Decide(s.world().Snapshot); d.Recheck <= 0 || d.Recheck > recordEvery {
+		if d := Decide(s.world().Snapshot); d.Recheck <= 0 || d.Recheck > record.Interval {
 			t.Errorf("%s: looked at again after %s", s.name, d.Recheck)
 		}
 	}
@@ -161,7 +163,7 @@ func TestSteadyStateChangesNothing(t *testing.T) {
 	if d := Decide(w.Snapshot); !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) {
 		t.Errorf("a write changes the status:\n%s", cmp.Diff(w.Cluster.Status, d.Status))
 	}
-	w.Now = now.Add(recordEvery)
+	w.Now = now.Add(record.Interval)
 	if d := Decide(w.Snapshot); d.Status.GTIDExecutedByInstance["c1-1"] != set("1:1-2000").String() {
 		t.Errorf("the record is not renewed: %v", d.Status.GTIDExecutedByInstance)
 	}
@@ -282,7 +284,7 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		{"a primary that has failed", failed, 30 * time.Second, "c1-2 is promoted"},
 		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, "it has not been writable for 45 s"},
 		{"a switchover", switching, time.Minute, "it did not finish within maxSwitchoverDelay (60 s)"},
-		{"a failover", promoting, noticeWithin, "it does not reach the API server"},
+		{"a failover", promoting, election.NoticeTimeout, "it does not reach the API server"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := tc.world()

@@ -27,6 +27,6 @@
 //  8. No memory in memory. All that safety needs is in the snapshot, so that the
 //     operator may be killed at any point.
 //
-// The package imports the API, flavor, gtid and protocol. It knows no clock, no client
-// and no logger.
+// This package is the entry point. The steps are in the packages under topology/internal, and internal/decide runs
+// them in order. None of them uses a clock, a client or a logger.
 package core

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 func TestTheRoleLeavesACordonedNode(t *testing.T) {
@@ -55,7 +56,7 @@ func TestAMoveFromACordonedNodeThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.
 		t.Errorf("transition %+v, phase %s", d.Status.PrimaryTransition, d.Status.Phase)
 	}
 	says(t, d, "because the last try was ended: it cannot")
-	w.Now = now.Add(firstFailbackPause)
+	w.Now = now.Add(primary.FirstFailbackPause)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
 		t.Error("never again")
 	}

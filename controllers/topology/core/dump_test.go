@@ -1,8 +1,6 @@
 package core
 
 import (
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,53 +73,6 @@ func TestNoSecretAndNoDataOfUsersIsWrittenDown(t *testing.T) {
 	}
 	if w.i(2).Report.MySQL.Replication.SQLError != r.SQLError || c.Spec.Env == nil {
 		t.Error("the snapshot itself was changed")
-	}
-}
-
-// A field of the specification that a rule reads is written down; one that is not read is not, since it may hold
-// anything. This list is the choice for each of them.
-func TestEachFieldOfTheSpecificationIsWrittenDownOrLeftOutOnPurpose(t *testing.T) {
-	leftOut := []string{
-		"Description", "InheritedMetadata", "ImagePullPolicy", "ImagePullSecrets", "Storage", "BinlogStorage", "Bootstrap", "RootPasswordSecret",
-		"EnableSuperuserAccess", "Certificates", "Resources", "Affinity", "TopologySpreadConstraints", "PriorityClassName", "SchedulerName", "Env",
-		"EnvFrom", "PodSecurityContext", "SecurityContext", "ServiceAccountTemplate", "MaxStartDelay", "MaxStopDelay", "LogLevel", "Managed",
-		"Backup", "ExternalClusters",
-	}
-	full := &api.Cluster{}
-	fill(reflect.ValueOf(&full.Spec).Elem(), 6)
-	kept := reflect.ValueOf(whatRulesRead(full).Spec)
-	for n := range kept.NumField() {
-		name := kept.Type().Field(n).Name
-		if out := slices.Contains(leftOut, name); out != kept.Field(n).IsZero() {
-			t.Errorf("spec field %s: left out %t", name, kept.Field(n).IsZero())
-		}
-	}
-}
-
-// fill gives every field some value.
-func fill(v reflect.Value, depth int) {
-	if depth == 0 || !v.CanSet() {
-		return
-	}
-	switch v.Kind() {
-	case reflect.Pointer:
-		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), depth-1)
-	case reflect.Struct:
-		for _, field := range v.Fields() {
-			fill(field, depth-1)
-		}
-	case reflect.Slice:
-		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-	case reflect.Map:
-		v.Set(reflect.MakeMap(v.Type()))
-		v.SetMapIndex(reflect.Zero(v.Type().Key()), reflect.Zero(v.Type().Elem()))
-	case reflect.String:
-		v.SetString("x")
-	case reflect.Bool:
-		v.SetBool(true)
-	case reflect.Int32, reflect.Int64:
-		v.SetInt(1)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -29,7 +31,7 @@ func TestElection(t *testing.T) {
 		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", ""},
 		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", "not asked, because they do not answer: c1-3"},
 		{"an acknowledged commit may be with who does not answer", func(w *world) {
-			w.away(3, witnessBound)
+			w.away(3, snapshot.ReturnTimeout)
 			w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 		}, "c1-2", "an acknowledged commit may exist only there"},
 		{"errant transactions", func(w *world) { w.held(2, "1:1-100, 2:1-3", "") }, "c1-3", "holds everything"},
@@ -119,7 +121,7 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 			// It could not finish. What was given up stays so.
 			w.then(d).i(2).Report.Role.PromotionRefused = "its Pod was being stopped"
 			w.i(2).Report.Role.PromotionRefusedAttempt = d.Status.PrimaryTransition.Attempt
-			w.Now = w.Now.Add(electAgain)
+			w.Now = w.Now.Add(primary.ReelectionDelay)
 			if d = Decide(w.Snapshot); d.Status.LastElection.Winner != "c1-2" {
 				t.Errorf("elected again: %+v", d.Status.LastElection)
 			}
@@ -264,9 +266,9 @@ func TestWhoeverRefusesTheRoleComesLast(t *testing.T) {
 	var elected []string
 	for range 5 {
 		tr := w.Cluster.Status.PrimaryTransition
-		i := w.instance(tr.To)
+		i := w.Instance(tr.To)
 		i.Report.Role.PromotionRefused, i.Report.Role.PromotionRefusedAttempt = "its watchdog process does not run", tr.Attempt
-		w.Now, w.NewAttempt = w.Now.Add(electAgain), w.NewAttempt+"+"
+		w.Now, w.NewAttempt = w.Now.Add(primary.ReelectionDelay), w.NewAttempt+"+"
 		w.then(Decide(w.Snapshot))
 		elected = append(elected, w.Cluster.Status.PrimaryTransition.To)
 	}

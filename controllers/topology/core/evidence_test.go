@@ -9,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -23,68 +26,68 @@ func TestEvidence(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
-		want   state
+		want   health.State
 	}{
-		{"writable in this generation", func(*world) {}, healthy},
-		{"writable although its manager is about to end", func(w *world) { w.i(1).Report.Stopping = true }, healthy},
-		{"writable although its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, healthy},
-		{"writable although its Pod is not Ready", func(w *world) { w.i(1).Pod.Ready = false }, healthy},
-		{"writable in an earlier generation", func(w *world) { w.i(1).Report.Role.Generation = 2 }, opening},
-		{"read-only", readOnly, opening},
-		{"read-only for a long time", func(w *world) { readOnly(w); since(w, time.Minute) }, failing},
-		{"read-only, and the clock was set back", func(w *world) { readOnly(w); since(w, -time.Hour) }, opening},
-		{"read-only, its Pod is being stopped", func(w *world) { readOnly(w); w.i(1).Pod.Terminating = true }, failing},
-		{"it refuses to resume", func(w *world) { readOnly(w); w.i(1).Report.Role.ResumeRefused = "it lost a transaction" }, failing},
-		{"its server hangs", func(w *world) { w.i(1).Report.MySQL = nil }, opening},
+		{"writable in this generation", func(*world) {}, health.Healthy},
+		{"writable although its manager is about to end", func(w *world) { w.i(1).Report.Stopping = true }, health.Healthy},
+		{"writable although its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, health.Healthy},
+		{"writable although its Pod is not Ready", func(w *world) { w.i(1).Pod.Ready = false }, health.Healthy},
+		{"writable in an earlier generation", func(w *world) { w.i(1).Report.Role.Generation = 2 }, health.Opening},
+		{"read-only", readOnly, health.Opening},
+		{"read-only for a long time", func(w *world) { readOnly(w); since(w, time.Minute) }, health.Failed},
+		{"read-only, and the clock was set back", func(w *world) { readOnly(w); since(w, -time.Hour) }, health.Opening},
+		{"read-only, its Pod is being stopped", func(w *world) { readOnly(w); w.i(1).Pod.Terminating = true }, health.Failed},
+		{"it refuses to resume", func(w *world) { readOnly(w); w.i(1).Report.Role.ResumeRefused = "it lost a transaction" }, health.Failed},
+		{"its server hangs", func(w *world) { w.i(1).Report.MySQL = nil }, health.Opening},
 		{"its server is down, and replicas heard it a moment ago", func(w *world) {
 			w.i(1).Report.MySQL, w.i(1).Report.Server.State = nil, protocol.ServerDown
-		}, failing},
-		{"its server is starting", func(w *world) { w.i(1).Report.MySQL, w.i(1).Report.Server.State = nil, protocol.ServerStarting }, failing},
+		}, health.Failed},
+		{"its server is starting", func(w *world) { w.i(1).Report.MySQL, w.i(1).Report.Server.State = nil, protocol.ServerStarting }, health.Failed},
 		{"its data is gone", func(w *world) {
 			w.i(1).Report.Provision = &protocol.Provision{Step: "waiting"}
 			w.i(1).Report.MySQL = nil
-		}, failing},
+		}, health.Failed},
 		{"its volume is still locked by its predecessor", func(w *world) {
 			w.i(1).Report.Provision = &protocol.Provision{Step: protocol.StepLocking}
 			w.i(1).Report.MySQL = nil
-		}, failing},
-		{"its Pod is gone", func(w *world) { w.lose(1) }, failing},
-		{"its Pod has failed", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ended = "Failed (Evicted)" }, failing},
-		{"its Pod was made anew and waits for a node", func(w *world) { w.lose(1); w.i(1).Pod = &Pod{UID: "new"} }, failing},
-		{"fenced, and its server still runs", func(w *world) { w.fence(1) }, ending},
-		{"fenced, and its server has stopped", func(w *world) { w.fence(1).halt(1) }, failing},
-		{"writable on a full volume", func(w *world) { w.room(0, 1) }, stuck},
-		{"it was not asked yet", func(w *world) { w.silence(1); w.i(1).Asked = false }, unreachable},
-		{"silent, Pod Ready, lease renewed", func(w *world) { w.silence(1) }, unreachable},
-		{"silent, Pod Ready, lease expired", func(w *world) { w.silence(1); w.Lease.Unchanged = api.PrimaryLeaseTTL }, failing},
-		{"silent, Pod Ready, lease expired, heard by a replica", func(w *world) { w.i(1).Report = nil; w.Lease.Unchanged = api.PrimaryLeaseTTL }, unreachable},
-		{"silent, Pod Ready, no lease", func(w *world) { w.silence(1); w.Lease = Lease{} }, unreachable},
-		{"silent, Pod not Ready", func(w *world) { w.silence(1); w.i(1).Pod.Ready = false }, failing},
-		{"silent, Pod not Ready, heard by a replica", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ready = false }, unreachable},
+		}, health.Failed},
+		{"its Pod is gone", func(w *world) { w.lose(1) }, health.Failed},
+		{"its Pod has failed", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ended = "Failed (Evicted)" }, health.Failed},
+		{"its Pod was made anew and waits for a node", func(w *world) { w.lose(1); w.i(1).Pod = &Pod{UID: "new"} }, health.Failed},
+		{"fenced, and its server still runs", func(w *world) { w.fence(1) }, health.Fencing},
+		{"fenced, and its server has stopped", func(w *world) { w.fence(1).halt(1) }, health.Failed},
+		{"writable on a full volume", func(w *world) { w.room(0, 1) }, health.StorageFailed},
+		{"it was not asked yet", func(w *world) { w.silence(1); w.i(1).Asked = false }, health.Unreachable},
+		{"silent, Pod Ready, lease renewed", func(w *world) { w.silence(1) }, health.Unreachable},
+		{"silent, Pod Ready, lease expired", func(w *world) { w.silence(1); w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Failed},
+		{"silent, Pod Ready, lease expired, heard by a replica", func(w *world) { w.i(1).Report = nil; w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Unreachable},
+		{"silent, Pod Ready, no lease", func(w *world) { w.silence(1); w.Lease = Lease{} }, health.Unreachable},
+		{"silent, Pod not Ready", func(w *world) { w.silence(1); w.i(1).Pod.Ready = false }, health.Failed},
+		{"silent, Pod not Ready, heard by a replica", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ready = false }, health.Unreachable},
 		{"silent, Pod not Ready, a replica's receiver runs and hears nothing", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			for _, n := range []int{2, 3} {
 				w.i(n).Report.MySQL.Replication.HeartbeatAgeMillis = 6_500
 			}
-		}, failing},
+		}, health.Failed},
 		{"silent, Pod not Ready, and replicas have lost their connections a moment ago", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			for _, n := range []int{2, 3} {
 				w.i(n).Report.MySQL.Replication.Connected, w.i(n).Report.MySQL.Replication.HeartbeatAgeMillis = false, 3000
 			}
-		}, failing},
+		}, health.Failed},
 		{"silent, Pod not Ready, and what a replica heard is old", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			w.i(2).Age, w.i(3).Age = 6*time.Second, 6*time.Second
-		}, failing},
+		}, health.Failed},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound()
 			tc.change(w)
-			p := &pass{s: &w.Snapshot, c: w.Cluster, st: &w.Cluster.Status}
-			s, v := p.sign(p.primary())
-			if v.state != tc.want {
-				t.Errorf("it %s (%s), want %s", v.state, v.why, tc.want)
+			p := plan.New(&w.Snapshot)
+			s, v := health.Primary(p.View, p.Primary())
+			if v.State != tc.want {
+				t.Errorf("it %s (%s), want %s", v.State, v.Why, tc.want)
 			}
 			seen[s.By+s.Seen] = true
 		})
@@ -180,12 +183,12 @@ func TestAnOpeningThatLastsSaysWhy(t *testing.T) {
 	since(w, time.Minute)
 	w.claimed()
 	d := Decide(w.Snapshot)
-	if d.Recheck > openingQuietly {
+	if d.Recheck > primary.OpeningQuietPeriod {
 		t.Errorf("looks again after %s", d.Recheck)
 	}
 	w.then(d)
 	w.i(2).Report.Role.Doing = "taking the lease"
-	w.Now = w.Now.Add(openingQuietly)
+	w.Now = w.Now.Add(primary.OpeningQuietPeriod)
 	says(t, Decide(w.Snapshot), "c1-2 is about to be writable: taking the lease")
 }
 
@@ -195,7 +198,7 @@ func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
 	r := w.i(1).Report
 	r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = true, true
 	r.Lease, r.Role.Doing = protocol.Lease{Fenced: true}, "taking the primary lease"
-	since(w, openingQuietly)
+	since(w, primary.OpeningQuietPeriod)
 	says(t, Decide(w.Snapshot), "c1-1 is about to be writable: "+why)
 	since(w, api.PrimaryLeaseTTL)
 	w.free().Fresh = true

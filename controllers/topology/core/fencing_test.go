@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -105,7 +107,7 @@ func TestAFencedPrimaryIsReplacedOnceItsServerHasStoppedAndKeepsItsPod(t *testin
 	if tr == nil || tr.Kind != api.TransitionFailover || tr.Cause != api.CauseFenced || tr.To != "c1-2" {
 		t.Fatalf("transition %+v", tr)
 	}
-	if counts(tr) {
+	if primary.StartsCooldown(tr) {
 		t.Error("the brake counts what a person asked for")
 	}
 }
@@ -227,7 +229,7 @@ func TestAFencedReplicaIsAWitnessThatIsMissing(t *testing.T) {
 // beginning was written by.
 func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 	begun := func() *world {
-		w := sound().acknowledged(1, api.DurabilityPreferred).held(2, "1:1-80", "").halt(1).away(3, witnessBound)
+		w := sound().acknowledged(1, api.DurabilityPreferred).held(2, "1:1-80", "").halt(1).away(3, snapshot.ReturnTimeout)
 		w.i(1).Report.Server.State = protocol.ServerStarting
 		failed := metav1.NewMicroTime(w.Now.Add(-time.Hour))
 		w.Cluster.Status.PrimaryFailingSince, w.Fresh, w.Lease.Holder = &failed, true, ""
@@ -254,7 +256,7 @@ func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 		later := metav1.NewMicroTime(w.Now.Add(5 * time.Hour))
 		w.Cluster.Status.LastElection.WaitingSince = &later
 		w.then(Decide(w.Snapshot))
-		w.Now = w.Now.Add(witnessBound)
+		w.Now = w.Now.Add(snapshot.ReturnTimeout)
 		if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
 			t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
 		}
@@ -268,11 +270,11 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing
 	w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync, w.Fresh = nil, nil, true
 	d := Decide(w.Snapshot)
 	says(t, d, "lacks 20 transactions that c1-1 had, and commits did not wait until a replica held them: the Pod of c1-1 is made again, and waited for up to 45 s")
-	if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > witnessBound {
+	if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
 	w.then(d)
-	w.Now = w.Now.Add(witnessBound)
+	w.Now = w.Now.Add(snapshot.ReturnTimeout)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
 		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
 	}
@@ -349,7 +351,7 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		w.i(1).Report.Server.State = state
 		d = Decide(w.Snapshot)
 		says(t, d, "c1-1 is being started, and waited for up to 45 s")
-		if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > witnessBound {
+		if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 			t.Fatalf("%s: transition %+v, looked at again after %s", state, d.Status.PrimaryTransition, d.Recheck)
 		}
 		w.then(d)

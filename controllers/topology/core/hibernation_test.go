@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -160,7 +161,7 @@ func TestAWokenPrimaryIsWaitedForUnlessItCannotResume(t *testing.T) {
 		{"its server starts", func(w *world) {
 			w.i(2).Report = &protocol.Report{Instance: "c1-2", Server: protocol.Server{State: protocol.ServerStarting}}
 		}, true},
-		{"for as long as nodes may take", func(w *world) { w.Now = w.Now.Add(wakeBound) }, false},
+		{"for as long as nodes may take", func(w *world) { w.Now = w.Now.Add(lifecycle.WakeTimeout) }, false},
 		{"the date was set back", func(w *world) { w.Now = w.Now.Add(-time.Hour) }, true},
 		{"a person wants another", func(w *world) { w.up(1).Cluster.Status.TargetPrimary = "c1-1" }, false},
 		{"who is not up yet", func(w *world) { w.up(3).Cluster.Status.TargetPrimary = "c1-1" }, true},

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 // remember writes a failover to c1-1 in a generation, so long ago, into the status; annotated into the annotations.
@@ -180,7 +181,7 @@ func TestAFailoverThatEndedWithoutAnOperatorIsRecordedAsOfThen(t *testing.T) {
 func TestAFailoverIsRecordedAlthoughThePrimarysPodIsBeingStopped(t *testing.T) {
 	w := deadPrimary()
 	w.i(1).Pod.Terminating = true
-	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || !counts(tr) {
+	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || !primary.StartsCooldown(tr) {
 		t.Errorf("transition %+v", tr)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -80,7 +81,7 @@ func TestTheLagIsRecordedNowAndThen(t *testing.T) {
 	}
 	w.then(d)
 	w.lag(2, time.Second).lag(3, -1)
-	w.Now = w.Now.Add(recordEvery)
+	w.Now = w.Now.Add(record.Interval)
 	d = Decide(w.Snapshot)
 	if got := d.Status.ReplicationLagByInstance; len(got) != 1 {
 		t.Errorf("of one nothing is known: %v", got)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -120,7 +121,7 @@ func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
 
 func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 	w := sound().prefer("c1-2")
-	pause := firstFailbackPause
+	pause := primary.FirstFailbackPause
 	for attempt := int32(1); attempt <= 3; attempt++ {
 		w.then(Decide(w.Snapshot))
 		tr := w.Cluster.Status.PrimaryTransition
@@ -143,7 +144,7 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 		w.Now = w.Now.Add(pause)
 		pause *= 2
 	}
-	if got := failbackPause(1000); got != longestFailbackPause {
+	if got := primary.FailbackPause(1000); got != primary.LongestFailbackPause {
 		t.Errorf("the longest pause is %s", got)
 	}
 	w.Cluster.Status.PrimaryTransition = nil
@@ -169,7 +170,7 @@ func TestADrainedPrimaryHandsOverToThePreferredOfEquals(t *testing.T) {
 func TestAReturnIsLookedAtWhenItsPauseEnds(t *testing.T) {
 	w := sound().prefer("c1-2")
 	w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Attempts: 1, Reason: "it cannot"}
-	w.Cluster.Status.Failback.EndedAt.Time = now.Add(-firstFailbackPause + 7*time.Second)
+	w.Cluster.Status.Failback.EndedAt.Time = now.Add(-primary.FirstFailbackPause + 7*time.Second)
 	if d := Decide(w.Snapshot); d.Recheck != 7*time.Second {
 		t.Errorf("after %s", d.Recheck)
 	}

@@ -19,7 +19,7 @@ func TestNoVolumeIsDeletedThatNobodyAskedFor(t *testing.T) {
 		for range 25 {
 			disturb(t, w)
 			for _, name := range api.ParseReinit(w.asked()) {
-				if i := w.instance(name); i != nil && name != w.Cluster.Status.CurrentPrimary {
+				if i := w.Instance(name); i != nil && name != w.Cluster.Status.CurrentPrimary {
 					for _, v := range i.Volumes {
 						ordered[v.UID] = true
 					}
@@ -49,7 +49,7 @@ func TestNoVolumeIsDeletedThatNobodyAskedFor(t *testing.T) {
 // disturb is what happens between two passes.
 func disturb(t *rapid.T, w *world) {
 	name := rapid.SampledFrom([]string{"c1-1", "c1-2", "c1-3"}).Draw(t, "instance")
-	i := w.instance(name)
+	i := w.Instance(name)
 	switch rapid.SampledFrom([]string{"nothing", "asks", "asks for two", "takes back", "ends", "fails", "promotes", "diverges", "is back"}).Draw(t, "what") {
 	case "asks":
 		w.reinit(name)
@@ -66,7 +66,7 @@ func disturb(t *rapid.T, w *world) {
 	case "promotes":
 		w.Cluster.Status.TargetPrimary = name
 	case "diverges":
-		if i.running() && name != "c1-1" {
+		if i.Running() && name != "c1-1" {
 			w.held(int(i.Ordinal), "1:1-100, 3:1", "")
 		}
 	case "is back":
@@ -88,7 +88,7 @@ func carryOut(t *rapid.T, w *world, d Decision) {
 	for _, a := range all[:rapid.IntRange(0, len(all)).Draw(t, "actions")] {
 		w.then(Decision{Status: w.Cluster.Status, Actions: []Action{a}})
 		if a.Kind == CreateVolumes {
-			i := w.instance(a.Instance)
+			i := w.Instance(a.Instance)
 			i.Volumes = []Volume{{Name: i.Name, UID: fmt.Sprintf("%s-%d", i.Name, rapid.Uint32().Draw(t, "UID")), Ours: true}}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -69,7 +70,7 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 	if c := condition(d, api.ConditionReady); c.Reason != api.ReasonReinitialising {
 		t.Errorf("Ready says %s", c.Reason)
 	}
-	if a := d.Actions[0]; a.Grace != reinitGrace || a.PodUID != "pod-3" {
+	if a := d.Actions[0]; a.Grace != lifecycle.ReinitGrace || a.PodUID != "pod-3" {
 		t.Errorf("%+v", a)
 	}
 	if a := d.Actions[1]; a.VolumeUID != "claim-c1-3" || !d.Status.Discarding("c1-3").Names("c1-3", "claim-c1-3") {
@@ -292,12 +293,12 @@ func TestAnOrderThatIsTakenBackOrThatNobodyGaveIsForgotten(t *testing.T) {
 
 	w = sound().claims().reinit("c1-1")
 	w.then(Decide(w.Snapshot))
-	w.Now = now.Add(refusalKept - time.Second)
+	w.Now = now.Add(lifecycle.RefusalRetention - time.Second)
 	if d = Decide(w.Snapshot); d.Recheck > time.Second {
 		t.Errorf("looked at again after %s", d.Recheck)
 	}
 	followed(t, d, api.ReasonReinitRefused, "it is the primary")
-	w.Now = now.Add(refusalKept)
+	w.Now = now.Add(lifecycle.RefusalRetention)
 	if c := condition(Decide(w.Snapshot), api.ConditionReinitFollowed); c.Type != "" {
 		t.Errorf("told for ever: %+v", c)
 	}

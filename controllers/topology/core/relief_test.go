@@ -7,6 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 // unrouted is a Cluster whose primary lives while its node's Pods are not Ready, and have not been for so long.
@@ -158,16 +161,16 @@ func TestOnlyTheWordOfWhomThePrimaryAsksCounts(t *testing.T) {
 	} {
 		w := byTheirWord(0).vouching(true, false)
 		change(w)
-		if !begin(&w.Snapshot).vouched() {
+		if !primary.PeersConfirmLease(plan.New(&w.Snapshot)) {
 			t.Errorf("%s: taken for a proof that the primary has stopped", name)
 		}
 	}
-	if begin(&byTheirWord(0).vouching(true, false).Snapshot).vouched() {
+	if primary.PeersConfirmLease(plan.New(&byTheirWord(0).vouching(true, false).Snapshot)) {
 		t.Error("c1-3 has not vouched, and the primary needs its word")
 	}
 	held := byTheirWord(0)
 	held.Lease.Unchanged = 0
-	if begin(&held.Snapshot).vouched() {
+	if primary.PeersConfirmLease(plan.New(&held.Snapshot)) {
 		t.Error("a lease that is renewed needs no word")
 	}
 }
@@ -235,11 +238,11 @@ func TestWhoDoesNotReachTheAPIServerGetsNoRole(t *testing.T) {
 		ago     time.Duration
 		to      string
 	}{
-		{"it knows", new("attempt-1"), noticeWithin, "c1-2"},
-		{"it does not know", new(""), noticeWithin, "c1-3"},
-		{"it knows another", new("attempt-0"), noticeWithin, "c1-3"},
-		{"it may still hear of it", new(""), noticeWithin - time.Second, "c1-2"},
-		{"its manager does not tell", nil, noticeWithin, "c1-2"},
+		{"it knows", new("attempt-1"), election.NoticeTimeout, "c1-2"},
+		{"it does not know", new(""), election.NoticeTimeout, "c1-3"},
+		{"it knows another", new("attempt-0"), election.NoticeTimeout, "c1-3"},
+		{"it may still hear of it", new(""), election.NoticeTimeout - time.Second, "c1-2"},
+		{"its manager does not tell", nil, election.NoticeTimeout, "c1-2"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := failingOver()
@@ -265,8 +268,8 @@ func TestATargetThatNobodyHearsIsWaitedForOnlySoLong(t *testing.T) {
 		free time.Duration
 		to   string
 	}{
-		{"it may still take the role", noticeWithin, "c1-2"},
-		{"it has not taken the role", noticeWithin + api.PrimaryLeaseTTL, "c1-3"},
+		{"it may still take the role", election.NoticeTimeout, "c1-2"},
+		{"it has not taken the role", election.NoticeTimeout + api.PrimaryLeaseTTL, "c1-3"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := failingOver()
@@ -284,7 +287,7 @@ func TestATargetThatNobodyHearsIsWaitedForOnlySoLong(t *testing.T) {
 			if d = Decide(w.Snapshot); (d.Status.PrimaryTransition != nil) != (tc.to == "c1-2") {
 				t.Errorf("of a switchover: %+v: %s", d.Status.PrimaryTransition, d.Status.PhaseReason)
 			}
-			if d.Status.PrimaryTransition != nil && (d.Recheck == 0 || d.Recheck > lookAgain) {
+			if d.Status.PrimaryTransition != nil && (d.Recheck == 0 || d.Recheck > plan.PollInterval) {
 				t.Errorf("looks again after %s", d.Recheck)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 // forgotten is a Cluster whose status was wiped and whose instances, all read-only, have their own volumes.
@@ -78,7 +79,7 @@ func TestAPromotionAfterALostStatusThatFailsIsDecidedAnew(t *testing.T) {
 	w := forgotten()
 	w.then(Decide(w.Snapshot))
 	w.i(1).Report.Role.PromotionRefused, w.i(1).Report.Role.PromotionRefusedAttempt = "c1-2 holds more", w.Cluster.Status.PrimaryTransition.Attempt
-	w.Now = w.Now.Add(electAgain)
+	w.Now = w.Now.Add(primary.ReelectionDelay)
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition != nil {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)

@@ -6,19 +6,20 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/decide"
 )
 
 func TestWhyAManagerGivesNoReportIsSaidOnceThatLasts(t *testing.T) {
 	const why = "its manager answers 500 Internal Server Error: the disk is on fire"
 	for name, n := range map[string]int{"the primary": 1, "a replica": 3} {
 		t.Run(name, func(t *testing.T) {
-			w := sound().away(n, silenceShown-time.Second)
+			w := sound().away(n, decide.UnreachableDelay-time.Second)
 			w.i(n).Silence = why
 			d := Decide(w.Snapshot)
 			if strings.Contains(d.Status.PhaseReason, why) || d.Recheck == 0 || d.Recheck > time.Second {
 				t.Errorf("at first: %q, looked at again after %s", d.Status.PhaseReason, d.Recheck)
 			}
-			d = Decide(w.then(d).away(n, silenceShown).Snapshot)
+			d = Decide(w.then(d).away(n, decide.UnreachableDelay).Snapshot)
 			if c := condition(d, api.ConditionReady); !strings.Contains(c.Message, "the operator gets no report from "+w.i(n).Name+": "+why) {
 				t.Errorf("then: %q", c.Message)
 			}

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -127,7 +128,7 @@ func TestDeadBranchOfAFormerPrimaryIsFoundWithoutALivePrimary(t *testing.T) {
 		w := moving().stepDown("1:1-100").claimed().opened().held(3, "1:1-100, 2:1-20", "")
 		w.held(2, "1:1-100, 2:1-20", "")
 		w.then(Decide(w.Snapshot))
-		w.Now = w.Now.Add(recordEvery)
+		w.Now = w.Now.Add(record.Interval)
 		w.then(Decide(w.Snapshot))
 		following := *sound().i(2).Report.MySQL.Replication
 		w.i(1).Report.MySQL.Replication = &following
@@ -194,7 +195,7 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 			i.Report.Server.State = protocol.ServerStarting
 		}
 		d := Decide(w.Snapshot)
-		for _, c := range changes(&w.Cluster.Status, &d.Status) {
+		for _, c := range Explain(w.Snapshot).Decision.Writes {
 			writes = append(writes, c.Field)
 		}
 		if d.Status.PrimaryFailingSince != nil || d.Rule != "the primary is healthy" || len(d.Actions) > 1 {
@@ -224,7 +225,7 @@ func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *t
 			i.Report.Server.State = protocol.ServerStarting
 		}
 		d := Decide(w.Snapshot)
-		if d.Recheck < recordEvery {
+		if d.Recheck < record.Interval {
 			t.Fatalf("pass %d looks again after %s", n, d.Recheck)
 		}
 		w.then(d)

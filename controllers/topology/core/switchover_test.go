@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -185,13 +186,13 @@ func TestRunningSwitchover(t *testing.T) {
 			w.Lease.Unchanged = api.PrimaryLeaseTTL
 			w.Now = now.Add(time.Hour)
 		}, withdrawn, nil},
-		{"the source rolls a large statement back", func(w *world) { w.closing().Now = now.Add(closesWithin) }, withdrawn, nil},
+		{"the source rolls a large statement back", func(w *world) { w.closing().Now = now.Add(primary.ReadOnlyTimeout) }, withdrawn, nil},
 		{"the source rolls one back and was asked to close a moment ago", func(w *world) { w.closing() }, goesOn, nil},
 		{"the source rolls a large statement back, and its Pod is being stopped", func(w *world) {
-			w.closing().i(1).Pod.Terminating, w.Now = true, now.Add(closesWithin)
+			w.closing().i(1).Pod.Terminating, w.Now = true, now.Add(primary.ReadOnlyTimeout)
 		}, goesOn, nil},
 		{"the source has closed a minute ago", func(w *world) {
-			w.stepDown("1:1-105").Now = now.Add(closesWithin)
+			w.stepDown("1:1-105").Now = now.Add(primary.ReadOnlyTimeout)
 		}, goesOn, nil},
 		{"a server that hangs for a moment is no reason", func(w *world) { w.i(2).Report.MySQL = nil }, goesOn, nil},
 		{"the target's server hangs", func(w *world) { w.hang(2) }, withdrawn, nil},

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -120,7 +121,7 @@ func TestAPodWhoseManagerTriesInVainIsMadeAgainOnceItsSpecificationIsCorrected(t
 		{"a former manager still has the volume", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepLocking, LastError: "another manager holds the volume"}}, false},
 		{"its first attempt goes on", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepInitialising}}, false},
 		{"its second clone goes on", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepCloning, Attempts: 1, Percent: 40, LastError: "the primary has changed"}}, false},
-		{"the server never gets to answer", protocol.Report{Server: protocol.Server{State: protocol.ServerDown, FailedStarts: crashLoop}}, true},
+		{"the server never gets to answer", protocol.Report{Server: protocol.Server{State: protocol.ServerDown, FailedStarts: health.CrashLoop}}, true},
 		{"the server was killed while it recovered", protocol.Report{Server: protocol.Server{State: protocol.ServerStarting, FailedStarts: 1}}, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -57,7 +59,7 @@ func TestMachinesThatWentDownTogetherHaveTimeToBoot(t *testing.T) {
 	}
 	w.i(2).Report.MySQL.Replication.HeartbeatAgeMillis, w.i(3).Unread = -1, time.Second // the operator was down as well
 	began := w.Now
-	for w.Now.Sub(began) < outageBound-5*time.Second {
+	for w.Now.Sub(began) < election.OutageTimeout-5*time.Second {
 		w.then(Decide(w.Snapshot))
 		if e := w.Cluster.Status.LastElection; e.Winner != "" || !strings.Contains(e.Verdict, "c1-3") || !e.WaitingSince.Time.Equal(began) {
 			t.Fatalf("after %s: %+v", w.Now.Sub(began), e)
@@ -87,7 +89,7 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForAnewAfterAnOutage(t *testing.T
 	if tr := w.Cluster.Status.PrimaryTransition; tr != nil {
 		t.Fatalf("transition %+v as soon as the replicas are back", tr)
 	}
-	w.Now = w.Now.Add(witnessBound)
+	w.Now = w.Now.Add(snapshot.ReturnTimeout)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
 		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
 	}
@@ -111,7 +113,7 @@ func TestTheWaitForMachinesThatBootIsNotBegunAnew(t *testing.T) {
 	w.Cluster.Status.GTIDExecutedByInstance["c1-1"] = set("1:1-105").String()
 	report, began := w.i(2).Report, w.Now
 	for n := 0; w.Cluster.Status.LastElection == nil || w.Cluster.Status.LastElection.Winner == ""; n++ {
-		if w.Now.Sub(began) > outageBound+time.Minute {
+		if w.Now.Sub(began) > election.OutageTimeout+time.Minute {
 			t.Fatalf("it still waits: %+v", w.Cluster.Status.LastElection)
 		}
 		w.i(2).Report = report
@@ -127,7 +129,7 @@ func TestTheWaitForMachinesThatBootIsNotBegunAnew(t *testing.T) {
 		w.then(Decide(w.Snapshot))
 		w.Now = w.Now.Add(5 * time.Second)
 	}
-	if took := w.Now.Sub(began); took < outageBound {
+	if took := w.Now.Sub(began); took < election.OutageTimeout {
 		t.Errorf("it has waited %s alone", took)
 	}
 }
@@ -143,7 +145,9 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", "holds everything"},
 		{"one acknowledges, one is silent, required", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3) }, "",
 			lost + " on instances that do not answer (c1-3): one of them must answer before c1-2 is promoted, or mysql.semiSync.dataDurability be set to preferred"},
-		{"one acknowledges, one has been silent for long, preferred", func() *world { return deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, witnessBound) }, "c1-2", lost + " there"},
+		{"one acknowledges, one has been silent for long, preferred", func() *world {
+			return deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout)
+		}, "c1-2", lost + " there"},
 		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", "not asked, because they do not answer: c1-3"},
 		{"semi-sync is off, required", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
@@ -257,12 +261,12 @@ func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T)
 		{"its Pod is being ended", func(w *world) { w.silence(3).i(3).Pod.Terminating = true }, 10 * time.Second, true},
 		{"its Pod is gone and made anew", func(w *world) { w.lose(3) }, 10 * time.Second, true},
 		{"it became silent a moment ago", func(w *world) { w.away(3, time.Second) }, 10 * time.Second, true},
-		{"for too long", func(w *world) { server(protocol.ServerStarting)(w); w.waited(witnessBound) }, witnessBound, false},
-		{"for some time", func(w *world) { server(protocol.ServerStarting)(w); w.waited(witnessBound - 5*time.Second) }, time.Hour, true},
+		{"for too long", func(w *world) { server(protocol.ServerStarting)(w); w.waited(snapshot.ReturnTimeout) }, snapshot.ReturnTimeout, false},
+		{"for some time", func(w *world) { server(protocol.ServerStarting)(w); w.waited(snapshot.ReturnTimeout - 5*time.Second) }, time.Hour, true},
 		{"for too long, after an earlier failure", func(w *world) { server(protocol.ServerStarting)(w); w.waited(time.Hour) }, 10 * time.Second, true},
 		{"for long, by an operator that is gone since", func(w *world) { server(protocol.ServerStarting)(w); w.waited(time.Hour) }, 2 * time.Hour, true},
-		{"it was away long before the primary failed", func(w *world) { w.away(3, witnessBound) }, 0, false},
-		{"its server does not start", func(w *world) { server(protocol.ServerDown)(w); w.i(3).Unread = witnessBound }, 0, false},
+		{"it was away long before the primary failed", func(w *world) { w.away(3, snapshot.ReturnTimeout) }, 0, false},
+		{"its server does not start", func(w *world) { server(protocol.ServerDown)(w); w.i(3).Unread = snapshot.ReturnTimeout }, 0, false},
 		{"it cannot start", func(w *world) {
 			w.silence(3).i(3).Pod.Running, w.i(3).Pod.Trouble = false, "its image cannot be had"
 		}, 10 * time.Second, false},
@@ -323,7 +327,7 @@ func TestAnElectionThatIsHeldAgainWaitsAnew(t *testing.T) {
 }
 
 func TestWhoIsWaitedForIsLookedAtAgainWhenItsOwnTimeIsOver(t *testing.T) {
-	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, witnessBound-5*time.Second)
+	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout-5*time.Second)
 	d := Decide(w.Snapshot)
 	if e := d.Status.LastElection; e == nil || e.Winner != "" || d.Recheck == 0 || d.Recheck > 5*time.Second {
 		t.Errorf("election %+v, looked at again after %s", e, d.Recheck)

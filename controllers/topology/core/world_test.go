@@ -99,7 +99,7 @@ func (w *world) add(n int) *Instance {
 // settled takes over what a first pass writes down, so that a case shows its own changes only.
 func (w *world) settled() { w.Cluster.Status = Decide(w.Snapshot).Status }
 
-func (w *world) i(n int) *Instance { return w.instance(w.Cluster.InstanceName(int32(n))) }
+func (w *world) i(n int) *Instance { return w.Instance(w.Cluster.InstanceName(int32(n))) }
 
 // held sets what a replica has executed, and what it has received of its source.
 func (w *world) held(n int, executed, received string) *world {
@@ -132,7 +132,7 @@ func (w *world) hang(n int) *world {
 // cutOff makes the replicas of an instance lose their source.
 func (w *world) cutOff(source string) {
 	for n := range w.Instances {
-		if i := &w.Instances[n]; i.source() == source {
+		if i := &w.Instances[n]; i.Source() == source {
 			i.Report.MySQL.Replication.Connected = false
 			i.Report.MySQL.Replication.HeartbeatAgeMillis = 60_000
 		}
@@ -258,7 +258,7 @@ func (w *world) then(d Decision) *world {
 			w.annotate(map[string]*string{api.AnnotationReinit: next})
 			continue
 		}
-		i := w.instance(a.Instance)
+		i := w.Instance(a.Instance)
 		if i == nil {
 			ordinal, _ := w.Cluster.InstanceOrdinal(a.Instance)
 			w.Instances = append(w.Instances, Instance{Name: a.Instance, Ordinal: ordinal, CertificateReady: true})

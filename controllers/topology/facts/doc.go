@@ -1,4 +1,4 @@
-// Package facts makes a core.Snapshot of what was read: the Cluster, its Pods, volume claims and Secrets, the Lease
+// Package facts makes a snapshot.Snapshot of what was read: the Cluster, its Pods, volume claims and Secrets, the Lease
 // as the reader saw it change, and what the instances' managers said. The operator decides on such a snapshot, and
 // the kubectl plugin explains by one; both read in their own way, and what they have read comes to the same here.
 //

@@ -11,7 +11,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -31,7 +32,9 @@ type Facts struct {
 	Classes *storagev1.StorageClassList
 	// Cordoned are those of Nodes that take no more Pods.
 	Cordoned map[string]bool
-	Lease    core.Lease
+	Lease    snapshot.Lease
+	// Timeline resolves the GTID positions that the instances and the lease report.
+	Timeline gtid.Timeline
 	// Fresh tells that every instance was asked anew after the Lease was looked at.
 	Fresh bool
 	// Deaf tells that there is no usable certificate by which instances could be asked.
@@ -157,9 +160,10 @@ func (f *Facts) WaitsForVolume() bool {
 }
 
 // Snapshot is what the facts come to.
-func (f *Facts) Snapshot() core.Snapshot {
-	s := core.Snapshot{
-		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.Lease, Fresh: f.Fresh, NotReadyYet: f.notReadyYet(), NextPodRefused: f.NextPodRefused,
+func (f *Facts) Snapshot() snapshot.Snapshot {
+	s := snapshot.Snapshot{
+		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.resolvedLease(), Timeline: f.Timeline,
+		Fresh: f.Fresh, NotReadyYet: f.notReadyYet(), NextPodRefused: f.NextPodRefused,
 	}
 	if errs := validate.Cluster(f.Cluster); len(errs) > 0 {
 		s.SpecProblem = errs.ToAggregate().Error()
@@ -202,10 +206,10 @@ func (f *Facts) notReadyYet() string {
 }
 
 // instance is what is known of one instance.
-func (f *Facts) instance(name string, classes *storageClasses, w *patience) core.Instance {
+func (f *Facts) instance(name string, classes *storageClasses, w *patience) snapshot.Instance {
 	ordinal, _ := f.Cluster.InstanceOrdinal(name)
 	refused := f.Refusals[name]
-	i := core.Instance{
+	i := snapshot.Instance{
 		Name: name, Ordinal: ordinal, CertificateReady: f.Secrets[api.ServerTLSSecretName(name)] && f.Secrets[f.Cluster.MySQLTLSSecretName(name)],
 		Refused: refused.Text, RefusedReason: refused.Reason,
 	}
@@ -216,7 +220,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) core
 		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.Spec.ImageName
 		sight := f.Sights[name]
 		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.
-		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
+		i.Report, i.Age, i.Asked, i.Unread = f.resolvedReport(sight.Report), sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
 		i.Silence = sight.Silence
 		if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 			// Nobody is asked there, and nobody waited for who has had no node for long.

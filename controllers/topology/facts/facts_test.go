@@ -15,7 +15,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -69,7 +69,7 @@ func read(now time.Time, all ...any) *Facts {
 	return f
 }
 
-func snapshot(now time.Time, all ...any) core.Snapshot { return read(now, all...).Snapshot() }
+func snapshotAt(now time.Time, all ...any) snapshot.Snapshot { return read(now, all...).Snapshot() }
 
 func TestWhatIsToBeReplacedIsLookedForOnceTheChangeOfPrimaryIsOver(t *testing.T) {
 	c := aCluster()
@@ -118,7 +118,7 @@ func TestWhoeverCannotBeAskedForWantOfACertificateIsSilent(t *testing.T) {
 func TestAnInstanceWithoutANodeHasNotBeenReadSinceItHasNone(t *testing.T) {
 	pod := aPod("c1-2")
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(start.Add(-48 * time.Hour))}}
-	s := snapshot(start, aCluster(), aPod("c1-1"), pod)
+	s := snapshotAt(start, aCluster(), aPod("c1-1"), pod)
 	if got := []time.Duration{s.Instances[0].Unread, s.Instances[1].Unread}; !slices.Equal(got, []time.Duration{0, 48 * time.Hour}) {
 		t.Errorf("unread for %v", got)
 	}
@@ -145,11 +145,11 @@ func TestAnInstanceWithDataNeedsNoPasswordThatItWasMadeWith(t *testing.T) {
 	bad := metav1.Condition{Type: api.ConditionCredentialsReady, Status: metav1.ConditionFalse, Reason: api.ReasonSecretIncomplete, Message: "Secret c1-app: the password holds a line break"}
 	c := aCluster()
 	meta.SetStatusCondition(&c.Status.Conditions, bad)
-	if got := snapshot(start, c).NotReadyYet; got != "credentials: "+bad.Message {
+	if got := snapshotAt(start, c).NotReadyYet; got != "credentials: "+bad.Message {
 		t.Errorf("the first server: %q", got)
 	}
 	c.Status.CurrentPrimary = "c1-1"
-	if got := snapshot(start, c).NotReadyYet; got != "" {
+	if got := snapshotAt(start, c).NotReadyYet; got != "" {
 		t.Errorf("one with data waits for %q", got)
 	}
 	f := read(start, c)
@@ -269,7 +269,7 @@ func TestClaimsAreToldFromOthersOfTheirNameAndGracePeriodsAreSeen(t *testing.T) 
 	pod, claim := aPod("c1-1"), objects.PVCs(aCluster(), "c1-1")[0]
 	pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = new(metav1.NewTime(start)), new(int64(1800))
 	claim.UID = "uid-of-claim"
-	i := snapshot(start, aCluster(), pod, claim).Instances[0]
+	i := snapshotAt(start, aCluster(), pod, claim).Instances[0]
 	if !i.Pod.Terminating || i.Pod.GraceSeconds != 1800 || i.Volumes[0].UID != "uid-of-claim" || !i.Volumes[0].Ours {
 		t.Errorf("%+v, %+v", i.Pod, i.Volumes)
 	}
@@ -277,11 +277,11 @@ func TestClaimsAreToldFromOthersOfTheirNameAndGracePeriodsAreSeen(t *testing.T) 
 		t.Error("the Cluster's own claim counts as an earlier one's")
 	}
 	claim.OwnerReferences[0].UID = "uid-of-an-earlier-one"
-	if v := snapshot(start, aCluster(), claim).Instances[0].Volumes[0]; !v.Former || v.Ours {
+	if v := snapshotAt(start, aCluster(), claim).Instances[0].Volumes[0]; !v.Former || v.Ours {
 		t.Errorf("of an earlier Cluster: %+v", v)
 	}
 	claim.OwnerReferences = nil
-	if v := snapshot(start, aCluster(), claim).Instances[0].Volumes[0]; v.Former {
+	if v := snapshotAt(start, aCluster(), claim).Instances[0].Volumes[0]; v.Former {
 		t.Errorf("left behind on purpose: %+v", v)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -55,6 +55,6 @@ func (l LeaseRecord) Same(m LeaseRecord) bool {
 }
 
 // Snapshot is the Lease for a snapshot; unchanged is how long ago the reader saw it change, by its monotonic clock.
-func (l LeaseRecord) Snapshot(unchanged time.Duration) core.Lease {
-	return core.Lease{Known: true, Holder: l.Holder, Unchanged: max(unchanged, 0), Handoff: l.Handoff, HandoffAttempt: l.HandoffAttempt, Kept: l.Kept, Boot: l.Boot}
+func (l LeaseRecord) Snapshot(unchanged time.Duration) snapshot.Lease {
+	return snapshot.Lease{Known: true, Holder: l.Holder, Unchanged: max(unchanged, 0), Handoff: l.Handoff, HandoffAttempt: l.HandoffAttempt, Kept: l.Kept, Boot: l.Boot}
 }

@@ -8,13 +8,13 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // podFacts is what matters of a Pod; template is the hash of the Pod that would be made now.
-func podFacts(pod *corev1.Pod, template string, w *patience) *core.Pod {
-	p := &core.Pod{
+func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
+	p := &snapshot.Pod{
 		UID:         string(pod.UID),
 		Terminating: pod.DeletionTimestamp != nil,
 		Ready:       objects.PodReady(pod),

@@ -130,7 +130,7 @@ func TestClaimThatNoProvisionerServesNamesClassAndProvisioner(t *testing.T) {
 			if tc.node != "" {
 				claim.Annotations = map[string]string{annotationSelectedNode: tc.node}
 			}
-			seen := snapshot(start.Add(tc.since), c, pod, claim, class)
+			seen := snapshotAt(start.Add(tc.since), c, pod, claim, class)
 			got := seen.Instances[0].Volumes[0].Trouble
 			if want := "the provisioner nobody.example/disk of the storage class fast (spec.storage.storageClass) has not made its volume"; strings.Contains(got, want) != tc.says || tc.says == (got == "") {
 				t.Errorf("trouble %q", got)
@@ -151,7 +151,7 @@ func TestClaimIsReportedByTheFieldThatNamesItsClass(t *testing.T) {
 		claim.Status.Phase = corev1.ClaimPending
 		existing = append(existing, claim)
 	}
-	volumes := snapshot(start, existing...).Instances[0].Volumes
+	volumes := snapshotAt(start, existing...).Instances[0].Volumes
 	for n, want := range []string{"fast (spec.storage.pvcTemplate.storageClassName)", "slow (spec.binlogStorage.storageClass)"} {
 		if len(volumes) != 2 || !strings.Contains(volumes[n].Trouble, want) || !strings.Contains(volumes[n].Trouble, "create that class, or correct spec.") {
 			t.Errorf("volumes %+v: none says %q", volumes, want)
@@ -163,7 +163,7 @@ func TestClaimThatIsSmallerThanAskedForSaysSo(t *testing.T) {
 	c := aCluster()
 	claim := objects.PVCs(c, "c1-1")[0]
 	c.Spec.Storage.Size = resource.MustParse("2Gi")
-	if got := snapshot(start, c, claim).Instances[0].Volumes[0].Small; got != "asks for 1Gi and spec.storage.size is 2Gi" {
+	if got := snapshotAt(start, c, claim).Instances[0].Volumes[0].Small; got != "asks for 1Gi and spec.storage.size is 2Gi" {
 		t.Errorf("small: %q", got)
 	}
 }
@@ -241,7 +241,7 @@ func TestClaimThatCannotBeServedNamesTheClass(t *testing.T) {
 			c := aCluster()
 			claim := objects.PVCs(c, "c1-1")[0]
 			claim.Spec.StorageClassName, claim.Status.Phase = tc.asked, corev1.ClaimPending
-			if got := snapshot(start, append(tc.classes, c, claim)...).Instances[0].Volumes[0].Trouble; (tc.says == "") != (got == "") || !strings.Contains(got, tc.says) {
+			if got := snapshotAt(start, append(tc.classes, c, claim)...).Instances[0].Volumes[0].Trouble; (tc.says == "") != (got == "") || !strings.Contains(got, tc.says) {
 				t.Errorf("trouble %q", got)
 			}
 		})

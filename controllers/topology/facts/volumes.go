@@ -11,7 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // annotationDefaultClass marks the storage class of claims that name none.
@@ -72,8 +72,8 @@ func former(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 
 // volumeFacts is what matters of a claim for an instance's data, or for its binary logs; pod is the instance's,
 // nil when there is none.
-func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *patience) core.Volume {
-	v := core.Volume{
+func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *patience) snapshot.Volume {
+	v := snapshot.Volume{
 		Name: claim.Name, UID: string(claim.UID), Ours: metav1.IsControlledBy(claim, c), Terminating: claim.DeletionTimestamp != nil,
 		Former: former(c, claim), Misfit: misfit(c, claim),
 	}

@@ -8,6 +8,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // carryOut does what need not be committed, commits, then acts.
@@ -80,7 +81,7 @@ func (o *operator) commit(read *stored, d *core.Decision) {
 	if w.tell != nil {
 		o.say("decides: %s (%s) %s %s", d.Rule, d.Status.PhaseReason, moved(&read.c.Status, &d.Status), actions(*d))
 	}
-	stored, looked := false, max(o.began, w.t-core.AnswersHold)
+	stored, looked := false, max(o.began, w.t-snapshot.AnswersHold)
 	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool {
 		from := read
 		if w.rules.CommitBlindly {

@@ -5,6 +5,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -34,7 +35,7 @@ func (w *World) disowned() gtid.Set {
 // decideWithArchive shows the rules the disowned set, and checks the decision against it.
 //
 // A1: no instance that holds a disowned transaction is elected, unless a loss was accepted.
-func (w *World) decideWithArchive(s core.Snapshot) core.Decision {
+func (w *World) decideWithArchive(s snapshot.Snapshot) core.Decision {
 	disowned := w.disowned()
 	if disowned.IsEmpty() {
 		return w.rules.Core(s)
@@ -62,7 +63,7 @@ func (w *World) decideWithArchive(s core.Snapshot) core.Decision {
 // ignoreDisowned hides the dead branch from the operator: in the archive's status, and in the reports, because the
 // comparison with the primary's history is a second guard.
 func ignoreDisowned(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		a := s.Cluster.Status.ContinuousArchiving
 		if a == nil {
 			return core.Decide(s)

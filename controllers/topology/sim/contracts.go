@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -37,7 +38,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 // chosen looks at a transition that has just been decided.
 //
 // C1: its target is not marked as diverged, and in a failover holds what every instance that was read holds, but for what is marked.
-func (w *World) chosen(s *core.Snapshot, st *api.ClusterStatus) {
+func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 	t := st.PrimaryTransition
 	if slices.Contains(st.DivergedInstances, t.To) {
 		w.breach("C1", "%s is chosen although it is marked as diverged", t.To)
@@ -63,7 +64,7 @@ func (w *World) chosen(s *core.Snapshot, st *api.ClusterStatus) {
 // routed looks at the labels that a decision leaves.
 //
 // C2: no Service leads to a replica that is marked as diverged.
-func (w *World) routed(s *core.Snapshot, d *core.Decision) {
+func (w *World) routed(s *snapshot.Snapshot, d *core.Decision) {
 	for _, diverged := range d.Status.DivergedInstances {
 		pod := s.Instances[ordinal(diverged)].Pod
 		routable := pod != nil && pod.Routable

@@ -7,6 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -15,7 +16,7 @@ import (
 // Guards of the operator's decisions, and with some of them what stands behind them in the instances.
 
 // withReports changes what the operator hears of every manager.
-func withReports(s core.Snapshot, change func(*protocol.Report)) core.Snapshot {
+func withReports(s snapshot.Snapshot, change func(*protocol.Report)) snapshot.Snapshot {
 	s.Instances = slices.Clone(s.Instances) // the contracts go by what it was told
 	for n := range s.Instances {
 		if i := &s.Instances[n]; i.Report != nil {
@@ -30,7 +31,7 @@ func withReports(s core.Snapshot, change func(*protocol.Report)) core.Snapshot {
 // freeNext takes any manager of a Pod for the one that has ended.
 func freeNext(r *Rules) {
 	r.FreeNext = true
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		for _, i := range s.Instances {
 			if i.Pod != nil && len(i.Pod.EndedBoots) > 0 && s.Lease.Holder == api.LeaseHolder(i.Name, i.Pod.UID) {
@@ -42,21 +43,21 @@ func freeNext(r *Rules) {
 }
 
 func forgetWords(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching = false }))
 	}
 }
 
 // forgetUnasked takes it that the primary knows everybody.
 func forgetUnasked(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Peers = nil }))
 	}
 }
 
 // forgetKnown writes down nothing of whom the primary asks.
 func forgetKnown(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		d.Status.PrimaryKnows = nil
 		return d
@@ -65,7 +66,7 @@ func forgetKnown(r *Rules) {
 
 // justDecided takes each change of primary as decided this very moment, so that nobody is late with anything.
 func justDecided(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		was := s.Cluster.Status.PrimaryTransition
 		if was == nil {
 			return core.Decide(s)
@@ -82,7 +83,7 @@ func justDecided(r *Rules) {
 
 // electAgain elects whoever has just refused.
 func electAgain(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		was, now := s.Cluster.Status.PrimaryTransition, d.Status.PrimaryTransition
 		if was == nil || now == nil || was.To == "" || now.Attempt == was.Attempt || now.Generation != was.Generation {
@@ -99,7 +100,7 @@ func electAgain(r *Rules) {
 }
 
 func uncordon(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		for n := range s.Instances {
 			if pod := s.Instances[n].Pod; pod != nil {
 				pod.Cordoned = false
@@ -111,7 +112,7 @@ func uncordon(r *Rules) {
 
 // neverRecall writes no change of primary that names nobody.
 func neverRecall(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		if t := d.Status.PrimaryTransition; t != nil && t.To == "" {
 			d.Status.PrimaryTransition = nil
@@ -121,7 +122,7 @@ func neverRecall(r *Rules) {
 }
 
 // withMySQL changes what the operator reads of every server.
-func withMySQL(s core.Snapshot, change func(*protocol.MySQL)) core.Snapshot {
+func withMySQL(s snapshot.Snapshot, change func(*protocol.MySQL)) snapshot.Snapshot {
 	return withReports(s, func(r *protocol.Report) {
 		if r.MySQL != nil {
 			r.MySQL = new(*r.MySQL)
@@ -131,7 +132,7 @@ func withMySQL(s core.Snapshot, change func(*protocol.MySQL)) core.Snapshot {
 }
 
 func electByExecuted(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
 			if m.Replication != nil {
 				replication := *m.Replication
@@ -149,7 +150,7 @@ func executedOnly(r *Rules) {
 }
 
 func staleFacts(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		s.Fresh = true
 		return core.Decide(s)
 	}
@@ -157,7 +158,7 @@ func staleFacts(r *Rules) {
 }
 
 func routeAll(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		for n, a := range d.Actions {
 			d.Actions[n].Routable = a.Routable || a.Role == api.RoleReplica
@@ -167,7 +168,7 @@ func routeAll(r *Rules) {
 }
 
 func labelFirst(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		t := d.Status.PrimaryTransition
 		if t == nil {
@@ -184,7 +185,7 @@ func labelFirst(r *Rules) {
 
 // leaveAtOnce takes the newest replica out as soon as there are too many.
 func leaveAtOnce(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		names := d.Status.InstanceNames
 		newest := len(names) - 1
@@ -201,7 +202,7 @@ func leaveAtOnce(r *Rules) {
 
 // ignoreDiverged takes it that who has diverged holds nothing but what is its own.
 func ignoreDiverged(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		if d.Refresh || len(d.Status.Divergence) == 0 {
 			return d
@@ -227,7 +228,7 @@ func ignoreDiverged(r *Rules) {
 
 // forgetSource makes nobody know whom it has received from.
 func forgetSource(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
 			if m.Replication != nil {
 				replication := *m.Replication
@@ -301,7 +302,7 @@ func trustOutsiders(r *Rules) {
 
 // withLapse changes what elections find on record.
 func withLapse(r *Rules, change func(api.SemiSyncLapse) *api.SemiSyncLapse) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		if !lapsed(&s.Cluster.Status) {
 			return core.Decide(s)
 		}
@@ -324,18 +325,18 @@ func withDurability(c *api.Cluster, d api.DataDurability) *api.Cluster {
 }
 
 func noWitnesses(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		s.Cluster = withDurability(s.Cluster, api.DurabilityPreferred)
 		return core.Decide(longAway(s))
 	}
 }
 
 func awaitNobody(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision { return core.Decide(longAway(s)) }
+	r.Core = func(s snapshot.Snapshot) core.Decision { return core.Decide(longAway(s)) }
 }
 
 // longAway makes everybody who is not read be away for long, so that nobody waits for them.
-func longAway(s core.Snapshot) core.Snapshot {
+func longAway(s snapshot.Snapshot) snapshot.Snapshot {
 	for n := range s.Instances {
 		s.Instances[n].Unread = time.Hour
 	}
@@ -343,7 +344,7 @@ func longAway(s core.Snapshot) core.Snapshot {
 }
 
 func ignoreFences(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		fenced := s.Cluster.Status.FencedInstances
 		c := *s.Cluster
 		c.Status.FencedInstances, s.Cluster = nil, &c
@@ -359,19 +360,19 @@ func ignoreFences(r *Rules) {
 
 // orderReinit takes it that a person wants the second instance made anew.
 func orderReinit(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		c := *s.Cluster
 		c.Annotations, s.Cluster = map[string]string{api.AnnotationReinit: name(1)}, &c
 		for n := range s.Instances {
 			i := &s.Instances[n]
-			i.Volumes = []core.Volume{{Name: i.Name, UID: "volume-of-" + i.Name, Ours: true}}
+			i.Volumes = []snapshot.Volume{{Name: i.Name, UID: "volume-of-" + i.Name, Ours: true}}
 		}
 		return core.Decide(s)
 	}
 }
 
 func neverRecheck(r *Rules) {
-	r.Core = func(s core.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
 		d.Recheck = 0
 		return d

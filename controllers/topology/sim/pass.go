@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -81,28 +82,28 @@ func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) 
 }
 
 // snapshot is what the rules look at.
-func (o *operator) snapshot(asked *answers) core.Snapshot {
+func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 	w := o.w
 	o.attempts++
 	now := o.now()
-	s := core.Snapshot{
+	s := snapshot.Snapshot{
 		Now: w.date(o.p), NewAttempt: "attempt-" + strconv.Itoa(o.attempts), Cluster: o.cluster.c,
-		Lease: core.Lease{
+		Lease: snapshot.Lease{
 			Known: true, Holder: o.lease.holder, Unchanged: now - o.leaseSince,
 			Handoff: o.lease.handoff, HandoffAttempt: o.lease.handoffAttempt, Kept: o.lease.kept, Boot: o.lease.boot,
 		},
-		Instances: make([]core.Instance, 0, len(w.inst)),
+		Instances: make([]snapshot.Instance, 0, len(w.inst)),
 	}
 	w.rules.lease(w, o, &s.Lease)
-	s.Fresh = asked != nil && now-asked.at < core.AnswersHold && asked.lease.holder == o.lease.holder && asked.lease.renewals == o.lease.renewals && asked.lease.transitions == o.lease.transitions
+	s.Fresh = asked != nil && now-asked.at < snapshot.AnswersHold && asked.lease.holder == o.lease.holder && asked.lease.renewals == o.lease.renewals && asked.lease.transitions == o.lease.transitions
 	for i := range w.inst {
 		s.Instances = append(s.Instances, o.instance(i, asked, now))
 	}
 	return s
 }
 
-func (o *operator) instance(i int, asked *answers, now time.Duration) core.Instance {
-	in := core.Instance{
+func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.Instance {
+	in := snapshot.Instance{
 		Name: name(i), Ordinal: int32(i + 1), CertificateReady: true, // #nosec G115 -- at most five
 		Volumes: volumes[i][:],
 	}
@@ -110,7 +111,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) core.Insta
 	if pod == nil {
 		return in
 	}
-	in.Pod = &core.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
+	in.Pod = &snapshot.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
 	if pod.ended != "" {
 		in.Pod.EndedBoots = []string{pod.ended}
 	}
@@ -141,4 +142,4 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) core.Insta
 	return in
 }
 
-var volumes = [MaxInstances][1]core.Volume{{{Name: "c1-1"}}, {{Name: "c1-2"}}, {{Name: "c1-3"}}, {{Name: "c1-4"}}, {{Name: "c1-5"}}}
+var volumes = [MaxInstances][1]snapshot.Volume{{{Name: "c1-1"}}, {{Name: "c1-2"}}, {{Name: "c1-3"}}, {{Name: "c1-4"}}, {{Name: "c1-5"}}}

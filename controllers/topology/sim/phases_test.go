@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // What a rule shows is in the documents. A phase may also stay as it was: an operator that has just begun says nothing yet.
@@ -18,7 +19,7 @@ func TestEachRuleShowsThePhasesThatItIsSaidTo(t *testing.T) {
 	sets, decided := &Sets{}, map[string]bool{}
 	for seed := range uint64(500) {
 		rules := Shipped()
-		rules.Core = func(s core.Snapshot) core.Decision {
+		rules.Core = func(s snapshot.Snapshot) core.Decision {
 			d := core.Decide(s)
 			if now := d.Status.Phase; !d.Refresh && now != s.Cluster.Status.Phase && !slices.Contains(phases[d.Rule], string(now)) {
 				t.Errorf("seed %d: %q shows %s (%s)", seed, d.Rule, now, d.Status.PhaseReason)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // outage loses the primary and one replica for good, and gives the other replica a new Pod that never hears the primary.
@@ -24,7 +25,7 @@ func TestAFailoverMayWaitForNodesToBootButNotForLonger(t *testing.T) {
 
 	// It reports the same reason for waiting, and never stops.
 	endless := Shipped()
-	endless.Core = func(s core.Snapshot) core.Decision {
+	endless.Core = func(s snapshot.Snapshot) core.Decision {
 		s.Cluster = s.Cluster.DeepCopy()
 		if e := s.Cluster.Status.LastElection; e != nil {
 			e.WaitingSince = nil
@@ -47,7 +48,7 @@ func TestScalingDownRemovesADivergedReplica(t *testing.T) {
 	for p.Seed = range 10 {
 		var last core.Decision
 		p.Config.Rules = Shipped()
-		p.Config.Rules.Core = func(s core.Snapshot) core.Decision {
+		p.Config.Rules.Core = func(s snapshot.Snapshot) core.Decision {
 			last = core.Decide(s)
 			return last
 		}

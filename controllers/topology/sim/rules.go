@@ -6,6 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -14,7 +15,7 @@ import (
 // Rules are what decides in a world: the shipped functions, or mutations that wrap them. The switches are of
 // the model: each leaves out a guard that lies in what carries the decisions out.
 type Rules struct {
-	Core  func(core.Snapshot) core.Decision
+	Core  func(snapshot.Snapshot) core.Decision
 	Acks  func(semisync.Facts) semisync.Decision
 	Role  func(role.Facts, role.Intent) role.Decision
 	Times lease.Times
@@ -77,7 +78,7 @@ func (r *Rules) acksRefused(m *manager, c *stored, want protocol.SemiSyncSetting
 }
 
 // lease is the operator's judgement.
-func (r *Rules) lease(w *World, o *operator, l *core.Lease) {
+func (r *Rules) lease(w *World, o *operator, l *snapshot.Lease) {
 	if r.Impatient {
 		l.Unchanged = api.PrimaryLeaseTTL
 	}

@@ -1,0 +1,51 @@
+package core
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"cnmsql.co/operator/controllers/topology/explain"
+)
+
+// Users search logs for these codes, so none may be renamed.
+func TestRuleCodesAreStable(t *testing.T) {
+	want := strings.Fields(`StatusLost NoPrimary Bootstrapping LossAccepted SwitchoverRunning FailoverRunning Hibernated
+		PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
+		PrimaryStorageFailed PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
+
+		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging
+		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks`)
+	var got []string
+	for _, r := range PrimaryRules {
+		got = append(got, r.Code)
+		if r.Does == "" || len(r.Does) > 110 {
+			t.Errorf("%s needs a description of one line, has %q", r.Code, r.Does)
+		}
+	}
+	for _, r := range ReinitRules {
+		got = append(got, r.Code)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("codes are %v, want %v", got, want)
+	}
+}
+
+func TestDecisionAndExplanationCarryTheRuleCode(t *testing.T) {
+	for _, s := range situations {
+		d := Decide(s.world().Snapshot)
+		if n := slices.IndexFunc(PrimaryRules, func(r Rule) bool { return r.Name == d.Rule }); n >= 0 && PrimaryRules[n].Code != d.Code {
+			t.Errorf("rule %q has the code %q, want %q", d.Rule, d.Code, PrimaryRules[n].Code)
+		}
+		if o := explain.Explain(s.world().Snapshot).Decision; o.Code == "" || o.Code != d.Code {
+			t.Errorf("rule %q is explained with the code %q, want %q", d.Rule, o.Code, d.Code)
+		}
+	}
+	w := sound()
+	w.Cluster.DeletionTimestamp = &metav1.Time{Time: now}
+	if d := Decide(w.Snapshot); d.Code != "ClusterDeleting" {
+		t.Errorf("a Cluster that is being deleted has the code %q", d.Code)
+	}
+}

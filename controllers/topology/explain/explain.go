@@ -1,0 +1,228 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/decide"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Explanation is why a snapshot leads to its decision, and where it would lead without the primary.
+type Explanation struct {
+	Cluster string    `json:"cluster"`
+	At      time.Time `json:"at"`
+	// Primary is the current primary; empty while there is none.
+	Primary    string `json:"primary,omitempty"`
+	Generation int64  `json:"generation,omitempty"`
+	// Evidence is what is known of it, in a sentence.
+	Evidence string `json:"evidence,omitempty"`
+	Lease    string `json:"lease"`
+	// Decision is what Decide makes of the snapshot.
+	Decision Outcome `json:"decision"`
+	// Instances are what may be chosen from, by ordinal.
+	Instances []Prospect `json:"instances"`
+	// WithoutPrimary is what would follow if the primary died now, or if a failed one did not come back, in the order
+	// in which it would come; empty while there is no primary, or when it is what is decided now.
+	WithoutPrimary []Step `json:"withoutPrimary,omitempty"`
+	// NotAsked are the other instances that were not asked, so that nobody can tell what would follow.
+	NotAsked []string `json:"notAsked,omitempty"`
+	// Failover is WithoutPrimary, also where that begins with what is decided now.
+	Failover []Step `json:"-"`
+}
+
+// Outcome is a decision in words.
+type Outcome struct {
+	// Number is the rule's place among PrimaryRules, from 1; 0 when none was asked.
+	Number int    `json:"number"`
+	Rule   string `json:"rule"`
+	// Code is the stable code of the rule.
+	Code string `json:"code"`
+	// Does is what this rule does in general.
+	Does   string    `json:"does,omitempty"`
+	Phase  api.Phase `json:"phase,omitempty"`
+	Reason string    `json:"reason,omitempty"`
+	// Message is the reason in a sentence; empty when nothing is wrong.
+	Message string `json:"message,omitempty"`
+	// Blocked reports whether a failover is held back.
+	Blocked bool `json:"blocked,omitempty"`
+	// WaysOn is what lets it go on when nobody is promoted and something is waited for.
+	WaysOn string `json:"waysOn,omitempty"`
+	// Winner is who is being promoted, or resumes; empty for nobody. Election is who was considered by this decision
+	// and why not chosen; nil when there was no election.
+	Winner   string        `json:"winner,omitempty"`
+	Election *api.Election `json:"election,omitempty"`
+	// Writes are the fields of the status that change, Actions what is done, Events what is told.
+	Writes  []Change `json:"writes,omitempty"`
+	Actions []string `json:"actions,omitempty"`
+	Events  []string `json:"events,omitempty"`
+	// Recheck is when the operator looks again although nothing happened.
+	Recheck *metav1.Duration `json:"recheck,omitempty"`
+}
+
+// Step is one decision of those that would follow.
+type Step struct {
+	// Assuming is what is taken for granted.
+	Assuming string  `json:"assuming"`
+	Outcome  Outcome `json:"outcome"`
+}
+
+// Explain runs Decide on the snapshot, and again on what would come of it without the primary. It changes nothing.
+func Explain(s snapshot.Snapshot) Explanation {
+	p := decide.Observe(&s)
+	st := p.Status
+	e := Explanation{
+		Cluster: s.Cluster.Namespace + "/" + s.Cluster.Name, At: s.Now,
+		Primary: st.CurrentPrimary, Generation: st.CurrentPrimaryGeneration, Lease: s.Lease.String(),
+		Decision: outcomeOf(&s, decide.Run(s)),
+	}
+	for n := range s.Instances {
+		e.Instances = append(e.Instances, prospect(p, &s.Instances[n]))
+	}
+	if st.CurrentPrimary == "" || s.Cluster.DeletionTimestamp != nil {
+		return e
+	}
+	v := primary.Evidence(p, p.Primary())
+	e.Evidence = plan.WithCause(v.State.String(), v.Why)
+	e.NotAsked = p.Names(func(i *snapshot.Instance) bool {
+		return i.Name != st.CurrentPrimary && i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked
+	})
+	if len(e.NotAsked) > 0 {
+		return e
+	}
+	e.Failover = follow(withoutPrimary(p, v))
+	e.WithoutPrimary = e.Failover
+	if e.Failover[0].Outcome.same(e.Decision) {
+		e.WithoutPrimary = e.Failover[1:]
+	}
+	return e
+}
+
+// follow is what comes of a snapshot, and of waiting until its brake lets go.
+func follow(s snapshot.Snapshot, assuming string) []Step {
+	d := decide.Run(s)
+	steps := []Step{{assuming, outcomeOf(&s, d)}}
+	if steps[0].Outcome.Reason != api.ReasonFailoverBraked || d.Brake <= 0 {
+		return steps
+	}
+	advance(&s, d.Brake)
+	s.Cluster = s.Cluster.DeepCopy()
+	s.Cluster.Status = d.Status
+	assuming = fmt.Sprintf("the primary is not back when minTimeBetweenFailovers is over, at %s", primary.CeilSecond(s.Now).UTC().Format(time.RFC3339))
+	return append(steps, Step{assuming, outcomeOf(&s, decide.Run(s))})
+}
+
+// advance lets time go by in which nothing happens, and nobody stamps or vouches.
+func advance(s *snapshot.Snapshot, d time.Duration) {
+	s.Now = s.Now.Add(d)
+	s.Instances = slices.Clone(s.Instances)
+	for n := range s.Instances {
+		s.Instances[n] = withoutVouch(lagging(s.Instances[n], d))
+	}
+}
+
+// withoutPrimary is the snapshot in which the primary is dead, its lease has expired, failoverDelay is over, and
+// everybody was asked anew. What is known of a primary that has failed stays as it is.
+func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assuming string) {
+	s = *p.Snapshot
+	s.Fresh, s.Cluster, s.Instances = true, s.Cluster.DeepCopy(), slices.Clone(s.Instances)
+	st := &s.Cluster.Status
+	delay := time.Duration(s.Cluster.Spec.FailoverDelay) * time.Second
+	if st.PrimaryFailingSince == nil {
+		now := metav1.NewMicroTime(s.Now)
+		st.PrimaryFailingSince = &now
+	}
+	advance(&s, max(delay, api.PrimaryLeaseTTL))
+	if api.HolderInstance(s.Lease.Holder) == st.CurrentPrimary {
+		s.Lease.Unchanged = max(s.Lease.Unchanged, api.PrimaryLeaseTTL)
+	}
+	assuming = fmt.Sprintf("%s does not come back, its lease is free and failoverDelay (%d s) is over", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
+	if v.State == health.Failed {
+		return s, assuming
+	}
+	if p.RequestedPrimary() != "" {
+		// What a person asks for is decided before.
+		st.TargetPrimary = st.CurrentPrimary
+	}
+	for n := range s.Instances {
+		s.Instances[n] = withoutSource(s.Instances[n], st.CurrentPrimary)
+	}
+	if i := s.Instance(st.CurrentPrimary); i != nil {
+		i.Report, i.Age, i.Asked = nil, 0, true
+		if i.Pod != nil {
+			pod := *i.Pod
+			pod.Ready, pod.Running = false, false
+			i.Pod = &pod
+		}
+	}
+	return s, fmt.Sprintf("%s died now, its lease has expired and failoverDelay (%d s) is over", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
+}
+
+// withoutSource is the instance when its source is dead.
+func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
+	if i.Source() != source {
+		return i
+	}
+	report, mysql, replication := *i.Report, *i.Report.MySQL, *i.Report.MySQL.Replication
+	replication.Connected, replication.HeartbeatAgeMillis, replication.SecondsBehind = false, api.PrimaryLeaseTTL.Milliseconds(), nil
+	mysql.Replication, report.MySQL, i.Report = &replication, &mysql, &report
+	return i
+}
+
+// waysOn are what lets a failover go on that is held back, by the condition's reason.
+var waysOn = map[string]string{
+	api.ReasonNoSafeCandidate:   "let the primary come back, or bring back the instances that are named, and it goes on by itself; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that is what holds it back; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesMissing:  "let the primary come back, or bring back (or unfence) as many of the named instances as it takes, and it goes on by itself; or set mysql.semiSync.dataDurability to preferred, and lose what only they have; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesAwaited:  "it goes on by itself, with the named instances or without them",
+	api.ReasonHistoryUnreadable: "correct or remove one copy of the last failover, as is said",
+	api.ReasonFailoverBraked:    "it goes on by itself at that time; or bring the primary back, ask for a switchover, or lower failoverPolicy.minTimeBetweenFailovers",
+	api.ReasonBootstrapRefused:  "bring back the instances or the volume that are named; an instance that still writes closes by itself within a minute; where they hold different transactions, choose one with kubectl cnmsql accept-loss. Only where no volume is left, delete the Cluster and make it again from a backup",
+	api.ReasonLeaseHeld:         "it goes on by itself once the lease is given back or was watched for its whole length",
+	api.ReasonVolumeNotWritable: "make room on the named volume, or make it larger; where it is read-only, fails or does not answer, see to its disk",
+	api.ReasonFenced:            "it goes on by itself once the server has stopped; where there is no other instance, end the fence with kubectl cnmsql fence off",
+	api.ReasonPrimaryFailed:     "bring the instance back: there is no other that could be promoted",
+}
+
+// WaysOn is what lets a Cluster go on that waits for something while nobody is being promoted; empty for any other.
+func WaysOn(st *api.ClusterStatus) string {
+	ready := meta.FindStatusCondition(st.Conditions, api.ConditionReady)
+	switch {
+	case ready == nil || st.PendingTransition() != nil:
+		return ""
+	case ready.Reason == api.ReasonFenced && !slices.Contains(st.FencedInstances, st.CurrentPrimary):
+		return "" // a replica is, and nothing waits for that
+	case ready.Reason == api.ReasonPrimaryFailed && st.Phase == api.PhaseFailingOver:
+		return "" // there are others, and one is promoted after failoverDelay
+	}
+	return waysOn[ready.Reason]
+}
+
+// lagging is the instance when nothing was stamped for a time.
+func lagging(i snapshot.Instance, d time.Duration) snapshot.Instance {
+	lag, known := i.Report.Lag()
+	if !known {
+		return i
+	}
+	report := *i.Report
+	report.Heartbeat = &protocol.Heartbeat{LagMillis: new((lag + d).Milliseconds())}
+	i.Report = &report
+	return i
+}
+
+// withoutVouch is the instance when it has not vouched for a while.
+func withoutVouch(i snapshot.Instance) snapshot.Instance {
+	if i.Report != nil && i.Report.Lease.Vouching {
+		report := *i.Report
+		report.Lease.Vouching, i.Report = false, &report
+	}
+	return i
+}

@@ -1,0 +1,89 @@
+package async
+
+import (
+	"fmt"
+
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/record"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Judge records the state of the primary and the replicas in the status, and returns the judgment of them.
+func Judge(p *plan.Plan) plan.Judge {
+	primary.Observe(p)
+	record.Replicas(p)
+	return judge{p}
+}
+
+// Finish releases the lease of a holder whose container has exited, before the status is written. If the lease has
+// not expired yet, that is all the decision does: the next one starts from the free lease.
+func Finish(p *plan.Plan) {
+	switch a := primary.FreeLease(p); {
+	case a == nil:
+	case p.Snapshot.Lease.Free():
+		p.Decision.First = append(p.Decision.First, *a)
+	default:
+		p.Decision.First, p.Decision.FirstOnly = []plan.Action{*a}, true
+	}
+}
+
+type judge struct{ p *plan.Plan }
+
+func (j judge) Standing(instance string) plan.Standing {
+	return standing{j.p, instance, j.p.Instance(instance)}
+}
+
+func (j judge) Primary() plan.PrimaryStanding {
+	i := j.p.Primary()
+	v := primary.Evidence(j.p, i)
+	s := plan.PrimaryStanding{
+		Failed: v.State == health.Failed, Unreachable: v.State == health.Unreachable,
+		AcksMissing: i != nil && i.Report.AcksMissing(),
+	}
+	if v.State != health.Healthy {
+		s.Problem = plan.WithCause(fmt.Sprintf("the primary %s is not well (%s)", j.p.Status.CurrentPrimary, v.State), v.Why)
+	}
+	return s
+}
+
+func (j judge) ScaleUpBlocker() string {
+	if !j.p.Snapshot.Lease.Kept {
+		return ""
+	}
+	// No replica could take over from a primary whose lease never expires.
+	return j.p.Status.CurrentPrimary + " renews the primary lease"
+}
+
+func (j judge) BlockedWrites() (reason, text string) { return blockedWrites(j.p) }
+
+// standing is one instance; i is nil while it has no Pod and no volume.
+type standing struct {
+	p    *plan.Plan
+	name string
+	i    *snapshot.Instance
+}
+
+func (s standing) Replica() plan.Replica {
+	view, i := s.p.View, s.i
+	return plan.Replica{
+		Receiving:     health.Receiving(view, i),
+		Following:     health.Following(view, i),
+		Disconnected:  health.Disconnected(view, i),
+		Lagging:       health.Lagging(view, i),
+		Acknowledging: !view.Cluster.SemiSyncEnabled() || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
+		NeedsRestart:  health.CannotAcknowledge(view, i),
+	}
+}
+
+func (s standing) Removal(stay []string, leaving bool) plan.Removal {
+	return removal(s.p, s.name, stay, leaving)
+}
+
+func (s standing) Route() (role string, routable bool) { return route(s.p, s.i) }
+func (s standing) UpToDate() bool                      { return health.HasRecorded(s.p.View, s.name) }
+func (s standing) Problem() string                     { return health.ReplicationProblem(s.p.View, s.i) }
+func (s standing) Handover() string                    { return primary.Handover(s.p) }
+func (s standing) Indispensable() string               { return neededToAcknowledge(s.p, s.name) }
+func (s standing) OutageWarning() string               { return health.AckNote(s.p.View, s.name) }

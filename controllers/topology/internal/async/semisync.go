@@ -1,0 +1,49 @@
+package async
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// blockedWrites is why commits on the writable primary do not complete, with a condition's reason; empty when they do.
+func blockedWrites(p *plan.Plan) (reason, text string) {
+	i := p.Primary()
+	if !i.Writable(p.Status.CurrentPrimaryGeneration) || i.StorageProblem() != "" {
+		return "", ""
+	}
+	if i.Report.CommitsWait() {
+		return api.ReasonCommitsWait, "commits on " + i.Name + " do not complete, and none waits for an acknowledgement " +
+			"(check SHOW PROCESSLIST for a lock, and the disk; after a full volume mysqld retries once a minute)"
+	}
+	// The replicas of a new primary need a moment to connect, so their number alone is no proof.
+	s, c := i.Report.MySQL.SemiSync, meta.FindStatusCondition(p.Status.Conditions, api.ConditionSemiSyncReady)
+	confirmed := !s.CanAcknowledge() && c != nil && c.Reason == api.ReasonSemiSyncStalled
+	if !confirmed && !i.Report.AcksMissing() {
+		return "", ""
+	}
+	return api.ReasonSemiSyncStalled, fmt.Sprintf("each commit on %s waits for %s (connected semi-sync replicas: %d)",
+		i.Name, api.Acknowledgements(s.WaitFor), s.Clients)
+}
+
+// neededToAcknowledge says why commits would block without an instance; empty when they would not.
+func neededToAcknowledge(p *plan.Plan, name string) string {
+	if !health.Following(p.View, p.Instance(name)) {
+		return ""
+	}
+	others := 0
+	for n := range p.Snapshot.Instances {
+		if i := &p.Snapshot.Instances[n]; i.Name != name && health.Following(p.View, i) {
+			others++
+		}
+	}
+	need := health.MinAckers(p.Cluster)
+	if others >= need {
+		return ""
+	}
+	return fmt.Sprintf("commits wait for %s, and without it %d instances are left to give them, so commits would block: first %s", api.Acknowledgements(need), others, health.AckRemedy(p.Cluster))
+}

@@ -1,0 +1,68 @@
+package decide
+
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/record"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// CodeDeleting is the code of the decision about a Cluster that is being deleted, to which no rule is applied.
+const CodeDeleting = "ClusterDeleting"
+
+// Run decides what to record and what to do.
+func Run(s snapshot.Snapshot) plan.Decision { return asynchronous.run(&s) }
+
+// Observe returns the plan as the rules about the primary would find it.
+func Observe(s *snapshot.Snapshot) *plan.Plan { return asynchronous.observe(s) }
+
+func (m mode) observe(s *snapshot.Snapshot) *plan.Plan {
+	p := plan.New(s)
+	record.CorrectTimes(p)
+	p.Judge = m.judge(p)
+	for n := range s.Instances {
+		lifecycle.CancelUnsafeReinit(p, &s.Instances[n])
+	}
+	lifecycle.Hibernation(p)
+	if meta.IsStatusConditionTrue(p.Status.Conditions, api.ConditionHibernated) {
+		primary.EndHealthyPeriod(p, s.Now)
+	}
+	return p
+}
+
+func (m mode) run(s *snapshot.Snapshot) plan.Decision {
+	if s.Cluster.DeletionTimestamp != nil {
+		return deleting(s)
+	}
+	p := m.observe(s)
+	d := &p.Decision
+	primary.Apply(p, m.rules)
+	if d.Refresh {
+		return plan.Decision{Rule: d.Rule, Code: d.Code, Refresh: true}
+	}
+	lifecycle.Reconcile(p)
+	updateLabels(p)
+	m.finish(p)
+	for _, a := range []*plan.Action{p.RecordFailover, p.ClearAcceptLoss} {
+		if a != nil {
+			p.Act(*a)
+		}
+	}
+	summarize(p)
+	d.Brake = primary.FailoverCooldown(p).Left
+	p.Recheck(record.Interval)
+	if s.Patience > 0 {
+		p.Recheck(s.Patience)
+	}
+	return *d
+}
+
+func deleting(s *snapshot.Snapshot) plan.Decision {
+	d := plan.Decision{Rule: "the Cluster is being deleted", Code: CodeDeleting, Status: *s.Cluster.Status.DeepCopy()}
+	d.Status.Phase, d.Status.PhaseReason = api.PhaseDeleting, "its Pods are removed; volumes follow their reclaim policy"
+	return d
+}

@@ -1,0 +1,44 @@
+package decide
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A second replication mode must be able to reuse these files unchanged.
+func TestSharedStepsSeeReplicationOnlyThroughTheJudge(t *testing.T) {
+	files, err := filepath.Glob("../lifecycle/*.go")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no files in lifecycle: %v", err)
+	}
+	for _, name := range append(files, "routing.go", "summary.go", "blockers.go", "accounts.go") {
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(file, func(n ast.Node) bool {
+			if s, ok := n.(*ast.SelectorExpr); ok && asyncOnly(s) {
+				t.Errorf("%s uses %s; add what it needs to plan.Standing", name, s.Sel.Name)
+			}
+			return true
+		})
+	}
+}
+
+// asyncOnly reports whether a selector is meaningful only under asynchronous replication.
+func asyncOnly(s *ast.SelectorExpr) bool {
+	if x, ok := s.X.(*ast.Ident); ok {
+		switch x.Name {
+		case "async", "election":
+			return true
+		case "health":
+			return !slices.Contains([]string{"Problem", "Progress", "RetriesFail", "CorrectParameters"}, s.Sel.Name)
+		}
+	}
+	return slices.Contains(strings.Fields("Lease Replication SemiSync SemiSyncEnabled Source"), s.Sel.Name)
+}

@@ -1,0 +1,65 @@
+package decide
+
+import (
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// updateLabels keeps the role labels in step with what the instances report. Labels are taken away before one
+// is given, so that at no moment two Pods carry the primary's.
+//
+// A request to give it to another Pod, in an earlier generation, may still be on its way, although whoever sent it has long
+// given up. So before it is given every other Pod gets the present generation, and what is on its way is refused. That is done
+// as soon as the primary has claimed its role: clients wait once it is writable.
+func updateLabels(p *plan.Plan) {
+	var take, bar, give []plan.Action
+	for _, i := range p.Snapshot.Instances {
+		if i.Pod == nil {
+			continue
+		}
+		role, routable := p.Standing(i.Name).Route()
+		a := plan.Action{
+			Kind: plan.LabelPod, Instance: i.Name, PodUID: i.Pod.UID, Role: role, Routable: routable,
+			Generation: p.Status.CurrentPrimaryGeneration, Seen: i.Pod.RoleGeneration,
+		}
+		switch changed := role != i.Pod.Role || routable != i.Pod.Routable; {
+		case changed && role == api.RolePrimary:
+			give = append(give, a)
+		case changed:
+			take = append(take, a)
+		case a.Seen < a.Generation && i.Name != p.Status.CurrentPrimary:
+			bar = append(bar, a)
+		}
+	}
+	if len(give) == 0 && !p.PrimaryUnlabeled() {
+		bar = nil
+	}
+	labels := slices.Concat(take, bar, give)
+	if len(give) > 0 && labelPrimaryEarly(p, labels) {
+		return
+	}
+	// Before all others, so that nothing that fails keeps clients from the right server.
+	p.Decision.Actions = slices.Concat(labels, p.Decision.Actions)
+}
+
+// labelPrimaryEarly schedules the label changes before the status write, because clients wait for the primary's label.
+// That is safe only if the stored status already names this primary. It reports whether it scheduled them.
+func labelPrimaryEarly(p *plan.Plan, labels []plan.Action) bool {
+	if !storedPrimary(p) {
+		return false
+	}
+	p.Decision.First = labels
+	return true
+}
+
+// storedPrimary reports whether the primary of this decision is the one in the status as it was read.
+func storedPrimary(p *plan.Plan) bool {
+	read := &p.Cluster.Status
+	if read.PendingTransition() != nil {
+		// Its target may claim the role before a decision that ends it is stored.
+		return false
+	}
+	return p.Pending() == nil && read.CurrentPrimary == p.Status.CurrentPrimary && read.CurrentPrimaryGeneration == p.Status.CurrentPrimaryGeneration
+}

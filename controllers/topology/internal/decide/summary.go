@@ -1,0 +1,255 @@
+package decide
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// summarize says in the status what all of it means.
+func summarize(p *plan.Plan) {
+	st := p.Status
+	st.ObservedGeneration = p.Cluster.Generation
+	st.Flavor, st.Image = p.Cluster.Spec.Flavor, p.Cluster.Spec.ImageName
+	recordVersion(p)
+	st.Instances = int32(len(st.InstanceNames)) // #nosec G115 -- at most 100
+	st.LabelSelector = api.LabelCluster + "=" + p.Cluster.Name
+	st.ReadyInstances = 0
+	for _, i := range p.Snapshot.Instances {
+		if p.IsMember(i.Name) && i.Ready() && !i.Stopping() {
+			st.ReadyInstances++
+		}
+	}
+	if p.Outcome.Keep {
+		return
+	}
+	lacking, making := shortfalls(p)
+	complete := st.ReadyInstances == p.Cluster.Spec.Instances && st.Instances == p.Cluster.Spec.Instances && len(lacking) == 0
+	if p.Outcome.Phase == api.PhaseReady && !complete {
+		reportIncomplete(p, lacking, making)
+	}
+	explainWithheld(p)
+	explainBlockedWrites(p)
+	if p.Outcome.Phase == api.PhaseReady && complete && st.EstablishedAt == nil {
+		now := metav1.NewTime(p.Snapshot.Now)
+		st.EstablishedAt = &now
+		p.Event(api.EventEstablished, "all %d instances are ready; the primary is %s", st.ReadyInstances, st.CurrentPrimary)
+	}
+	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
+		p.Outcome.Message = "the specification cannot be carried out: " + p.Snapshot.SpecProblem
+	}
+	if p.Cluster.MaintenanceInProgress() {
+		p.AddNote("nodes are being maintained (nodeMaintenanceWindow): no eviction is held back")
+	}
+	if p.Waiting != "" {
+		p.AddNote(p.Waiting)
+	}
+	explainUnreachable(p)
+	st.Phase, st.PhaseReason = p.Outcome.Phase, p.Outcome.Message
+	setConditions(p)
+}
+
+// reportIncomplete sets the outcome of a Cluster whose primary is healthy and whose instances are not all ready.
+func reportIncomplete(p *plan.Plan, lacking []string, making bool) {
+	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s", strings.Join(lacking, "; "))
+	problem := firstProblem(p)
+	// Scaling a healthy Cluster is progress, and a new replica has to catch up. Replacing a lost one is a repair.
+	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag) &&
+		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover}, p.Cluster.Status.Phase)
+	if making {
+		p.Outcome.Reason, p.Outcome.Creating = api.ReasonProvisioning, true
+	}
+	if scaling || making && p.Status.EstablishedAt == nil {
+		p.Outcome.Phase = api.PhaseProvisioning
+	}
+	if problem != "" && !scaling {
+		p.Outcome.Reason = problem
+	}
+}
+
+// UnreachableDelay is for how long a server must have been unread before it is said why its manager gives no report: a quick restart is
+// not worth a write.
+const UnreachableDelay = 30 * time.Second
+
+// explainUnreachable says why managers that should answer do not. A replica among them may serve its clients well, and yet cannot be promoted.
+func explainUnreachable(p *plan.Plan) {
+	for _, i := range p.Snapshot.Instances {
+		switch {
+		case !i.Unreachable() || i.Silence == "" || i.Pod == nil || !i.Pod.Running || i.Stopping():
+		case i.Unread < UnreachableDelay:
+			p.Recheck(UnreachableDelay - i.Unread)
+		default:
+			p.AddNote("the operator gets no report from " + i.Name + ": " + i.Silence)
+		}
+	}
+}
+
+// recordVersion notes of which version the data are.
+func recordVersion(p *plan.Plan) {
+	if i := p.Primary(); i.Writable(p.Status.CurrentPrimaryGeneration) && i.Report.Server.Version != "" {
+		p.Status.ServerVersion = i.Report.Server.Version
+	}
+}
+
+// nextWaits says what the next new instance waits for; empty when it is about to be made.
+func nextWaits(p *plan.Plan) string {
+	n := len(p.Status.InstanceNames)
+	if n == 0 {
+		return ""
+	}
+	if last := p.Status.InstanceNames[n-1]; !p.Instance(last).Ready() {
+		return ", once " + last + " is Ready"
+	}
+	if blocker := p.Judge.ScaleUpBlocker(); blocker != "" {
+		return ", once " + blocker
+	}
+	if other := lifecycle.OtherSeries(p, ""); other != "" {
+		return ": " + other
+	}
+	return ""
+}
+
+// shortfalls says what keeps the Cluster from being complete; making reports whether all of it is instances being added
+// or removed.
+func shortfalls(p *plan.Plan) (why []string, making bool) {
+	making = true
+	for n, name := range p.Status.InstanceNames {
+		i := p.Instance(name)
+		_, seen := p.Status.GTIDExecutedByInstance[name]
+		if text := shortfall(p, name, i, !seen); text != "" {
+			why = append(why, text)
+			making = making && (!seen || name == p.Status.LeavingInstance || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
+		}
+	}
+	if missing := int(p.Cluster.Spec.Instances) - len(p.Status.InstanceNames); missing > 0 {
+		why = append(why, fmt.Sprintf("%d more to be created", missing)+nextWaits(p))
+	}
+	if extra := len(p.Status.InstanceNames) - int(p.Cluster.Spec.Instances); extra > 0 && len(why) == 0 {
+		why = append(why, fmt.Sprintf("%d to be removed", extra))
+	}
+	return why, making
+}
+
+// neverReady reports whether the last instance has yet to be Ready for the first time. Otherwise the Cluster would
+// have become complete, or another instance would have been added.
+func neverReady(p *plan.Plan, last *snapshot.Instance) bool {
+	scalingUp := p.Cluster.Status.Phase == api.PhaseProvisioning && p.HadReason(api.ReasonProvisioning) &&
+		len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances)
+	return p.Status.EstablishedAt == nil || scalingUp && last.Running()
+}
+
+// shortfall says what is wrong with one instance, which is being made for the first time or not; empty when nothing is.
+func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) string {
+	if message, _ := health.Problem(i); message != "" {
+		return message
+	}
+	switch {
+	case p.Discarding(name):
+		return lifecycle.DiscardProgress(p, p.InstanceOrEmpty(name))
+	case p.Status.LeavingInstance == name:
+		return name + " is being removed, once others hold all that it holds"
+	case p.Fenced(name):
+		return name + " is fenced"
+	case p.Diverged(name):
+		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql reinit %s %s discards its data and makes it anew", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
+	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
+		return name + " " + p.Standing(name).Problem()
+	case i.StorageProblem() != "":
+		return name + " cannot write: " + i.StorageProblem()
+	case withheld(p, i) != "":
+		return name + " has no Pod"
+	case i == nil || i.Pod == nil || i.Report != nil && i.Report.Provision != nil:
+		return health.Progress(name, i)
+	case i.Stopping():
+		return name + " is being stopped"
+	case i.Ready():
+		return ""
+	case p.Standing(name).Replica().Lagging && p.Judge.Primary().AcksMissing:
+		return "behind maxReadyLag: " + name + ", as nothing is stamped while commits wait for acknowledgements"
+	case p.Standing(name).Replica().Lagging:
+		return "behind maxReadyLag: " + name
+	case first:
+		return health.Progress(name, i)
+	}
+	return name + " is not Ready"
+}
+
+// firstProblem is the reason of the first trouble that an instance has; empty when none has any.
+func firstProblem(p *plan.Plan) string {
+	for _, name := range p.Status.InstanceNames {
+		if _, reason := health.Problem(p.Instance(name)); reason != "" {
+			return reason
+		}
+	}
+	switch {
+	case len(p.Status.Reinit) > 0:
+		return api.ReasonReinitialising
+	case len(p.Names(func(i *snapshot.Instance) bool { return p.IsMember(i.Name) && i.StorageProblem() != "" })) > 0:
+		return api.ReasonVolumeNotWritable
+	case len(p.Status.DivergedInstances) > 0:
+		return api.ReasonDiverged
+	case len(p.Status.ReplicationBrokenInstances) > 0:
+		return api.ReasonReplicationBroken
+	case slices.ContainsFunc(p.Status.InstanceNames, p.Fenced):
+		return api.ReasonFenced
+	case len(laggingMembers(p)) > 0:
+		return api.ReasonBehindMaxReadyLag
+	}
+	return ""
+}
+
+// ifSo is the message of a condition that is bad when it is true: what is wrong is no news of one that is false.
+func ifSo(so bool, message, otherwise string) string {
+	if !so {
+		return otherwise
+	}
+	return cmp.Or(message, otherwise)
+}
+
+// setConditions derives Ready, Progressing, Degraded, FailoverBlocked and UpToDate.
+func setConditions(p *plan.Plan) {
+	phase := p.Status.Phase
+	message := p.Status.PhaseReason
+	p.SetCondition(api.ConditionReady, phase == api.PhaseReady, p.Outcome.Reason, cmp.Or(message, "a writable primary and every replica are ready"))
+	progressing := phase == api.PhaseProvisioning || phase == api.PhaseSwitchover || phase == api.PhaseFailingOver || p.Outcome.Creating
+	p.SetCondition(api.ConditionProgressing, progressing, p.Outcome.Reason, ifSo(progressing, message, "nothing is being changed"))
+	degraded := phase == api.PhaseDegraded || phase == api.PhaseBlocked || phase == api.PhaseFailingOver
+	p.SetCondition(api.ConditionDegraded, degraded, p.Outcome.Reason, ifSo(degraded, message, "nothing is missing"))
+	blocked, reason := p.Outcome.Blocked, p.Outcome.Reason
+	if !blocked {
+		reason, message = api.ReasonNotFailing, "no failover is held back"
+	}
+	p.SetCondition(api.ConditionFailoverBlocked, blocked, reason, message)
+	accountsReady(p)
+	specValid(p)
+	lifecycle.ReportUpToDate(p)
+}
+
+// specValid says whether the specification can be carried out, as admission would have.
+func specValid(p *plan.Plan) {
+	if p.Snapshot.SpecProblem == "" {
+		p.SetCondition(api.ConditionSpecValid, true, api.ReasonValid, "the specification can be carried out")
+		return
+	}
+	old := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionSpecValid)
+	if old == nil || old.Status != metav1.ConditionFalse || old.Message != p.Snapshot.SpecProblem {
+		p.Warn(api.EventInvalidSpec, "%s", p.Snapshot.SpecProblem)
+	}
+	p.SetCondition(api.ConditionSpecValid, false, api.ReasonInvalid, p.Snapshot.SpecProblem)
+}
+
+// laggingMembers are the replicas that maxReadyLag keeps from being Ready.
+func laggingMembers(p *plan.Plan) []string {
+	return p.Names(func(i *snapshot.Instance) bool { return p.IsMember(i.Name) && p.Standing(i.Name).Replica().Lagging })
+}

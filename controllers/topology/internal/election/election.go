@@ -1,0 +1,283 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// candidate is one instance in an election.
+type candidate struct {
+	name    string
+	ordinal int32
+	// held is what it holds, but for what is marked: that no primary had, or a person has given up.
+	held gtid.Set
+	// preference is its place among the preferred, the lower the more.
+	preference int
+	// refused reports whether it was elected for this failover, and did not take the role.
+	refused bool
+	backlog uint64
+	missing uint64
+	// lacks is what is reported as missing. It adds what only the best candidate is known to have received.
+	lacks uint64
+	// lag is how far behind it was when the primary failed; nil where nobody can say.
+	lag *time.Duration
+	// late reports whether it has so much to apply that it could open only long after all others.
+	late bool
+	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
+	unarchived bool
+	// unfit is why it cannot be promoted; empty when it can.
+	unfit string
+	// passed is why another is promoted that is as fit.
+	passed string
+	// unread reports whether it did not answer, so that what it holds is not known.
+	unread bool
+	// behind reports whether nothing but its loss speaks against it.
+	behind bool
+}
+
+// Result is who was considered and what came of it.
+type Result struct {
+	candidates []candidate
+	// Winner is the instance to promote; empty when there is none. Verdict explains the result.
+	Winner, Verdict string
+	// Errant are the transactions, by instance, that the failed primary never had. The caller marks them.
+	Errant map[string]gtid.Set
+	// Risk is what promoting the winner may lose.
+	Risk plan.Risk
+	// Reason is the condition's reason when there is no winner.
+	Reason string
+	// Waits is set while an instance that may hold more is expected back. Recheck is when to elect again then.
+	Waits   bool
+	Recheck time.Duration
+	// bound is for how long it waits in all.
+	bound time.Duration
+}
+
+// Elect chooses the instance that holds everything that every other holds, whether that could be promoted or not: what was
+// acknowledged last may be there alone. The snapshot is fresh: the old primary could not write any more when the sets were read.
+func Elect(view *plan.View) Result {
+	e := Result{Reason: api.ReasonNoSafeCandidate}
+	known, problem := health.PrimaryHistory(view)
+	if problem != "" {
+		e.Verdict = problem
+		return e
+	}
+	e.Errant = health.UnknownToPrimary(view, known)
+	view = view.WithErrant(e.Errant)
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(i.Running() && i.Joined()) {
+			continue
+		}
+		c := consider(view, i, known)
+		if i.Name == view.Status.CurrentPrimary && c.unfit == "" && !cameBack(view, i) {
+			// While it can be read its replicas can catch up, and nobody who holds less takes the role.
+			c.unfit = "has failed"
+		}
+		e.candidates = append(e.candidates, c)
+	}
+	best := bestCandidate(view, &e)
+	if best < 0 {
+		e.Verdict = "no instance can be promoted: " + e.refusals()
+		return e
+	}
+	e.measure(known.Union(e.candidates[best].held))
+	for n := range e.candidates {
+		c := &e.candidates[n]
+		more := c.held.Minus(e.candidates[best].held)
+		if n == best || c.unread {
+			continue
+		}
+		if c.unfit != "" {
+			if !more.IsEmpty() {
+				// What it holds may have been acknowledged, and the winner would refuse.
+				e.Verdict = fmt.Sprintf("%s holds transactions that %s does not (%s) and cannot be promoted: it %s; %s", c.name, e.candidates[best].name, more, c.unfit, remedy(view, c))
+				return e
+			}
+			continue
+		}
+		if !more.IsEmpty() {
+			e.Verdict = fmt.Sprintf("%s and %s each hold transactions that the other does not (%s only on %s)", e.candidates[best].name, c.name, more, c.name)
+			return e
+		}
+		c.passOver(&e.candidates[best])
+	}
+	award(view, &e, best)
+	return e
+}
+
+// measure counts what each candidate lacks of a set. One that is refused for its loss keeps the number in that verdict.
+func (e Result) measure(all gtid.Set) {
+	for n := range e.candidates {
+		if c := &e.candidates[n]; !c.behind {
+			c.lacks = all.Minus(c.held).Count()
+		}
+	}
+}
+
+// remedy says what lets a failover go on that needs what an instance holds which cannot be promoted.
+func remedy(view *plan.View, c *candidate) string {
+	if view.Diverged(c.name) {
+		return fmt.Sprintf("promote it as it is (%s), or name another there and accept the loss", view.AcceptLossCommand(c.name))
+	}
+	return "put that right, or accept the loss with " + view.AcceptLossCommand("INSTANCE")
+}
+
+// bestCandidate is the candidate that comes first; -1 when there is none.
+func bestCandidate(view *plan.View, e *Result) int {
+	best, author := -1, -1
+	for n := range e.candidates {
+		c := &e.candidates[n]
+		if c.unfit != "" {
+			continue
+		}
+		if best < 0 {
+			best = n
+		} else if before, _ := c.precedes(&e.candidates[best]); before {
+			best = n
+		}
+		if isAuthor(view, c) {
+			author = n
+		}
+	}
+	if author >= 0 && witnessesMissing(view, e) && e.candidates[author].held.Contains(e.candidates[best].held) {
+		// It needs no witnesses.
+		return author
+	}
+	return best
+}
+
+// cameBack reports whether the former primary runs again while its replacement cannot finish: it may then hold
+// more than anybody else, and is a candidate like the others.
+func cameBack(view *plan.View, i *snapshot.Instance) bool {
+	t := view.Pending()
+	return t != nil && i.Running() && i.Joined() && i.Report.Role.ResumeRefused == "" && knows(i, t)
+}
+
+// passOver notes why the winner is promoted rather than this one, which could be.
+func (c *candidate) passOver(winner *candidate) {
+	if less := winner.held.Minus(c.held); !less.IsEmpty() {
+		c.unfit = fmt.Sprintf("lacks %d of the transactions of %s", less.Count(), winner.name)
+		return
+	}
+	before, why := winner.precedes(c)
+	if !before {
+		why = "it committed what was acknowledged last"
+	}
+	c.passed = fmt.Sprintf("holds as much; %s comes first: %s", winner.name, why)
+}
+
+// consider looks at one instance. A dead source's connection error, an unknown lag or a failed readiness
+// probe do not count against it.
+func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
+	c := candidate{name: i.Name, ordinal: i.Ordinal, preference: Rank(view, i.Name), refused: refusedRole(view, i)}
+	if c.unfit = firstBar(view, i, nil, unreadBars); c.unfit != "" {
+		c.unread = true
+		return c
+	}
+	m := i.Report.MySQL
+	c.held, c.backlog = m.Held().Minus(view.Errant(i.Name)), m.Unapplied().Count()
+	c.missing, c.unarchived = known.Minus(c.held).Count(), health.PurgedUnarchived(view, i)
+	if lag, known := health.LagAtFailure(view, i); known {
+		c.lag, c.late = new(health.RoundLag(view, lag)), lag > snapshot.ReturnTimeout && applies(m.Replication, snapshot.ReturnTimeout)
+	}
+	if c.unfit = firstBar(view, i, nil, holdsMoreBars, roleBars, aloneBars); c.unfit == "" {
+		c.unfit, c.behind = firstBar(view, i, &c, lossBars), tooFarBehind(view, c.missing) != ""
+	}
+	return c
+}
+
+// applies reports whether a replica is further behind in applying, as its server says. By the heartbeat a difference of clocks looks like
+// that; by the server's own figure a long transaction does.
+func applies(r *protocol.Replication, longer time.Duration) bool {
+	return r != nil && r.SecondsBehind != nil && time.Duration(*r.SecondsBehind)*time.Second > longer
+}
+
+// refusedRole reports whether an instance was elected for the failover under way and did not take the role.
+func refusedRole(view *plan.View, i *snapshot.Instance) bool {
+	t, last := view.Pending(), view.Status.LastElection
+	return t != nil && (i.RefusesPromotion(t) || last != nil && slices.ContainsFunc(last.Candidates, func(c api.Candidate) bool { return c.Refused && c.Instance == i.Name }))
+}
+
+// refusals says why each candidate was refused.
+func (e Result) refusals() string {
+	if len(e.candidates) == 0 {
+		return "there is no replica"
+	}
+	var all []string
+	var closest *candidate
+	for n := range e.candidates {
+		c := &e.candidates[n]
+		all = append(all, c.name+" "+c.unfit)
+		if c.behind && (closest == nil || c.missing < closest.missing) {
+			closest = c
+		}
+	}
+	if closest != nil {
+		all = append(all, fmt.Sprintf("%s is the closest: to lose its %d transactions set failoverPolicy.maxTransactionsBehind to that, or bring an instance back that has them", closest.name, closest.missing))
+	}
+	return strings.Join(all, "; ")
+}
+
+// record is the election as the status keeps it.
+func (e Result) record(now time.Time) *api.Election {
+	r := &api.Election{At: metav1.NewTime(now), Verdict: e.Verdict, Winner: e.Winner}
+	// When all have refused, it begins anew.
+	again := slices.ContainsFunc(e.candidates, func(c candidate) bool { return c.refused && c.name == e.Winner })
+	for _, c := range e.candidates {
+		next := api.Candidate{
+			Refused:  c.refused && !again,
+			Instance: c.name, Eligible: e.Winner != "" && c.unfit == "", Reason: cmp.Or(c.unfit, c.passed),
+		}
+		if !c.unread {
+			next.Missing = new(int64(min(max(c.missing, c.lacks), math.MaxInt64))) // #nosec G115 -- bounded
+		}
+		if c.lag != nil {
+			next.Lag = &metav1.Duration{Duration: *c.lag}
+		}
+		r.Candidates = append(r.Candidates, next)
+	}
+	return r
+}
+
+// keepLags takes over what the last of several elections in a row found: the same moment measured again comes out a little
+// different, and each difference would be a write.
+func keepLags(next, last *api.Election) {
+	for n := range next.Candidates {
+		for _, c := range last.Candidates {
+			if c.Instance == next.Candidates[n].Instance && c.Lag != nil && next.Candidates[n].Lag != nil {
+				next.Candidates[n].Lag = c.Lag
+			}
+		}
+	}
+}
+
+// Record returns an election as the status stores it. One without a winner that came to the same verdict as the last keeps its time,
+// whatever else has changed about the candidates.
+func Record(view *plan.View, e Result) *api.Election {
+	next := e.record(view.Snapshot.Now)
+	if e.Waits {
+		next.WaitingSince = new(waitingSince(view, e.bound))
+	} else if last := view.Status.LastElection; last != nil && e.Winner == "" {
+		// One that came to nothing, since somebody did not answer in time, ends no wait.
+		next.WaitingSince = last.WaitingSince
+	}
+	if last := view.Status.LastElection; last != nil && e.Winner == "" && last.Winner == "" && last.Verdict == next.Verdict {
+		next.At = last.At
+		keepLags(next, last)
+	}
+	return next
+}

@@ -1,0 +1,221 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Bar is one thing that keeps an instance from being promoted where no primary hands over.
+type Bar struct {
+	// Verdict is how an election begins to say it, and Ends what puts an end to it, for the documentation.
+	Verdict, Ends string
+	// why says it of an instance; empty when it is not so. The candidate is nil for all but lossBars.
+	why func(*plan.View, *snapshot.Instance, *candidate) string
+}
+
+// Bars are looked for in order; the first that is found is the verdict.
+func Bars() []Bar { return slices.Concat(unreadBars, holdsMoreBars, roleBars, aloneBars, lossBars) }
+
+// unreadBars are those of who was not read: what it holds is not known, so that it may be a witness that is missing.
+var unreadBars = []Bar{
+	{"does not answer", "its manager answers the operator", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Report == nil, "does not answer")
+	}},
+	{"has not looked at its data yet", "its container has just been started, and does so in a moment", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Report.Provision.Unseen(), "has not looked at its data yet")
+	}},
+	{"does not have its data yet", "it has been cloned, for which there must be a primary", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Report.Provision != nil, "does not have its data yet")
+	}},
+	{"is fenced", "[its fence is ended](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(!i.Running() && view.Fenced(i.Name), "is fenced")
+	}},
+	{"has a server that is … and was not read", "its server runs; it is started again by itself", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(!i.Running(), "has a server that is "+string(i.Report.Server.State)+" and was not read")
+	}},
+}
+
+var holdsMoreBars = []Bar{
+	{"holds transactions that the primary did not have", "[accept a loss](failover.md#accept-a-loss) with its name, which makes them the Cluster's, or [make it anew](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		if !view.Diverged(i.Name) {
+			return ""
+		}
+		return "holds transactions that the primary did not have: " + view.Divergence(i.Name).GTIDSet
+	}},
+}
+
+// roleBars keep an instance from the role, however it would come by it and whatever it holds.
+var roleBars = []Bar{
+	{"is fenced", "[its fence is ended](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(view.Fenced(i.Name), "is fenced")
+	}},
+	{"is being re-initialised", "it has been [made anew](fencing-and-reinit.md), for which there must be a primary, or the order is taken back", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(view.Discarding(i.Name), "is being re-initialised")
+	}},
+	{"cannot write", "its volume has room, or its disk works again", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.StorageProblem() != "", "cannot write: "+i.StorageProblem())
+	}},
+	{"has no Pod that stays", "its Pod has been made again", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Pod == nil || i.Stopping(), "has no Pod that stays")
+	}},
+}
+
+// aloneBars do so where no primary hands over: after a failure, an accepted loss, or the loss of the status.
+var aloneBars = []Bar{
+	{"does not answer", "its server runs and has its data", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(!i.Running() || !i.Joined(), "does not answer")
+	}},
+	{"has an applier that stopped with …", "what the error names is put right; it is started again every 30 s", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		if r := i.Report.MySQL.Replication; r != nil && r.SQLErrno != 0 {
+			return "has an applier that stopped with " + r.Fault().Brief()
+		}
+		return ""
+	}},
+	{unknownPeer, "the primary's lease is given back: it has only expired", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(UnknownPeer(view, i.Name), unknownPeer)
+	}},
+	{"does not reach the API server", "it gets through to it again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(Partitioned(view, i), "does not reach the API server")
+	}},
+}
+
+// lossBars are the bounds of what a failover may lose.
+var lossBars = []Bar{
+	{"misses … transactions …, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
+		return tooFarBehind(view, c.missing)
+	}},
+	{"misses transactions and was … behind the primary, more than maxReplicationLag", "an instance comes back that has them, or `failoverPolicy.maxReplicationLag` is raised", func(view *plan.View, i *snapshot.Instance, c *candidate) string {
+		if c.missing == 0 {
+			return ""
+		}
+		return tooLate(view, i)
+	}},
+}
+
+func when(so bool, why string) string {
+	if so {
+		return why
+	}
+	return ""
+}
+
+// firstBar is what keeps an instance from being promoted, of these lists; empty when nothing does.
+func firstBar(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Bar) string {
+	for _, bars := range lists {
+		for _, b := range bars {
+			if why := b.why(view, i, c); why != "" {
+				return why
+			}
+		}
+	}
+	return ""
+}
+
+// Ineligible says why an instance may not take the role, however it would come by it and whatever it holds; empty when it may.
+func Ineligible(view *plan.View, i *snapshot.Instance) string {
+	return firstBar(view, i, nil, roleBars)
+}
+
+// IneligibleWithoutHandoff says the same where no primary hands over.
+func IneligibleWithoutHandoff(view *plan.View, i *snapshot.Instance) string {
+	return firstBar(view, i, nil, roleBars, aloneBars)
+}
+
+// Preference is one thing by which the first of several candidates is found.
+type Preference struct {
+	// Says is how the verdict names it.
+	Says string
+	// before is negative when the first of two comes first by it, and 0 when it does not tell them apart.
+	before func(a, b *candidate) int
+}
+
+// Preferences are asked in order; the first that tells two candidates apart counts.
+var Preferences = []Preference{
+	{"it holds more", func(a, b *candidate) int {
+		switch {
+		case a.held.Equal(b.held):
+			return 0
+		case a.held.Contains(b.held):
+			return -1
+		}
+		return 1
+	}},
+	{"it did not refuse the role", func(a, b *candidate) int { return falseFirst(a.refused, b.refused) }},
+	{fmt.Sprintf("it has not more than %d s to apply", int(snapshot.ReturnTimeout.Seconds())), func(a, b *candidate) int {
+		if min(a.preference, b.preference) < 0 {
+			return 0 // a person asks for one of them
+		}
+		return falseFirst(a.late, b.late)
+	}},
+	{"it is preferred", func(a, b *candidate) int { return a.preference - b.preference }},
+	{"the binary logs that it has purged are archived", func(a, b *candidate) int { return falseFirst(a.unarchived, b.unarchived) }},
+	{"it has less to apply", func(a, b *candidate) int { return cmp.Compare(a.backlog, b.backlog) }},
+	{"it has the lower number", func(a, b *candidate) int { return cmp.Compare(a.ordinal, b.ordinal) }},
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// precedes reports whether a candidate comes before another, and by what.
+func (c *candidate) precedes(other *candidate) (before bool, why string) {
+	for _, q := range Preferences {
+		if n := q.before(c, other); n != 0 {
+			return n < 0, q.Says
+		}
+	}
+	return false, ""
+}
+
+// NoticeTimeout is how long it may take until an instance that reaches the API server knows of a change of primary.
+const NoticeTimeout = 10 * time.Second
+
+// Partitioned reports whether an instance does not get through to the API server, and so can take no role: a while after a change of primary
+// was decided it does not know of that, or has let the lease expire that it took for it, or has not taken one that is free for it.
+func Partitioned(view *plan.View, i *snapshot.Instance) bool {
+	t := view.Pending()
+	if t == nil {
+		return false
+	}
+	d := view.Snapshot.Now.Sub(t.StartedAt.Time)
+	switch {
+	case d < NoticeTimeout:
+		return false
+	case !knows(i, t), i.Pod != nil && view.Snapshot.Lease.Expired() && view.Snapshot.Lease.Holder == api.LeaseHolder(i.Name, i.Pod.UID):
+		return true
+	}
+	free := t.Kind == api.TransitionFailover || HandedOver(view, t)
+	// It may have promised not to take it.
+	return t.To == i.Name && free && view.Snapshot.Lease.Free() && min(d, view.Snapshot.Lease.Unchanged) >= NoticeTimeout+api.PrimaryLeaseTTL
+}
+
+// knows reports whether an instance has seen this change of primary, as far as its manager tells.
+func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
+	return i.Report == nil || i.Report.Role.Attempt == nil || *i.Report.Role.Attempt == t.Attempt
+}
+
+// unknownPeer is why an instance that the primary does not know is not promoted.
+const unknownPeer = "was made after the primary was last heard, which may go on by the word of the instances it knows until it gives its lease back"
+
+// UnknownPeer tells that an instance was made after the primary last read the Cluster, as far as is known. A lease that was
+// given back binds nobody any more.
+func UnknownPeer(view *plan.View, name string) bool {
+	return len(view.Status.PrimaryKnows) > 0 && view.Snapshot.Lease.Holder != "" && !slices.Contains(view.Status.PrimaryKnows, name)
+}
+
+// HandedOver reports whether the old primary has stopped and said what it had.
+func HandedOver(view *plan.View, t *api.PrimaryTransition) bool {
+	return view.Snapshot.Lease.HandoffAttempt == t.Attempt && view.Snapshot.Lease.Handoff != nil
+}

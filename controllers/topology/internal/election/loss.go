@@ -1,0 +1,79 @@
+package election
+
+import (
+	"fmt"
+
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// Loss is what is given up when an instance is promoted as it is.
+type Loss struct {
+	// Lost is what the instance lacks of all that those who answer hold, and that the primary is known to have had. It is what a
+	// person has to accept.
+	Lost gtid.Set
+	// Holders are those who answer and hold some of it: they are marked as diverged.
+	Holders []Holder
+	// Unread are the instances whose servers were not read. What they hold beyond Lost is not known, and is lost as well.
+	Unread []string
+}
+
+// Holder is an instance with what it holds and the one to be promoted does not.
+type Holder struct {
+	Instance string
+	More     gtid.Set
+}
+
+// NoInstance says that a name is none of the Cluster's instances; empty when it is one.
+func NoInstance(view *plan.View, name string) string {
+	return when(view.Instance(name) == nil || !view.IsMember(name), fmt.Sprintf("there is no instance %q", name))
+}
+
+// LossOf is what would be lost by promoting an instance, or why it cannot be promoted whatever is accepted.
+func LossOf(view *plan.View, to string) (l Loss, problem string) {
+	i := view.Instance(to)
+	if why := IneligibleWithoutHandoff(view, i); why != "" {
+		return l, to + " " + why
+	}
+	if known, problem := health.PrimaryHistory(view); problem == "" {
+		l.Lost = known.Minus(i.Report.MySQL.Held())
+	}
+	l.Holders = Holders(view, to)
+	for _, h := range l.Holders {
+		if again := view.Snapshot.Timeline.BySource(h.More, i.Report.MySQL.ServerUUID); !again.IsEmpty() {
+			return Loss{}, fmt.Sprintf("%s holds transactions that the server of %s committed and lost (%s): their numbers would be given out a second time; name %s, or remove its Pod and its volume claim first", h.Instance, to, again, h.Instance)
+		}
+		l.Lost = l.Lost.Union(h.More)
+	}
+	l.Unread = NotRead(view)
+	if view.Status.CurrentPrimary == "" {
+		// Any of them may have been the primary.
+		for _, name := range l.Unread {
+			l.Lost = l.Lost.Union(view.LastRecorded(name).Minus(i.Report.MySQL.Held()))
+		}
+	}
+	return l, ""
+}
+
+// NotRead are the instances of whose data nothing was read.
+func NotRead(view *plan.View) []string {
+	return view.Names(func(i *snapshot.Instance) bool { return view.IsMember(i.Name) && (!i.Running() || !i.Joined()) })
+}
+
+// Holders are those who answer and hold what this instance does not.
+func Holders(view *plan.View, to string) []Holder {
+	held := view.Instance(to).Report.MySQL.Held()
+	var all []Holder
+	for n := range view.Snapshot.Instances {
+		o := &view.Snapshot.Instances[n]
+		if !o.Running() || !o.Joined() {
+			continue
+		}
+		if more := o.Report.MySQL.Held().Minus(held); !more.IsEmpty() {
+			all = append(all, Holder{o.Name, more})
+		}
+	}
+	return all
+}

@@ -1,0 +1,59 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Rank is an instance's place in failoverPolicy.preferredPrimary; who is not named comes after all who are, and whom a
+// person asks for now before them.
+func Rank(view *plan.View, name string) int {
+	if name == view.RequestedPrimary() {
+		return -1
+	}
+	list := Preferred(view)
+	if n := slices.Index(list, name); n >= 0 {
+		return n
+	}
+	return len(list)
+}
+
+// Preferred is failoverPolicy.preferredPrimary.
+func Preferred(view *plan.View) []string {
+	if view.Cluster.Spec.FailoverPolicy == nil {
+		return nil
+	}
+	return view.Cluster.Spec.FailoverPolicy.PreferredPrimary
+}
+
+// tooFarBehind says that more would be lost than failoverPolicy allows; empty when not.
+func tooFarBehind(view *plan.View, missing uint64) string {
+	f := view.Cluster.Spec.FailoverPolicy
+	if f == nil || f.MaxTransactionsBehind == nil || missing <= uint64(max(*f.MaxTransactionsBehind, 0)) { // #nosec G115 -- not negative
+		return ""
+	}
+	return fmt.Sprintf("misses %d transactions that the primary was last known to have, more than maxTransactionsBehind (%d)", missing, *f.MaxTransactionsBehind)
+}
+
+// tooLate says that an instance which misses transactions had fallen behind the primary by more than failoverPolicy
+// allows when that failed; empty when not.
+func tooLate(view *plan.View, i *snapshot.Instance) string {
+	f := view.Cluster.Spec.FailoverPolicy
+	if f == nil || f.MaxReplicationLag == nil {
+		return ""
+	}
+	bound := f.MaxReplicationLag.Duration
+	lag, known := health.LagAtFailure(view, i)
+	if !known {
+		return fmt.Sprintf("misses transactions, and no heartbeat tells how far behind it was, which maxReplicationLag (%s) bounds", bound)
+	}
+	if lag <= bound {
+		return ""
+	}
+	return fmt.Sprintf("misses transactions and was %s behind the primary when that failed, more than maxReplicationLag (%s)", lag.Round(time.Second), bound)
+}

@@ -1,0 +1,125 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// TargetBlocker is why a requested switchover to an instance is refused; empty when it is not. Beyond unfit, the target
+// must be Ready. A primary that is being stopped does not insist on that: its alternative is a failover.
+func TargetBlocker(view *plan.View, name string) string {
+	if why := SwitchoverBlocker(view, name); why != "" {
+		return why
+	}
+	switch i := view.Instance(name); {
+	case i.Pod.Ready:
+		return ""
+	case !health.Lagging(view, i):
+		return "its Pod is not Ready"
+	case health.HeartbeatStalled(view):
+		// Every replica appears to lag, and moving the role may be the remedy.
+		return ""
+	}
+	return fmt.Sprintf("it is not Ready, because it is behind maxReadyLag (%s); retry when it has caught up", view.Cluster.MaxReadyLag())
+}
+
+// probeTimeout is how long the kubelet may take to mark a Pod Ready that is.
+const probeTimeout = 15 * time.Second
+
+// AwaitsProbe reports whether an eligible replica may be not Ready only because it has just started or stepped down.
+func AwaitsProbe(view *plan.View, name string) bool {
+	if SwitchoverBlocker(view, name) != "" {
+		return false
+	}
+	i := view.Instance(name)
+	if lag, known := i.Lag(); known && health.Lagging(view, i) && lag > view.Cluster.MaxReadyLag()+probeTimeout {
+		return false
+	}
+	// Both times are by the clocks of other nodes.
+	recent := func(t time.Time) bool { return view.Snapshot.Now.Sub(t).Abs() < probeTimeout }
+	promoted := view.Status.CurrentPrimaryTimestamp
+	return recent(i.Report.Server.Since) || promoted != nil && recent(promoted.Time)
+}
+
+// SwitchoverBlocker says why an instance may not be the target of a switchover; nothing was demoted yet.
+func SwitchoverBlocker(view *plan.View, name string) string {
+	i := view.Instance(name)
+	switch {
+	case i == nil || !view.IsMember(name):
+		return "there is no such instance"
+	case i.Pod == nil:
+		return "it has no Pod"
+	case i.Stopping():
+		return "its Pod is being deleted"
+	case view.Diverged(name):
+		return "it has diverged from the primary"
+	case i.StorageProblem() != "":
+		return i.StorageProblem()
+	case Ineligible(view, i) != "":
+		return "it " + Ineligible(view, i)
+	case i.Report == nil:
+		return "its instance manager does not answer"
+	case !i.Joined():
+		return "it does not have its data yet"
+	case !i.Running():
+		return "its server is not running"
+	case i.Report.MySQL.Replication == nil:
+		return "it is not a replica"
+	}
+	r := i.Report.MySQL.Replication
+	switch fault := r.Fault(); {
+	case fault != nil && fault.Applier:
+		// It keeps a replica from following another primary, too.
+		return fault.String()
+	case i.Source() != view.Status.CurrentPrimary:
+		return fmt.Sprintf("it replicates from %s, not from the current primary %s", i.Source(), view.Status.CurrentPrimary)
+	case fault != nil:
+		return fault.String()
+	case !r.IORunning || !r.SQLRunning:
+		return "its replication is stopped"
+	case !r.Connected:
+		return "it has no connection to the current primary"
+	case r.SecondsBehind != nil && *r.SecondsBehind > int64(view.Cluster.Spec.MaxSwitchoverDelay):
+		return fmt.Sprintf("it is %d s behind, more than maxSwitchoverDelay (%d s)", *r.SecondsBehind, view.Cluster.Spec.MaxSwitchoverDelay)
+	case slices.Contains(view.Suspects, name):
+		return "it may have diverged from the primary, which is being found out"
+	}
+	return ""
+}
+
+// BestReplica is the fit instance that is least behind, of those that may be; empty when there is none. One on a
+// cordoned node comes after all others.
+func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
+	var best *snapshot.Instance
+	var least uint64
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if i.Name == view.Status.CurrentPrimary || SwitchoverBlocker(view, i.Name) != "" || may != nil && !may(i) {
+			continue
+		}
+		behind := view.LastSeen().Minus(i.Report.MySQL.Executed).Count()
+		if best == nil || betterTarget(view, i, behind, best, least) {
+			best, least = i, behind
+		}
+	}
+	if best == nil {
+		return ""
+	}
+	return best.Name
+}
+
+// betterTarget reports whether an instance is a better target of a switchover than another.
+func betterTarget(view *plan.View, i *snapshot.Instance, behind uint64, than *snapshot.Instance, least uint64) bool {
+	switch {
+	case i.Pod.Cordoned != than.Pod.Cordoned:
+		return than.Pod.Cordoned
+	case behind != least:
+		return behind < least
+	}
+	return Rank(view, i.Name) < Rank(view, than.Name)
+}

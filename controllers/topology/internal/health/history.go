@@ -1,0 +1,99 @@
+package health
+
+import (
+	"fmt"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// Disowned is the archive's dead branch: transactions that a failover left behind. The status may be stale, so it
+// excludes what the current primary is known to have, and what an instance promoted with an accepted loss holds.
+func Disowned(view *plan.View) gtid.Set {
+	a := view.Status.ContinuousArchiving
+	if a == nil || a.DisownedGTIDs == "" {
+		return gtid.Set{}
+	}
+	set, err := view.Snapshot.Timeline.Parse(a.DisownedGTIDs)
+	if err != nil {
+		return gtid.Set{} // The comparison with the primary's history still applies.
+	}
+	known, _ := PrimaryHistory(view)
+	set = set.Minus(known).Minus(view.LastSeen()).Minus(SentByPrimary(view))
+	if t := view.Pending(); t != nil && t.Cause == api.CauseAcceptedLoss {
+		if i := view.Instance(t.To); i.Running() {
+			set = set.Minus(i.Report.MySQL.Held())
+		}
+	}
+	return set
+}
+
+// PurgedUnarchived reports whether an instance's binary log lacks transactions that are not archived either. As the
+// primary it would have to fetch them from a peer, or leave a gap. Heartbeat writes are never archived.
+func PurgedUnarchived(view *plan.View, i *snapshot.Instance) bool {
+	a := view.Status.ContinuousArchiving
+	if a == nil || !a.Enabled || a.LastArchivedGTID == "" {
+		return false
+	}
+	covered, err := view.Snapshot.Timeline.Parse(a.LastArchivedGTID)
+	return err == nil && !covered.Contains(i.Report.MySQL.Purged.WithoutSource(flavor.HeartbeatSource))
+}
+
+// PrimaryHistory is everything that the failed primary is known to have executed: what it had at its promotion, what was recorded of
+// it last, and what it handed over with its lease.
+func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
+	promoted, err := view.Snapshot.Timeline.Parse(view.Status.PromotionGTIDExecuted)
+	if err != nil {
+		return known, "status.promotionGTIDExecuted cannot be read: " + err.Error()
+	}
+	if view.Status.CurrentPrimaryServerUUID == "" {
+		return known, "status.currentPrimaryServerUUID is not recorded, so that the primary's own transactions cannot be told from others"
+	}
+	last, err := view.Snapshot.Timeline.Parse(view.Status.GTIDExecutedByInstance[view.Status.CurrentPrimary])
+	if err != nil {
+		return known, fmt.Sprintf("status.gtidExecutedByInstance[%s] cannot be read: %s", view.Status.CurrentPrimary, err)
+	}
+	if Lapsed(view) {
+		// It is younger, and of commits that maybe nobody else has.
+		seen, err := view.Snapshot.Timeline.Parse(view.Status.SemiSync.Lapse.Executed)
+		if err != nil {
+			return known, "status.semiSync.lapse.executed cannot be read: " + err.Error()
+		}
+		last = last.Union(seen)
+	}
+	if handoff := view.Snapshot.Lease.Handoff; handoff != nil {
+		// Of its own commits alone: what another handed over before stays on the Lease.
+		last = last.Union(view.Snapshot.Timeline.BySource(*handoff, view.Status.CurrentPrimaryServerUUID))
+	}
+	return promoted.Union(last), ""
+}
+
+// SentByPrimary is what all who answer have received of the primary: it had that, whatever is recorded of it.
+func SentByPrimary(view *plan.View) gtid.Set {
+	all := gtid.Set{}
+	for n := range view.Snapshot.Instances {
+		if i := &view.Snapshot.Instances[n]; i.Running() && i.Joined() {
+			all = all.Union(i.Report.MySQL.ReceivedFrom(view.Status.CurrentPrimaryServerUUID))
+		}
+	}
+	return all
+}
+
+// UnknownToPrimary returns, by instance, the transactions that a failed primary is not known to have had, given its history.
+func UnknownToPrimary(view *plan.View, known gtid.Set) map[string]gtid.Set {
+	known = known.Union(SentByPrimary(view))
+	found := map[string]gtid.Set{}
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if !i.Running() || !i.Joined() || i.Name == view.Status.CurrentPrimary {
+			continue
+		}
+		if errant := i.Report.MySQL.ErrantIn(view.Snapshot.Timeline, known, view.Status.CurrentPrimaryServerUUID); !errant.IsEmpty() {
+			found[i.Name] = errant
+		}
+	}
+	return found
+}

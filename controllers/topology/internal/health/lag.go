@@ -1,0 +1,47 @@
+package health
+
+import (
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Lagging tells that a replica is kept from being Ready by maxReadyLag.
+func Lagging(view *plan.View, i *snapshot.Instance) bool {
+	bound := view.Cluster.MaxReadyLag()
+	if bound == 0 || !i.Running() || !i.Joined() || i.Pod == nil || i.Pod.Ready || i.Name == view.Status.CurrentPrimary {
+		return false
+	}
+	lag, known := i.Lag()
+	return !known || lag > bound
+}
+
+// LagAtFailure is how far an instance was behind the primary when that was first seen to have failed. Since then nobody has
+// stamped.
+func LagAtFailure(view *plan.View, i *snapshot.Instance) (lag time.Duration, known bool) {
+	lag, known = i.Lag()
+	if since := view.Status.PrimaryFailingSince; since != nil {
+		lag -= max(view.Snapshot.Now.Sub(since.Time), 0)
+	}
+	return max(lag, 0), known
+}
+
+// RoundLag is a lag as the status shows it: 0 for less than can be measured.
+func RoundLag(view *plan.View, lag time.Duration) time.Duration {
+	if lag < 2*view.Cluster.HeartbeatInterval()+lagNoise {
+		return 0
+	}
+	return lag.Round(time.Second)
+}
+
+// lagNoise is how far behind a replica may seem to be which is not, besides one interval of the heartbeat between two stamps
+// and one between two readings: the time between two reports, and a second for stamp and reading to be late.
+const lagNoise = protocol.WatchHeartbeat + time.Second
+
+// HeartbeatStalled reports whether the primary cannot commit its heartbeat.
+func HeartbeatStalled(view *plan.View) bool {
+	i := view.Primary()
+	return i.Running() && (i.StorageProblem() != "" || i.Report.CommitsWait() || i.Report.AcksMissing())
+}

@@ -1,0 +1,236 @@
+package health
+
+import (
+	"fmt"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// State is what is known of the primary.
+type State int
+
+const (
+	// Unknown is no state: a sign that is not there says nothing.
+	Unknown State = iota
+	// healthy: it reports itself writable in this generation.
+	Healthy
+	// stuck: it reports itself writable, and has no room to write.
+	StorageFailed
+	// opening: its server runs, and it is not writable (yet).
+	Opening
+	// unreachable: it does not answer the operator, which proves nothing yet.
+	Unreachable
+	// ending: it is fenced, and its server is about to stop.
+	Fencing
+	// failing: there is evidence that it cannot serve.
+	Failed
+)
+
+// Verdict is the state with the evidence for it.
+type Verdict struct {
+	State State
+	Why   string
+	// Again is when the verdict may change without an event; zero for never.
+	Again time.Duration
+}
+
+// heartbeatsMissed is how long a replica may hear nothing from its source before the source does not count
+// as alive: three of the replication heartbeats that a source sends when it has nothing else.
+const heartbeatsMissed = 3 * flavor.HeartbeatPeriod
+
+// Sign is something to be seen of the primary, and what that is taken for.
+type Sign struct {
+	// By is who tells, Seen what, Field where that is in a snapshot, and Means what follows, for the documentation.
+	By, Seen, Field, Means string
+	// needsReport marks the signs that are read from the manager's report. The last of them always applies, so the
+	// signs after it are those of an unreachable manager.
+	needsReport bool
+	// judge gives the verdict; it has no state when this is not seen.
+	judge func(view *plan.View, i *snapshot.Instance) Verdict
+}
+
+// PrimarySigns are looked for in order, the first that is seen counts: what the API server or the primary's own manager reports,
+// then signs of life, then silence.
+var PrimarySigns = []Sign{
+	{"the API server", "Its Pod is gone or has ended.", "no `pod`, or `pod.ended`", "It has failed.", false, podGone},
+	{"its manager", "It is writable, and not fenced.", "`report.mysql.readOnly` is false; not in `status.fencedInstances`", "It is well. With a volume that is full, is read-only, fails or does not answer it cannot write, and has failed when that lasts for 15 s and `failoverDelay` and a replica could take over.", true, reportsWritable},
+	{"its manager", "Its data are gone, or were not looked at yet.", "`missingVolumes`, or `report.provision`", "It has failed.", true, reportsNoData},
+	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop: it has failed once that has begun, or after 15 s and `failoverDelay`.", true, reportsFenced},
+	{"its manager", "Its server has ended, is being started or is being stopped.", "`report.server.state`", "It has failed.", true, reportsDown},
+	{"its manager", "It refuses to open, or has stepped down since its Pod is being stopped.", "`report.role.resumeRefused`; `pod.terminating`, `report.stopping`", "It has failed.", true, reportsRefusal},
+	{"its manager", "Its server runs and is not writable, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is opening. It has failed when that lasts for 15 s and `failoverDelay`, which begin anew with each run of the server.", true, reportsOpening},
+	{"nobody yet", "Its manager was not asked, since the operator or the Pod has just started.", "no `report`, and `asked` is false", "It has failed if its Pod does not run; else it is asked.", false, notQueried},
+	{"a replica", "Its manager does not answer, and the replica is connected to it and has heard it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive, and cannot be reached.", false, heardByReplica},
+	{"silence", "Nobody hears it, and its Pod is not Ready.", "`pod.ready` is false", "It has failed.", false, unreachableNotReady},
+	{"silence", "Nobody hears it, and its Pod is Ready.", "`pod.ready` is true; `lease.holder`, `lease.unchanged`", "It has failed once its lease has expired or was given back. Until then it cannot be reached.", false, unreachableReady},
+}
+
+// Primary is the sign that counts, with the verdict.
+func Primary(view *plan.View, i *snapshot.Instance) (Sign, Verdict) {
+	for _, s := range PrimarySigns {
+		if s.needsReport && i.Report == nil {
+			continue
+		}
+		if v := s.judge(view, i); v.State != Unknown {
+			return s, v
+		}
+	}
+	return Sign{}, Verdict{}
+}
+
+func podGone(_ *plan.View, i *snapshot.Instance) Verdict {
+	switch {
+	case i == nil || i.Pod == nil:
+		return Verdict{Failed, "its Pod is gone", 0}
+	case i.Pod.Ended != "":
+		return Verdict{Failed, "its Pod is " + i.Pod.Ended, 0}
+	}
+	return Verdict{}
+}
+
+func reportsWritable(view *plan.View, i *snapshot.Instance) Verdict {
+	if view.Fenced(i.Name) || !i.Writable(view.Status.CurrentPrimaryGeneration) {
+		return Verdict{}
+	}
+	return judgeStorage(view, i)
+}
+
+func reportsNoData(_ *plan.View, i *snapshot.Instance) Verdict {
+	switch step := i.Report.Provision; {
+	case step.Unseen():
+		return Verdict{Failed, "its manager has not looked at its data yet", 0}
+	case step != nil:
+		return Verdict{Failed, "its data is gone (" + step.Step + ")", 0}
+	}
+	return Verdict{}
+}
+
+// reportsFenced judges a fenced primary by its server. Its manager ends that, and gives the lease back before.
+func reportsFenced(view *plan.View, i *snapshot.Instance) Verdict {
+	server := i.Report.Server.State
+	runs := server == protocol.ServerRunning || server == protocol.ServerStarting
+	left := TimeLeft(view)
+	switch {
+	case !view.Fenced(i.Name):
+		return Verdict{}
+	case server == protocol.ServerFenced:
+		return Verdict{Failed, "it is fenced, and its server has stopped", 0}
+	case !runs:
+		return Verdict{Failed, "it is fenced, and its server is " + string(server), 0}
+	case left <= 0:
+		return Verdict{Failed, fmt.Sprintf("it is fenced, and its server has not stopped for %d s", int(FailureTimeout(view).Seconds())), 0}
+	}
+	return Verdict{Fencing, "it is fenced, and its server is about to stop", left}
+}
+
+func reportsDown(_ *plan.View, i *snapshot.Instance) Verdict {
+	switch server := i.Report.Server; {
+	case server.State == protocol.ServerDown:
+		return Verdict{Failed, plan.WithCause("its server is down", server.LastExit), 0}
+	case i.Report.MySQL == nil && server.State != protocol.ServerRunning:
+		return Verdict{Failed, "its server is " + string(server.State), 0}
+	}
+	return Verdict{}
+}
+
+func reportsRefusal(_ *plan.View, i *snapshot.Instance) Verdict {
+	switch {
+	case i.Report.Role.ResumeRefused != "":
+		return Verdict{Failed, i.Report.Role.ResumeRefused, 0}
+	case i.Stopping():
+		return Verdict{Failed, "its Pod is being stopped and it has stepped down", 0}
+	}
+	return Verdict{}
+}
+
+func reportsOpening(view *plan.View, i *snapshot.Instance) Verdict {
+	doing, left := i.Report.Role.Doing, TimeLeft(view)
+	if i.Report.Lease.Fenced {
+		doing = plan.WithCause("it made itself read-only because it could not renew its lease", doing)
+	}
+	if left <= 0 {
+		return Verdict{Failed, plan.WithCause(fmt.Sprintf("it has not been writable for %d s", int(FailureTimeout(view).Seconds())), doing), 0}
+	}
+	return Verdict{Opening, doing, left}
+}
+
+func notQueried(_ *plan.View, i *snapshot.Instance) Verdict {
+	switch {
+	case !i.Asked && !i.Pod.Running:
+		return Verdict{Failed, "its Pod does not run", 0}
+	case !i.Asked && !i.Stopping():
+		return Verdict{Unreachable, "its manager was not asked yet", time.Second}
+	}
+	return Verdict{}
+}
+
+func heardByReplica(view *plan.View, i *snapshot.Instance) Verdict {
+	if name := HeardBy(view, i.Name); name != "" {
+		return Verdict{Unreachable, fmt.Sprintf("the operator cannot reach it, but %s hears it", name), time.Second}
+	}
+	return Verdict{}
+}
+
+func unreachableNotReady(_ *plan.View, i *snapshot.Instance) Verdict {
+	if i.Pod.Ready {
+		return Verdict{}
+	}
+	return Verdict{Failed, "its manager does not answer, its Pod is not Ready, and no replica hears it", 0}
+}
+
+func unreachableReady(view *plan.View, _ *snapshot.Instance) Verdict {
+	if view.Snapshot.Lease.Free() {
+		return Verdict{Failed, "its manager does not answer, its lease has expired, and no replica hears it", 0}
+	}
+	return Verdict{Unreachable, "its manager does not answer, but its Pod is Ready", view.Snapshot.Lease.Remaining()}
+}
+
+// judgeStorage judges a writable primary by its volumes. Again is zero once they have failed for longer than the timeout.
+func judgeStorage(view *plan.View, i *snapshot.Instance) Verdict {
+	why := i.StorageProblem()
+	if why == "" {
+		return Verdict{State: Healthy}
+	}
+	if left := TimeLeft(view); left > 0 {
+		return Verdict{StorageFailed, why, left}
+	}
+	return Verdict{StorageFailed, why, 0}
+}
+
+// FailureTimeout is how long a primary may live and not serve.
+func FailureTimeout(view *plan.View) time.Duration {
+	return api.PrimaryLeaseTTL + time.Duration(view.Cluster.Spec.FailoverDelay)*time.Second
+}
+
+// TimeLeft is what is left of that.
+func TimeLeft(view *plan.View) time.Duration {
+	if view.Status.PrimaryFailingSince == nil {
+		return FailureTimeout(view)
+	}
+	from := view.Status.PrimaryFailingSince.Time
+	if o := view.Status.PrimaryOpening; o != nil && o.Since.After(from) {
+		from = o.Since.Time
+	}
+	return FailureTimeout(view) - max(view.Snapshot.Now.Sub(from), 0)
+}
+
+// HeardBy names a replica that received something from the primary within the last heartbeats.
+func HeardBy(view *plan.View, primary string) string {
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if i.Source() == primary && i.Report.MySQL.Replication.Connected && i.HeardSource(heartbeatsMissed) {
+			return i.Name
+		}
+	}
+	return ""
+}
+
+// String is the state in a word.
+func (s State) String() string {
+	return [...]string{Unknown: "is not known", Healthy: "healthy", StorageFailed: "cannot write", Opening: "opening", Unreachable: "cannot be reached", Fencing: "fenced", Failed: "has failed"}[s]
+}

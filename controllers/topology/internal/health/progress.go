@@ -1,0 +1,53 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// recoveryProgress describes a step of a recovery; it is empty for any other step.
+func recoveryProgress(name string, pr *protocol.Provision) string {
+	switch percent := Percent(pr); {
+	case pr.Step == protocol.StepPlanning:
+		return name + " is planning the recovery"
+	case pr.Step == protocol.StepRestoring:
+		return fmt.Sprintf("%s is restoring the base backup (%d %%)", name, percent)
+	case pr.Step != protocol.StepReplaying:
+		return ""
+	case pr.Recovery == nil || pr.Recovery.CommitTime.IsZero():
+		return fmt.Sprintf("%s is replaying binary logs (%d %%)", name, percent)
+	default:
+		return fmt.Sprintf("%s is replaying binary logs (%d %%, at %s)", name, percent, pr.Recovery.CommitTime.UTC().Format(time.RFC3339))
+	}
+}
+
+// Percent is the percentage of the current step, in steps of ten to limit status writes.
+func Percent(pr *protocol.Provision) int32 {
+	if pr.Recovery != nil {
+		return pr.Recovery.Percent / 10 * 10
+	}
+	return pr.Percent / 10 * 10
+}
+
+// Progress is how far the making of an instance is, in words.
+func Progress(name string, i *snapshot.Instance) string {
+	switch {
+	case i == nil || i.Pod == nil:
+		return name + " is being created"
+	case i.Report == nil || i.Report.Provision.Unseen():
+		return name + " is starting"
+	case i.Report.Provision != nil:
+		pr := i.Report.Provision
+		if pr.Step == "cloning" && pr.Percent > 0 {
+			return fmt.Sprintf("%s is being cloned (%d %%)", name, pr.Percent/10*10)
+		}
+		return cmp.Or(recoveryProgress(name, pr), name+" is "+pr.Step)
+	case i.Report.MySQL == nil:
+		return name + " is starting its server"
+	}
+	return name + " is taking its role"
+}

@@ -1,0 +1,61 @@
+package lifecycle
+
+import (
+	"fmt"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// scaleDown takes replicas out of the Cluster, one at a time, in the order of removalRank. Each may be the only one that
+// holds what was acknowledged last. So it leaves only while others can stand in for it: it is told to receive nothing more,
+// which makes final what it holds, and goes when enough of the others hold that. Until then it belongs to the Cluster, like any
+// other when the primary fails.
+//
+// Nobody takes over from a single instance, so for that nobody need hold anything. The others go together, lest one that lacks
+// something be left to take over.
+func scaleDown(p *plan.Plan) {
+	told := p.Status.LeavingInstance
+	p.Status.LeavingInstance = ""
+	if len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances) || p.Snapshot.SpecProblem != "" || sourceProblem(p) != "" {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == p.Status.CurrentPrimary })
+	slices.SortStableFunc(others, func(a, b string) int { return removalRank(p, a, told) - removalRank(p, b, told) })
+	from := len(others) - 1
+	if p.Cluster.Spec.Instances == 1 {
+		from = 0
+	}
+	leave, stay := others[from:], others[:from]
+	if n := slices.IndexFunc(leave, p.Fenced); n >= 0 {
+		p.AddWait(fmt.Sprintf("%s is not removed while it is fenced, which keeps it as it is for somebody: end that first (kubectl cnmsql fence off %s %s)", leave[n], p.Cluster.Name, leave[n]))
+		return
+	}
+	switch name := leave[0]; p.Standing(name).Removal(stay, told == name) {
+	case plan.Remove:
+		p.Status.InstanceNames = slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(n string) bool { return slices.Contains(leave, n) })
+	case plan.Leave:
+		p.Status.LeavingInstance = name
+	case plan.Keep:
+	}
+}
+
+// removalRank is highest for the replica to remove first; among equals the newest goes. The one that is already leaving
+// stays first: it has stopped replicating, which can hide the fault that it was chosen for.
+func removalRank(p *plan.Plan, name, leaving string) int {
+	i := p.Instance(name)
+	_, problem := health.Problem(i)
+	switch {
+	case name == leaving:
+		return 4
+	case p.Diverged(name):
+		return 3
+	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
+		return 2
+	case problem == api.ReasonServerDoesNotStart || p.Standing(name).Replica().NeedsRestart:
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,149 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Plan is a decision that is being built. View.Status points to Decision.Status.
+type Plan struct {
+	*View
+	// Judge is the Cluster's replication mode.
+	Judge    Judge
+	Decision Decision
+	// Outcome becomes the phase and the conditions.
+	Outcome Outcome
+	// RecordFailover updates the annotations that record the last failover. ClearAcceptLoss removes an accept-loss
+	// annotation that was answered. Both follow all other actions.
+	RecordFailover, ClearAcceptLoss *Action
+	// Note is a remark on a healthy primary. Waiting describes instances that wait to be removed, re-cloned or restarted.
+	Note, Waiting string
+	// RecordNow records the executed GTID sets before their interval has passed.
+	RecordNow bool
+	// Disrupted is set once an action deletes a Pod or a volume: one instance is disrupted at a time.
+	Disrupted bool
+}
+
+// New returns a plan that changes nothing.
+func New(s *snapshot.Snapshot) *Plan {
+	p := &Plan{View: &View{Snapshot: s, Cluster: s.Cluster}}
+	s.Cluster.Status.DeepCopyInto(&p.Decision.Status)
+	p.Status = &p.Decision.Status
+	return p
+}
+
+// Standing is the replication mode's judgment of an instance.
+func (p *Plan) Standing(name string) Standing { return p.Judge.Standing(name) }
+
+// Outcome is what a rule about the primary says of the whole.
+type Outcome struct {
+	Phase           api.Phase
+	Reason, Message string
+	// Blocked is set while a failover is blocked.
+	Blocked bool
+	// Creating is set while instances are being created in a Cluster that already works.
+	Creating bool
+	// Keep leaves phase and conditions as they are: nothing is known yet.
+	Keep bool
+}
+
+// SetOutcome replaces the outcome.
+func (p *Plan) SetOutcome(phase api.Phase, reason, format string, args ...any) {
+	p.Outcome = Outcome{Phase: phase, Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+// Block sets the outcome to a blocked failover.
+func (p *Plan) Block(reason, format string, args ...any) {
+	p.SetOutcome(api.PhaseBlocked, reason, format, args...)
+	p.Outcome.Blocked = true
+}
+
+// Event emits a Normal event.
+func (p *Plan) Event(reason, format string, args ...any) {
+	p.Decision.Events = append(p.Decision.Events, Event{Reason: reason, Message: fmt.Sprintf(format, args...)})
+}
+
+// Warn emits a Warning event.
+func (p *Plan) Warn(reason, format string, args ...any) {
+	p.Decision.Events = append(p.Decision.Events, Event{Warning: true, Reason: reason, Message: fmt.Sprintf(format, args...)})
+}
+
+// OnDone is the event of an action that is done.
+func OnDone(reason, format string, args ...any) *Event {
+	return &Event{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+// Act appends an action.
+func (p *Plan) Act(a Action) {
+	p.Decision.Actions = append(p.Decision.Actions, a)
+	p.Disrupted = p.Disrupted || a.Kind == DeletePod || a.Kind == DeleteVolume
+}
+
+// Recheck asks to look again after d at the latest.
+func (p *Plan) Recheck(d time.Duration) {
+	d = max(d, 50*time.Millisecond)
+	if p.Decision.Recheck == 0 || d < p.Decision.Recheck {
+		p.Decision.Recheck = d
+	}
+}
+
+// StartTransition writes a transition: from here on the instances act. Without a successor the primary stops, and nobody begins.
+func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCause, to, why string) {
+	t := &api.PrimaryTransition{
+		Attempt: p.Snapshot.NewAttempt, Kind: kind, From: p.Status.CurrentPrimary, To: to,
+		Generation: p.Status.CurrentPrimaryGeneration + 1, StartedAt: p.Now(), Cause: cause, Reason: why,
+	}
+	if kind == api.TransitionSwitchover {
+		deadline := metav1.NewMicroTime(p.Snapshot.Now.Add(p.MaxSwitchoverDelay()))
+		t.Deadline = &deadline
+	}
+	// That no client is led to the primary counts anew from the end of this.
+	p.Status.PrimaryTransition, p.Status.PrimaryUnroutedSince = t, nil
+	if to != "" {
+		now := p.Now()
+		p.Status.TargetPrimary, p.Status.TargetPrimaryTimestamp = to, &now
+	}
+}
+
+// WithCause appends a cause, which may be empty, to a message.
+func WithCause(what, detail string) string {
+	if detail == "" {
+		return what
+	}
+	return what + ": " + detail
+}
+
+// AddNote adds something to what is said of the phase.
+func (p *Plan) AddNote(text string) { p.Outcome.Message = Join(p.Outcome.Message, text) }
+
+// AddWait adds something that is waited for beside the primary.
+func (p *Plan) AddWait(text string) { p.Waiting = Join(p.Waiting, text) }
+
+// Join are two sentences, either of which may be empty.
+func Join(a, b string) string { return strings.Trim(a+"; "+b, "; ") }
+
+// SetCondition sets a condition of the status.
+func (p *Plan) SetCondition(kind string, is bool, reason, message string) {
+	status := metav1.ConditionFalse
+	if is {
+		status = metav1.ConditionTrue
+	}
+	meta.SetStatusCondition(&p.Status.Conditions, metav1.Condition{
+		Type: kind, Status: status, Reason: cmp.Or(reason, api.ReasonReconciled), Message: message,
+		ObservedGeneration: p.Cluster.Generation, LastTransitionTime: metav1.NewTime(p.Snapshot.Now),
+	})
+}
+
+// RemoveCondition takes one out of the status. meta.RemoveStatusCondition would copy the list in every pass, also where it is not there.
+func (p *Plan) RemoveCondition(kind string) {
+	p.Status.Conditions = slices.DeleteFunc(p.Status.Conditions, func(c metav1.Condition) bool { return c.Type == kind })
+}

@@ -1,0 +1,67 @@
+package plan
+
+// Judge is what the code that all replication modes share knows about replication. Its answers follow the plan, so they
+// reflect the steps that have already run.
+type Judge interface {
+	Standing(instance string) Standing
+	Primary() PrimaryStanding
+	// ScaleUpBlocker is what must happen before an instance is added; empty for nothing.
+	ScaleUpBlocker() string
+	// BlockedWrites is why commits on a writable primary hang, with a condition's reason; empty when they complete.
+	BlockedWrites() (reason, text string)
+}
+
+// Standing is the judgment of one instance. Each part is computed on demand, since several compare GTID sets.
+type Standing interface {
+	// Route is whether it serves writes and reads, as its Pod's labels should show. The instance must have a Pod.
+	Route() (role string, routable bool)
+	Replica() Replica
+	// UpToDate reports whether a replica that is Following has all that the status records of the primary.
+	UpToDate() bool
+	// Problem describes a replica that is listed as broken, with the remedy.
+	Problem() string
+	// Removal is the next step of removing it while the replicas in stay remain. leaving is set after the step Leave.
+	Removal(stay []string, leaving bool) Removal
+	// Handover is why no replica can take over from it, the primary, for a restart; empty when one can.
+	Handover() string
+	// Indispensable is why its data must not be discarded while it serves; empty when they may.
+	Indispensable() string
+	// OutageWarning is the effect of its absence on commits, to append to a message; empty for none.
+	OutageWarning() string
+}
+
+// Replica is how well an instance replicates.
+type Replica struct {
+	// Receiving is set while it is in service and receives from the primary, Following while it also applies.
+	Receiving, Following bool
+	// Disconnected is set when its only fault is that it cannot reach a healthy primary.
+	Disconnected bool
+	// Lagging is set while maxReadyLag keeps it from being Ready.
+	Lagging bool
+	// Acknowledging is set when it acknowledges commits, or no commit needs that.
+	Acknowledging bool
+	// NeedsRestart is set when it cannot acknowledge commits until it is restarted.
+	NeedsRestart bool
+}
+
+// PrimaryStanding is the judgment of the current primary.
+type PrimaryStanding struct {
+	// Problem is why it is not healthy; empty when it is.
+	Problem string
+	// Failed is set on evidence that it cannot serve, Unreachable when it only does not answer the operator.
+	Failed, Unreachable bool
+	// AcksMissing is set while its commits wait for acknowledgements.
+	AcksMissing bool
+}
+
+// Removal is a step of a scale-down.
+type Removal int
+
+const (
+	// Keep leaves the instance in service for now.
+	Keep Removal = iota
+	// Leave takes it out of replication. It is still a member.
+	Leave
+	// Remove ends its membership.
+	Remove
+)

@@ -1,0 +1,190 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// View is the read-only part of a Plan.
+type View struct {
+	Snapshot *snapshot.Snapshot
+	// Cluster is the object as it was read, with the stored status. Status is the status as decided so far.
+	Cluster *api.Cluster
+	Status  *api.ClusterStatus
+	// LastFailover is the last automatic promotion; nil when there was none. HistoryProblem is why it is unknown.
+	LastFailover   *FailoverRecord
+	HistoryProblem string
+	// Suspects may have errant transactions. They are not marked before the primary's next report.
+	Suspects []string
+}
+
+// Stored is the view of the same snapshot before anything was decided.
+func (view *View) Stored() *View {
+	return &View{Snapshot: view.Snapshot, Cluster: view.Cluster, Status: &view.Cluster.Status}
+}
+
+// Instance finds an instance by name; nil when there is none.
+func (view *View) Instance(name string) *snapshot.Instance { return view.Snapshot.Instance(name) }
+
+// FailedCondition is the condition if it is False, or else nil.
+func (view *View) FailedCondition(kind string) *metav1.Condition {
+	if c := meta.FindStatusCondition(view.Status.Conditions, kind); c != nil && c.Status == metav1.ConditionFalse {
+		return c
+	}
+	return nil
+}
+
+// Now is the operator's clock.
+func (view *View) Now() metav1.MicroTime { return metav1.NewMicroTime(view.Snapshot.Now) }
+
+// Pending is the transition in progress; nil when there is none.
+func (view *View) Pending() *api.PrimaryTransition { return view.Status.PendingTransition() }
+
+// Primary is the current primary; nil when there is none.
+func (view *View) Primary() *snapshot.Instance { return view.Instance(view.Status.CurrentPrimary) }
+
+// IsMember reports whether an instance belongs to the Cluster.
+func (view *View) IsMember(name string) bool { return slices.Contains(view.Status.InstanceNames, name) }
+
+// MaxSwitchoverDelay is spec.maxSwitchoverDelay.
+func (view *View) MaxSwitchoverDelay() time.Duration {
+	return time.Duration(view.Cluster.Spec.MaxSwitchoverDelay) * time.Second
+}
+
+// HadReason reports whether the status already gives this reason, so that an event about it would be a repetition.
+func (view *View) HadReason(reason string) bool {
+	c := meta.FindStatusCondition(view.Cluster.Status.Conditions, api.ConditionReady)
+	return c != nil && c.Reason == reason
+}
+
+// Hibernated tells that no instance is to run. Where the status does not name the primary any more, it is found out who was, for which
+// all have to answer.
+func (view *View) Hibernated() bool {
+	return meta.IsStatusConditionTrue(view.Status.Conditions, api.ConditionHibernated) && view.Status.CurrentPrimary != ""
+}
+
+// Waking is the condition of a Cluster that is being woken; nil for any other.
+func (view *View) Waking() *metav1.Condition {
+	c := meta.FindStatusCondition(view.Status.Conditions, api.ConditionHibernated)
+	if c == nil || c.Reason != api.ReasonWaking {
+		return nil
+	}
+	return c
+}
+
+// PrimaryWritable reports whether the primary is writable in the current generation.
+func (view *View) PrimaryWritable() bool {
+	return view.Primary().Writable(view.Status.CurrentPrimaryGeneration)
+}
+
+// Discarding tells that the data of an instance go.
+func (view *View) Discarding(name string) bool { return view.Status.Discarding(name) != nil }
+
+// Discarded tells that they are gone.
+func (view *View) Discarded(i *snapshot.Instance) bool {
+	r := view.Status.Discarding(i.Name)
+	return r != nil && len(view.DiscardedVolumes(i)) == 0 && (i.Pod == nil || i.Pod.UID != r.PodUID)
+}
+
+// DiscardedVolumes are the volume claims that go and are still there.
+func (view *View) DiscardedVolumes(i *snapshot.Instance) []snapshot.Volume {
+	r := view.Status.Discarding(i.Name)
+	return slices.DeleteFunc(slices.Clone(i.Volumes), func(v snapshot.Volume) bool { return !r.Names(v.Name, v.UID) })
+}
+
+// InstanceOrEmpty is an instance, also one of which there is nothing.
+func (view *View) InstanceOrEmpty(name string) *snapshot.Instance {
+	if i := view.Instance(name); i != nil {
+		return i
+	}
+	return &snapshot.Instance{Name: name}
+}
+
+// Errant is what an instance is marked with; empty when with nothing, or that cannot be read.
+func (view *View) Errant(name string) gtid.Set {
+	if m := view.Divergence(name); m != nil {
+		if set, err := view.Snapshot.Timeline.Parse(m.GTIDSet); err == nil {
+			return set
+		}
+	}
+	return gtid.Set{}
+}
+
+// Divergence is a copy of an instance's divergence mark; nil when it has none.
+func (view *View) Divergence(name string) *api.Divergence {
+	for _, d := range view.Status.Divergence {
+		if d.Instance == name {
+			return d.DeepCopy()
+		}
+	}
+	return nil
+}
+
+// Fenced tells that a person took an instance out of service.
+func (view *View) Fenced(name string) bool { return slices.Contains(view.Status.FencedInstances, name) }
+
+// Diverged reports whether an instance is marked as diverged.
+func (view *View) Diverged(name string) bool {
+	return slices.Contains(view.Status.DivergedInstances, name)
+}
+
+// Names lists the instances that fulfil a condition.
+func (view *View) Names(is func(*snapshot.Instance) bool) []string {
+	var out []string
+	for n := range view.Snapshot.Instances {
+		if is(&view.Snapshot.Instances[n]) {
+			out = append(out, view.Snapshot.Instances[n].Name)
+		}
+	}
+	return out
+}
+
+// LastRecorded is the executed set recorded of an instance; empty when none is or it cannot be read.
+func (view *View) LastRecorded(name string) gtid.Set {
+	s, err := view.Snapshot.Timeline.Parse(view.Status.GTIDExecutedByInstance[name])
+	if err != nil {
+		return gtid.Set{}
+	}
+	return s
+}
+
+// PrimaryUnlabeled reports whether the primary has claimed its role and its Pod does not show that yet.
+func (view *View) PrimaryUnlabeled() bool {
+	i := view.Primary()
+	return view.Pending() == nil && i != nil && i.Pod != nil && i.Pod.Role != api.RolePrimary && !view.Fenced(i.Name)
+}
+
+// AcceptLossCommand is the command by which a person is shown a loss, and accepts it.
+func (view *View) AcceptLossCommand(instance string) string {
+	return "kubectl cnmsql accept-loss " + view.Cluster.Name + " " + instance
+}
+
+// RequestedPrimary is the instance that a person wants as the primary in place of the present one; empty when none, or when somebody is
+// taking the role already.
+func (view *View) RequestedPrimary() string {
+	to := view.Status.TargetPrimary
+	if t := view.Pending(); t != nil && t.To != "" || to == view.Status.CurrentPrimary || !view.IsMember(to) {
+		return ""
+	}
+	return to
+}
+
+// SwitchoverOnDrain reports whether the role is moved away before a primary's Pod ends.
+func (view *View) SwitchoverOnDrain() bool {
+	return view.Cluster.Spec.EnableSwitchoverOnDrain == nil || *view.Cluster.Spec.EnableSwitchoverOnDrain
+}
+
+// LastSeen is what the primary was last seen to have executed.
+func (view *View) LastSeen() gtid.Set {
+	if i := view.Primary(); i.Running() {
+		return i.Report.MySQL.Executed
+	}
+	return view.LastRecorded(view.Status.CurrentPrimary)
+}

@@ -1,0 +1,129 @@
+package primary
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// statusLost refuses to begin anew where volumes, a lease or the record of a failover tell that there was something before. Where the data are
+// there, they may show who is the primary.
+func statusLost(p *plan.Plan) bool {
+	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
+		return false
+	}
+	if recoverStatus(p) {
+		return true
+	}
+	if p.Cluster.Established() {
+		refuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and make it again from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
+		return true
+	}
+	var found []string
+	going := true
+	for _, i := range p.Snapshot.Instances {
+		for _, v := range i.Volumes {
+			found = append(found, v.Name)
+			going = going && (v.Terminating || v.Former)
+		}
+	}
+	if len(found) > 0 && going {
+		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for volume claims that are being deleted (%s)", strings.Join(found, ", "))
+		return true
+	}
+	if p.Snapshot.Lease.Known && p.Snapshot.Lease.Holder != "" {
+		refuseBootstrap(p, "the Lease %s is held by %s although the status names no primary; delete the Lease if that instance is gone for good", p.Cluster.LeaseName(), p.Snapshot.Lease.Holder)
+		return true
+	}
+	if len(found) > 0 {
+		refuseBootstrap(p, "volume claims of an earlier Cluster of this name exist (%s); delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
+		return true
+	}
+	if keys := historyAnnotations(p); len(keys) > 0 {
+		refuseBootstrap(p, "the annotations tell of a failover, so that this Cluster once had data, and there is no volume; to begin with an empty server, into which a dump can be loaded: kubectl annotate mysql %s -n %s %s-", p.Cluster.Name, p.Cluster.Namespace, strings.Join(keys, "- "))
+		return true
+	}
+	return false
+}
+
+// refuseBootstrap says why no empty primary is made, and tells it once.
+func refuseBootstrap(p *plan.Plan, format string, args ...any) {
+	if !p.HadReason(api.ReasonBootstrapRefused) {
+		p.Warn(api.EventBootstrapRefused, format, args...)
+	}
+	p.Block(api.ReasonBootstrapRefused, format, args...)
+}
+
+// noPrimaryYet names the first instance once everything that it needs is there.
+func noPrimaryYet(p *plan.Plan) bool {
+	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
+		return false
+	}
+	if p.Status.LatestGeneratedNode == 0 {
+		p.Status.LatestGeneratedNode = 1
+		p.Status.InstanceNames = []string{p.Cluster.InstanceName(1)}
+	}
+	first := p.Cluster.InstanceName(1)
+	switch {
+	case p.Snapshot.SpecProblem != "":
+		p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the specification cannot be carried out: %s", p.Snapshot.SpecProblem)
+		return true
+	case p.Snapshot.NotReadyYet != "":
+		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for %s", p.Snapshot.NotReadyYet)
+		return true
+	}
+	p.StartTransition(api.TransitionBootstrap, api.CauseBootstrap, first, "first primary")
+	p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "%s is being created", first)
+	return true
+}
+
+// bootstrapRunning waits for the first primary.
+func bootstrapRunning(p *plan.Plan) bool {
+	t := p.Pending()
+	if t == nil || t.Kind != api.TransitionBootstrap {
+		return false
+	}
+	i := p.Instance(t.To)
+	if recoveryBlocked(p, i) {
+		return true
+	}
+	if i == nil || i.Pod == nil {
+		switch {
+		case p.Snapshot.SpecProblem != "":
+			p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the specification cannot be carried out: %s", p.Snapshot.SpecProblem)
+			return true
+		case p.Snapshot.NotReadyYet != "":
+			p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for %s", p.Snapshot.NotReadyYet)
+			return true
+		}
+	}
+	if why, reason := health.Problem(i); why != "" {
+		p.SetOutcome(api.PhaseProvisioning, reason, "%s", why)
+		return true
+	}
+	p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "%s", health.Progress(t.To, i))
+	return true
+}
+
+// recoveryBlocked sets the phase Blocked, with the cause as its reason, while the first instance cannot be recovered.
+func recoveryBlocked(p *plan.Plan, first *snapshot.Instance) bool {
+	c := meta.FindStatusCondition(p.Status.Conditions, api.ConditionRecovered)
+	switch {
+	case first.Joined():
+		return false
+	case c != nil && c.Status == metav1.ConditionFalse && c.Reason != api.ReasonProvisioning:
+		p.SetOutcome(api.PhaseBlocked, c.Reason, "recovery cannot proceed: %s", c.Message)
+	case first != nil && first.Report != nil && first.Report.Provision.Cause != "":
+		pr := first.Report.Provision
+		p.SetOutcome(api.PhaseBlocked, string(pr.Cause), "recovery cannot proceed: %s", pr.LastError)
+	default:
+		return false
+	}
+	return true
+}

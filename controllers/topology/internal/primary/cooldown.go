@@ -1,0 +1,156 @@
+package primary
+
+import (
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Cooldown is what the brake says of an automatic change of primary.
+type Cooldown struct {
+	// Left is how long it is still held back; 0 when it is not.
+	Left time.Duration
+	// until is when that ends.
+	until time.Time
+	// problem is why the last failover cannot be known, so that everything is held back; empty when it can.
+	problem string
+}
+
+// Active reports whether an automatic failover is blocked.
+func (c Cooldown) Active() bool { return c.Left > 0 || c.problem != "" }
+
+// FailoverCooldown judges by the last failover that was completed. Its time runs from when that had settled; one whose primary
+// was never seen healthy has settled with the promotion, so that it can be replaced, too.
+func FailoverCooldown(p *plan.Plan) Cooldown {
+	least, window := cooldownSettings(p)
+	switch {
+	case least == 0:
+		return Cooldown{}
+	case p.HistoryProblem != "":
+		return Cooldown{problem: p.HistoryProblem}
+	case p.LastFailover == nil:
+		return Cooldown{}
+	}
+	from := p.LastFailover.At
+	if now := p.Snapshot.Now; from.After(now) {
+		// Nothing of it has passed, and no more than the whole is left.
+		return Cooldown{Left: least, until: from.Add(least)}
+	}
+	if window > 0 {
+		from = settledAt(p, window)
+	}
+	until := from.Add(least)
+	return Cooldown{Left: max(until.Sub(p.Snapshot.Now), 0), until: until}
+}
+
+// DescribeCooldown says until when the brake would hold an automatic failover back, and why; empty when it would not.
+func DescribeCooldown(c *api.Cluster, now time.Time) string {
+	p := plan.New(&snapshot.Snapshot{Now: now, Cluster: c})
+	loadHistory(p)
+	if h := FailoverCooldown(p); h.Active() {
+		return h.String()
+	}
+	return ""
+}
+
+// cooldownSettings are minTimeBetweenFailovers and primaryStabilityWindow.
+func cooldownSettings(p *plan.Plan) (least, window time.Duration) {
+	f := p.Cluster.Spec.FailoverPolicy
+	if f == nil || f.MinTimeBetweenFailovers == nil {
+		return 0, 0
+	}
+	if f.PrimaryStabilityWindow != nil {
+		window = f.PrimaryStabilityWindow.Duration
+	}
+	return max(f.MinTimeBetweenFailovers.Duration, 0), max(window, 0)
+}
+
+// settledAt is when the last failover had settled, or will have if the primary stays healthy.
+func settledAt(p *plan.Plan, window time.Duration) time.Time {
+	if s := p.Status.LastFailoverSettled; s != nil && !s.Time.Before(p.LastFailover.At) {
+		return s.Time
+	}
+	if h := p.Status.PrimaryHealthySince; h != nil && !h.Time.Before(p.LastFailover.At) {
+		return h.Add(window)
+	}
+	return p.LastFailover.At
+}
+
+// trackHealthyPeriod keeps the start of the primary's healthy stretch. What breaks one is a failure that was seen; that the
+// operator could not look, or was not there, breaks none.
+func trackHealthyPeriod(p *plan.Plan) {
+	if p.Pending() != nil || Evidence(p, p.Primary()).State != health.Healthy {
+		return
+	}
+	if since := p.Status.PrimaryFailingSince; since != nil {
+		EndHealthyPeriod(p, since.Time)
+		p.Status.PrimaryFailingSince = nil
+	}
+	if p.Status.PrimaryHealthySince == nil {
+		now := p.Now()
+		p.Status.PrimaryHealthySince = &now
+	}
+}
+
+// EndHealthyPeriod ends a healthy stretch. One that was long enough has settled the last failover, for good.
+func EndHealthyPeriod(p *plan.Plan, at time.Time) {
+	since := p.Status.PrimaryHealthySince
+	p.Status.PrimaryHealthySince = nil
+	least, window := cooldownSettings(p)
+	if since == nil || least == 0 || window == 0 || p.LastFailover == nil || p.Status.LastFailoverSettled != nil || since.Time.Before(p.LastFailover.At) || at.Sub(since.Time) < window {
+		return
+	}
+	settled := metav1.NewTime(since.Add(window).Truncate(time.Second))
+	p.Status.LastFailoverSettled = &settled
+}
+
+// StartsCooldown reports whether a promotion is one of those that the brake counts: the operator's own answer to a failure.
+func StartsCooldown(t *api.PrimaryTransition) bool {
+	return t.Cause == api.CauseFailed || t.Cause == api.CauseUnreachable || t.Cause == "" && t.Kind == api.TransitionFailover
+}
+
+// blockedByCooldown holds an automatic failover back; false when it may go on.
+func blockedByCooldown(p *plan.Plan, why string) bool {
+	h := FailoverCooldown(p)
+	if !h.Active() {
+		return false
+	}
+	if h.problem != "" {
+		if !p.HadReason(api.ReasonHistoryUnreadable) {
+			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and the last failover is not known: %s", p.Status.CurrentPrimary, why, h.problem)
+		}
+		p.Block(api.ReasonHistoryUnreadable, "the primary %s has failed (%s), and minTimeBetweenFailovers cannot be kept, because the last failover is not known: %s; correct it, or remove status.lastFailoverTimestamp, status.lastFailoverTarget and status.lastFailoverGeneration or the annotations %s, %s and %s",
+			p.Status.CurrentPrimary, why, h.problem, api.AnnotationLastFailover, api.AnnotationLastFailoverTarget, api.AnnotationLastFailoverGeneration)
+		return true
+	}
+	least, _ := cooldownSettings(p)
+	if !p.HadReason(api.ReasonFailoverBraked) {
+		p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s); the last failover was at %s, and minTimeBetweenFailovers (%s) holds back another", p.Status.CurrentPrimary, why, p.LastFailover.At.Format(time.RFC3339), least)
+		p.Decision.Logs = append(p.Decision.Logs, plan.Log{Message: api.LogFailoverBraked, Fields: []any{"lastFailover", p.LastFailover.At.Format(time.RFC3339), "cooldown", least.String()}})
+	}
+	p.Block(api.ReasonFailoverBraked, "the primary %s has failed (%s); a failover is %s", p.Status.CurrentPrimary, why, h)
+	p.Recheck(h.Left)
+	return true
+}
+
+// String says until when, so that it stays the same while nothing changes.
+func (c Cooldown) String() string {
+	if c.problem != "" {
+		return "held back, because the last failover is not known: " + c.problem
+	}
+	return fmt.Sprintf("held back until %s by failoverPolicy.minTimeBetweenFailovers", CeilSecond(c.until).UTC().Format(time.RFC3339))
+}
+
+// CeilSecond is the next full second.
+func CeilSecond(t time.Time) time.Time {
+	if down := t.Truncate(time.Second); down.Before(t) {
+		return down.Add(time.Second)
+	}
+	return t
+}

@@ -1,0 +1,110 @@
+package primary
+
+import (
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// FirstFailbackPause is the pause after an aborted switchover, since each attempt causes write downtime.
+const FirstFailbackPause = 10 * time.Minute
+
+// LongestFailbackPause bounds that pause, which doubles with each aborted attempt.
+const LongestFailbackPause = 24 * time.Hour
+
+// failBack moves the role from a healthy primary to an instance that is preferred to it.
+func failBack(p *plan.Plan) bool {
+	if p.Pending() != nil || p.Status.CurrentPrimary == "" {
+		return false
+	}
+	to := preferredEligible(p)
+	if to == "" {
+		return false
+	}
+	if why, left := failbackWaits(p, to); why != "" {
+		p.Note = fmt.Sprintf("the role is to return to %s, which is preferred; waiting for %s", to, why)
+		if left > 0 {
+			p.Recheck(left)
+		}
+		return false
+	}
+	p.StartTransition(api.TransitionSwitchover, api.CausePreferred, to, "it is preferred")
+	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, which is preferred", p.Status.CurrentPrimary, to)
+	reportSwitchover(p, p.Status.PrimaryTransition)
+	return true
+}
+
+// preferredEligible is the most preferred instance that could take the role now; empty when that is the primary, or
+// there is none.
+func preferredEligible(p *plan.Plan) string {
+	for _, name := range election.Preferred(p.View) {
+		if name == p.Status.CurrentPrimary {
+			return ""
+		}
+		if i := p.Instance(name); election.SwitchoverBlocker(p.View, name) == "" && i.Pod.Ready && (!i.Pod.Cordoned || !p.SwitchoverOnDrain()) && !lifecycle.RestartPending(p, i) {
+			return name
+		}
+	}
+	return ""
+}
+
+// failbackWaits says what a return waits for, and for how long if that is known.
+func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
+	if h := FailoverCooldown(p); h.Active() {
+		return "its time, " + h.String(), h.Left
+	}
+	if len(p.Status.InstanceNames) < int(p.Cluster.Spec.Instances) {
+		return "all instances to be made", 0
+	}
+	for _, i := range p.Snapshot.Instances {
+		if p.IsMember(i.Name) && i.Report != nil && i.Report.Provision != nil {
+			return i.Name + " to be made", 0
+		}
+	}
+	if !health.CaughtUp(p.View, p.Instance(to)) {
+		return "it to catch up", plan.PollInterval
+	}
+	return failbackPaused(p, to)
+}
+
+// failbackPaused says until when, because the last move to an instance had to be ended.
+func failbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
+	f := p.Status.Failback
+	if f == nil || f.Instance != to && f.Instance != p.Status.CurrentPrimary {
+		return "", 0
+	}
+	again := f.EndedAt.Add(FailbackPause(f.Attempts))
+	if left = again.Sub(p.Snapshot.Now); left <= 0 {
+		return "", 0
+	}
+	return fmt.Sprintf("%s, because the last try was ended: %s", again.UTC().Format(time.RFC3339), f.Reason), left
+}
+
+// FailbackPause is how long to wait after so many tries that were ended.
+func FailbackPause(attempts int32) time.Duration {
+	pause := FirstFailbackPause
+	for n := int32(1); n < attempts && pause < LongestFailbackPause; n++ {
+		pause *= 2
+	}
+	return min(pause, LongestFailbackPause)
+}
+
+// rememberFailback keeps that a return had to be ended, and whose fault that was, so that it is not tried again at once: no return to that
+// instance, and none at all away from it.
+func rememberFailback(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
+	if t.Cause != api.CausePreferred && t.Cause != api.CauseCordoned && t.Cause != api.CauseRestart {
+		return
+	}
+	attempts := int32(1)
+	if f := p.Status.Failback; f != nil && f.Instance == fault {
+		attempts = min(f.Attempts, 1000) + 1
+	}
+	p.Status.Failback = &api.FailbackStatus{Instance: fault, Reason: why, Attempts: attempts, EndedAt: metav1.NewTime(p.Snapshot.Now)}
+}

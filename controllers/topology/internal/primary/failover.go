@@ -1,0 +1,231 @@
+package primary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// primaryFailed replaces a primary that has failed: evidence, then the delay, then the lease, then fresh
+// facts, then the election.
+func primaryFailed(p *plan.Plan) bool {
+	if p.Pending() != nil {
+		return false
+	}
+	v := Evidence(p, p.Primary())
+	if v.State != health.Failed {
+		return false
+	}
+	if markFailing(p) {
+		p.Warn(api.EventPrimaryFailing, "the primary %s has failed: %s", p.Status.CurrentPrimary, v.Why)
+	}
+	if onlyOne(p) {
+		soleInstanceFailed(p, v.Why)
+		return true
+	}
+	// Who asks for another primary waits for nothing but safety.
+	asked := p.RequestedPrimary() != ""
+	delay := time.Duration(p.Cluster.Spec.FailoverDelay) * time.Second
+	if left := delay - max(p.Snapshot.Now.Sub(p.Status.PrimaryFailingSince.Time), 0); left > 0 && !asked {
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonPrimaryFailed, "the primary %s has failed (%s); another instance is promoted after failoverDelay (%d s)", p.Status.CurrentPrimary, v.Why, p.Cluster.Spec.FailoverDelay)
+		p.Recheck(left)
+		return true
+	}
+	// A person who fences the primary wants it moved, too.
+	if !asked && !p.Fenced(p.Status.CurrentPrimary) && blockedByCooldown(p, v.Why) {
+		stopPrimaryPod(p, v.Why)
+		return true
+	}
+	if !p.Snapshot.Lease.Free() {
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "the primary %s has failed (%s); waiting until its lease is released or expired", p.Status.CurrentPrimary, v.Why)
+		p.Recheck(p.Snapshot.Lease.Remaining())
+		stopPrimaryPod(p, v.Why)
+		return true
+	}
+	failOver(p, v.Why)
+	return true
+}
+
+// stopPrimaryPod ends a wait that would otherwise have no end: the manager of a primary that has not served for
+// too long answers, and goes on renewing the lease, for instance beside a server that hangs. Its Pod is
+// stopped, upon which the manager steps down or kills the server, and gives the lease back. That of a fenced one stays:
+// its manager does the same for the fence.
+func stopPrimaryPod(p *plan.Plan, why string) {
+	i := p.Primary()
+	if i == nil || i.Pod == nil || i.Report == nil || i.Stopping() || p.Fenced(i.Name) || i.Report.Role.ResumeRefused != "" || health.TimeLeft(p.View) > 0 {
+		return
+	}
+	if p.Snapshot.Lease.Holder != api.LeaseHolder(i.Name, i.Pod.UID) {
+		return
+	}
+	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it keeps the primary lease and does not serve: " + why})
+	p.Warn(api.EventInstanceReplaced, "the Pod %s is stopped and made again: it keeps the primary lease and does not serve (%s)", i.Name, why)
+}
+
+// FreeLease gives the primary lease back for a manager that cannot do so any more: its container has ended, and its server with it.
+// The next manager of the same Pod is another, and names itself on the lease before it opens the server.
+//
+// That is what the kubelet says. A container runtime that has lost sight of a container may take it for ended while it runs: so nobody may
+// hear the instance either. One whose next container runs needs no help.
+func FreeLease(p *plan.Plan) *plan.Action {
+	l := p.Snapshot.Lease
+	i := p.Instance(api.HolderInstance(l.Holder))
+	if i == nil || i.Pod == nil || l.Holder != api.LeaseHolder(i.Name, i.Pod.UID) || l.Kept || !slices.Contains(i.Pod.EndedBoots, l.Boot) {
+		return nil
+	}
+	if i.Pod.Running || !i.Unreachable() || health.HeardBy(p.View, i.Name) != "" {
+		return nil
+	}
+	return &plan.Action{Kind: plan.FreeLease, Instance: i.Name, PodUID: i.Pod.UID, Boot: l.Boot, Why: "the container that held it has ended"}
+}
+
+func onlyOne(p *plan.Plan) bool {
+	for _, i := range p.Snapshot.Instances {
+		if i.Name != p.Status.CurrentPrimary && (p.IsMember(i.Name) || i.Pod != nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// soleInstanceFailed waits for the one instance to come back. Its data is never replaced by an empty server.
+func soleInstanceFailed(p *plan.Plan, why string) {
+	i := p.Primary()
+	if i.DataGone() {
+		p.Block(api.ReasonBootstrapRefused, "the data of %s, the only instance, is gone (%s); an empty server is not made in its place: restore the volume, or delete the Cluster and make it again from a backup", p.Status.CurrentPrimary, why)
+		return
+	}
+	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryFailed, "the primary %s has failed (%s), and there is no replica; waiting for it to come back", p.Status.CurrentPrimary, why)
+	if p.Fenced(i.Name) {
+		p.SetOutcome(api.PhaseDegraded, api.ReasonFenced, "the primary %s is fenced, and there is no replica that could take over", p.Status.CurrentPrimary)
+	}
+	if why, reason := health.Problem(i); why != "" {
+		p.SetOutcome(api.PhaseDegraded, reason, "%s", why)
+	}
+}
+
+// failOver elects on fresh facts and writes the transition, or says why not.
+func failOver(p *plan.Plan, why string) {
+	if recalled(p) && PeersConfirmLease(p) {
+		awaitStop(p, why)
+		return
+	}
+	if !p.Snapshot.Fresh {
+		p.Decision.Refresh = true
+		return
+	}
+	e := election.Elect(p.View)
+	p.MarkErrant(e.Errant)
+	if e.Waits {
+		p.Recheck(e.Recheck)
+	}
+	if e.Winner != "" && PeersConfirmLease(p) {
+		// What they hold may be too little in a moment. That there is somebody is reason enough to have the primary stop.
+		recall(p, failoverCause(p), why)
+		return
+	}
+	p.Status.LastElection = election.Record(p.View, e)
+	if e.Waits {
+		p.SetOutcome(api.PhaseFailingOver, e.Reason, "the primary %s has failed (%s); %s", p.Status.CurrentPrimary, why, e.Verdict)
+		p.Recheck(5 * time.Second)
+		return
+	}
+	if e.Winner == "" {
+		if !p.HadReason(e.Reason) {
+			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and is not replaced: %s", p.Status.CurrentPrimary, why, e.Verdict)
+		}
+		p.Block(e.Reason, "the primary %s has failed (%s); %s", p.Status.CurrentPrimary, why, e.Verdict)
+		p.Recheck(5 * time.Second)
+		return
+	}
+	if e.Winner == p.Status.CurrentPrimary {
+		p.Status.PrimaryTransition, p.Status.TargetPrimary = nil, e.Winner
+		p.Event(api.EventPrimaryRecovered, "%s came back and resumes: %s", e.Winner, e.Verdict)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes", e.Winner)
+		return
+	}
+	old := p.Primary()
+	p.StartTransition(api.TransitionFailover, failoverCause(p), e.Winner, why)
+	p.Decision.Risk = e.Risk
+	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); %s is promoted: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", e.Winner, p.Status.CurrentPrimary)
+	if old != nil && old.Pod != nil && old.Unreachable() && !old.Stopping() && !p.Fenced(old.Name) {
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: old.Name, PodUID: old.Pod.UID, Why: "the former primary does not answer: " + why})
+	}
+}
+
+// failoverCause tells the failover that a person caused from the operator's own. One under way keeps its cause.
+func failoverCause(p *plan.Plan) api.TransitionCause {
+	t := p.Pending()
+	switch {
+	case t == nil || t.Kind != api.TransitionFailover:
+	case t.To == "" || t.Cause == api.CauseAsked:
+		return t.Cause
+	case t.Cause != api.CauseFenced:
+		return api.CauseFailed
+	}
+	switch {
+	case p.Fenced(p.Status.CurrentPrimary):
+		return api.CauseFenced
+	case p.RequestedPrimary() != "":
+		return api.CauseAsked
+	}
+	return api.CauseFailed
+}
+
+// ReelectionDelay is the least time between two elections when the elected refuses: it does so at once, and so may all others in turn.
+const ReelectionDelay = time.Second
+
+// failoverRunning waits for the elected instance, and elects again when it cannot finish.
+func failoverRunning(p *plan.Plan) bool {
+	t := p.Pending()
+	if t == nil || t.Kind != api.TransitionFailover {
+		return false
+	}
+	if t.To == "" {
+		stopRunning(p, t)
+		return true
+	}
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", t.To, cmp.Or(t.From, "a primary that is not known"))
+	why := targetLost(p, t)
+	i := p.Instance(t.To)
+	if why == "" {
+		if full := i.StorageProblem(); full != "" {
+			p.Outcome.Message += ", and must wait: " + full
+		}
+		p.Recheck(2 * time.Second)
+		return true
+	}
+	if left := ReelectionDelay - p.Snapshot.Now.Sub(t.StartedAt.Time); i.RefusesPromotion(t) && left > 0 {
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s cannot take the role: %s", t.To, why)
+		p.Recheck(left)
+		return true
+	}
+	if !p.Snapshot.Lease.Free() {
+		if targetStalled(p, t) != "" && targetUnavailable(p, t) == "" {
+			stopTargetPod(p, t, why)
+		}
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s cannot take the role (%s); waiting until the lease of %s is released or expired", t.To, why, p.Snapshot.Lease.Holder)
+		p.Recheck(p.Snapshot.Lease.Remaining())
+		return true
+	}
+	if t.From == "" {
+		// There is no history to elect by; the instances are looked at again.
+		p.Status.PrimaryTransition, p.Status.TargetPrimary = nil, ""
+		if t.Cause == api.CauseAcceptedLoss {
+			// They were measured by one that did not become the primary, and would keep all others from the role.
+			p.SetDivergence(nil)
+		}
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonNoPrimary, "%s could not take the role: %s", t.To, why)
+		p.Recheck(0)
+		return true
+	}
+	failOver(p, fmt.Sprintf("%s could not take over from %s: %s", t.To, t.From, why))
+	return true
+}

@@ -1,0 +1,102 @@
+package primary
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// podReady tells that an instance's Pod is.
+func podReady(i *snapshot.Instance) bool { return i.Pod.Ready }
+
+// primaryRestarts moves the role away from a primary that is the last to be restarted.
+func primaryRestarts(p *plan.Plan) bool {
+	if !lifecycle.PrimaryRestartDue(p) {
+		return false
+	}
+	to, why := successor(p, podReady)
+	if why != "" {
+		return false
+	}
+	p.StartTransition(api.TransitionSwitchover, api.CauseRestart, to, "the primary is to be restarted")
+	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because it is to be restarted", p.Status.CurrentPrimary, to)
+	reportSwitchover(p, p.Status.PrimaryTransition)
+	return true
+}
+
+// Handover says what a primary that is to be restarted waits for before a replica takes over; empty for nothing.
+func Handover(p *plan.Plan) string {
+	_, why := successor(p, podReady)
+	if why != "" && election.BestReplica(p.View, podReady) == "" {
+		// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.
+		why += " (repair a replica, or set spec.enableSwitchoverOnDrain to false to restart the primary in place, with downtime)"
+	}
+	return why
+}
+
+// primaryStopping moves the role away from a primary whose Pod is being stopped. Nobody is waited for who is behind: the primary's
+// manager gives the role up by itself after smartShutdownTimeout, and what follows then is a failover, which may be held back.
+func primaryStopping(p *plan.Plan) bool {
+	i := p.Primary()
+	if i == nil || !i.Stopping() || !p.SwitchoverOnDrain() || p.Pending() != nil || !i.Writable(p.Status.CurrentPrimaryGeneration) {
+		return false
+	}
+	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s is being stopped, and no replica can take over", i.Name)
+	p.Recheck(time.Second)
+	if to := election.BestReplica(p.View, nil); to != "" {
+		p.StartTransition(api.TransitionSwitchover, api.CauseStopping, to, "the primary's Pod is being stopped")
+		p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because its Pod is being stopped", i.Name, to)
+		reportSwitchover(p, p.Status.PrimaryTransition)
+	}
+	return true
+}
+
+// primaryCordoned moves the role away from a healthy primary whose node is about to be emptied.
+func primaryCordoned(p *plan.Plan) bool {
+	i := p.Primary()
+	if i == nil || i.Pod == nil || !i.Pod.Cordoned || !p.SwitchoverOnDrain() || p.Pending() != nil {
+		return false
+	}
+	elsewhere := func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready }
+	if election.BestReplica(p.View, elsewhere) == "" {
+		p.Note = "the primary's node is cordoned, and no replica on another node can take over"
+		return false
+	}
+	to, why := successor(p, elsewhere)
+	if why != "" {
+		p.Note = "the primary's node is cordoned; " + why
+		return false
+	}
+	p.StartTransition(api.TransitionSwitchover, api.CauseCordoned, to, "the primary's node is cordoned")
+	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because its node is cordoned", i.Name, to)
+	reportSwitchover(p, p.Status.PrimaryTransition)
+	return true
+}
+
+// successor is who gets the role of a primary that serves until then, or why nobody does now. It is the best replica of those
+// that have caught up: what another lacks it would apply while nobody can write.
+func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
+	to = election.BestReplica(p.View, func(i *snapshot.Instance) bool { return may(i) && health.CaughtUp(p.View, i) })
+	if to == "" {
+		late := p.Names(func(i *snapshot.Instance) bool {
+			return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
+		})
+		if len(late) == 0 {
+			return "", "no replica can take over its role"
+		}
+		p.Recheck(plan.PollInterval)
+		return "", fmt.Sprintf("the role moves once %s has caught up", strings.Join(late, " or "))
+	}
+	if until, left := failbackPaused(p, to); until != "" {
+		p.Recheck(left)
+		return "", fmt.Sprintf("the role moves to %s at %s", to, until)
+	}
+	return to, ""
+}

@@ -1,0 +1,180 @@
+package primary
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Evidence judges the primary. One whose storage has failed for too long counts as failed, since its commits hang and
+// it cannot hand over. That holds only if a replica could take over: it still serves reads.
+func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
+	_, v := health.Primary(p.View, i)
+	if v.State != health.StorageFailed || v.Again > 0 {
+		return v
+	}
+	if h := FailoverCooldown(p); h.Active() {
+		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and a failover is " + h.String(), Again: max(h.Left, time.Second)}
+	}
+	// By what is known now. The election that counts is held on fresh facts.
+	if e := election.Elect(p.Stored()); e.Winner == "" {
+		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and nobody can take over: " + e.Verdict}
+	}
+	return health.Verdict{State: health.Failed, Why: v.Why}
+}
+
+// primaryStorageFailed says so, and lets its time run.
+func primaryStorageFailed(p *plan.Plan) bool {
+	v := Evidence(p, p.Primary())
+	if v.State != health.StorageFailed {
+		return false
+	}
+	if markFailing(p) {
+		p.Warn(api.EventVolumeNotWritable, "the primary %s cannot write: %s", p.Status.CurrentPrimary, v.Why)
+	}
+	p.SetOutcome(api.PhaseDegraded, api.ReasonVolumeNotWritable, "the primary %s cannot write: %s; make room on a full volume, or make it larger; where one is read-only, fails or does not answer, see to its disk", p.Status.CurrentPrimary, v.Why)
+	if v.Again > 0 {
+		p.Recheck(v.Again)
+	}
+	return true
+}
+
+// trackServerStarts notes when the server of a primary that does not serve was started anew. It then has its own time to open:
+// without that a primary which took long to come back would be stopped for being late, again and again.
+func trackServerStarts(p *plan.Plan) {
+	i := p.Primary()
+	run := ""
+	switch {
+	case p.Status.CurrentPrimary == "" || i.Writable(p.Status.CurrentPrimaryGeneration) && i.StorageProblem() == "":
+		p.Status.PrimaryOpening = nil
+		return
+	case p.Status.PrimaryFailingSince == nil:
+		return
+	case i == nil || i.Pod == nil || i.Pod.Ended != "":
+	case i.Report == nil:
+		// Silence says nothing of the server.
+		return
+	case i.Report.Server.State == protocol.ServerRunning:
+		run = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
+	}
+	switch o := p.Status.PrimaryOpening; {
+	case o == nil:
+		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: run, Since: *p.Status.PrimaryFailingSince}
+	case o.Server != run:
+		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: run, Since: p.Now()}
+	}
+}
+
+// markFailing starts that time, unless it runs already.
+func markFailing(p *plan.Plan) (first bool) {
+	if p.Status.PrimaryFailingSince != nil {
+		return false
+	}
+	now := p.Now()
+	p.Status.PrimaryFailingSince = &now
+	trackServerStarts(p)
+	return true
+}
+
+// primaryFenced waits until the server of a primary that a person fenced has stopped. Nobody is asked to hand over: the
+// fence itself does that.
+func primaryFenced(p *plan.Plan) bool {
+	v := Evidence(p, p.Primary())
+	if p.Pending() != nil || v.State != health.Fencing {
+		return false
+	}
+	markFailing(p)
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFenced, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
+	p.Recheck(v.Again)
+	return true
+}
+
+// primaryUnreachable says so, and does nothing.
+func primaryUnreachable(p *plan.Plan) bool {
+	v := Evidence(p, p.Primary())
+	if v.State != health.Unreachable {
+		return false
+	}
+	i := p.Primary()
+	if to := p.RequestedPrimary(); to != "" && p.Snapshot.Lease.HeldBy(i.Name) && election.TargetBlocker(p.View, to) == "" {
+		// It reads the Cluster, and can hand over.
+		return false
+	}
+	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
+	p.Recheck(v.Again)
+	// An operator that has just started says nothing before it has asked.
+	p.Outcome.Keep = !i.Asked && p.Status.Phase != "" && p.Snapshot.NotReadyYet == ""
+	if i.Asked && !p.HadReason(api.ReasonPrimaryUnreachable) {
+		p.Warn(api.EventPrimaryUnreachable, "the operator gets no answer from the primary %s; nothing is done while it may be alive", i.Name)
+	}
+	replaceUnroutable(p, i)
+	return true
+}
+
+// OpeningQuietPeriod is for how long an opening is no more than that: each of its steps in the status would be one
+// more write, in the very moment in which a write of the status stands between the clients and their primary.
+const OpeningQuietPeriod = 3 * time.Second
+
+// primaryOpening waits for an instance that claimed the role, or resumes it.
+func primaryOpening(p *plan.Plan) bool {
+	v := Evidence(p, p.Primary())
+	if v.State != health.Opening {
+		return false
+	}
+	markFailing(p)
+	phase := api.PhaseFailingOver
+	switch {
+	case p.Status.EstablishedAt == nil:
+		phase = api.PhaseProvisioning
+	case p.Cluster.Status.Phase == api.PhaseSwitchover:
+		phase = api.PhaseSwitchover
+	}
+	p.SetOutcome(phase, api.ReasonNoPrimary, "%s is about to be writable", p.Status.CurrentPrimary)
+	if left := OpeningQuietPeriod - (health.FailureTimeout(p.View) - health.TimeLeft(p.View)); left > 0 {
+		p.Recheck(left)
+	} else {
+		p.Outcome.Message += ": " + v.Why
+	}
+	p.Recheck(v.Again)
+	return true
+}
+
+// failureReasons are what the status says while a failed primary is not yet replaced.
+var failureReasons = []string{api.ReasonPrimaryFailed, api.ReasonLeaseHeld, api.ReasonNoSafeCandidate, api.ReasonWitnessesMissing, api.ReasonWitnessesAwaited, api.ReasonFailoverBraked, api.ReasonHistoryUnreadable}
+
+// primaryHealthy is the steady state.
+func primaryHealthy(p *plan.Plan) bool {
+	if slices.ContainsFunc(failureReasons, p.HadReason) {
+		p.Event(api.EventPrimaryRecovered, "the primary %s is writable", p.Status.CurrentPrimary)
+	}
+	p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "%s", p.Note)
+	return true
+}
+
+// hibernated speaks for a Cluster that sleeps or is being woken: that nobody serves is no failure then.
+func hibernated(p *plan.Plan) bool {
+	asleep := p.Hibernated()
+	if !asleep && p.Waking() == nil {
+		return false
+	}
+	c := meta.FindStatusCondition(p.Status.Conditions, api.ConditionHibernated)
+	phase := api.PhaseProvisioning
+	if asleep {
+		phase = api.PhaseHibernated
+		if to := p.RequestedPrimary(); to != "" {
+			p.Status.TargetPrimary = p.Status.CurrentPrimary
+			p.Warn(api.EventSwitchoverRefused, "%s cannot become the primary: the Cluster is hibernated", to)
+		}
+	}
+	p.SetOutcome(phase, c.Reason, "%s", c.Message)
+	p.Outcome.Creating = c.Reason != api.ReasonHibernated
+	return true
+}

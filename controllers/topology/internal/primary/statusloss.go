@@ -1,0 +1,144 @@
+package primary
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// recoverStatus finds the primary of a Cluster whose status was lost while its volumes are there. Every instance takes part
+// and must answer: who is silent might be the one. False when the volumes are not all this Cluster's own.
+func recoverStatus(p *plan.Plan) bool {
+	if !inherit(p) {
+		if text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
+			refuseLoss(p, text, nothingInherited)
+		}
+		going := ownClaimsGoing(p)
+		if len(going) > 0 {
+			refuseBootstrap(p, "the status names no primary; waiting for volume claims that are being deleted (%s), which go after their Pod, and that of a machine which is off goes with kubectl delete node; keep the others", strings.Join(going, ", "))
+		}
+		return len(going) > 0
+	}
+	if lossAcceptedWithoutStatus(p) {
+		return true
+	}
+	to, problem := evidentPrimary(p, p.Status.InstanceNames)
+	switch {
+	case problem != "":
+		if whoMayWrite(p) == "" && len(election.NotRead(p.View)) == 0 {
+			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what would be lost with one of them, and has it promoted"
+		}
+		refuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances do not show which it is: %s", problem)
+	case !p.Snapshot.Lease.Free():
+		p.Block(api.ReasonLeaseHeld, "the status names no primary; waiting until the lease is released or expired, to make %s the primary", to)
+		p.Recheck(p.Snapshot.Lease.Remaining())
+	case !p.Snapshot.Fresh:
+		p.Decision.Refresh = true
+	default:
+		p.StartTransition(api.TransitionFailover, api.CauseStatusLost, to, "the status named no primary")
+		p.Warn(api.EventFailoverStarted, "the status named no primary; %s is promoted, because it holds all that any instance holds", to)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted, because the status named no primary", to)
+	}
+	return true
+}
+
+// nothingInherited is why no loss is accepted where there is nobody to choose from.
+const nothingInherited = "the status names no primary, and there are no volume claims, or some are being deleted or are not this Cluster's own"
+
+// ownClaimsGoing are the claims that are being deleted, where others stay and all are this Cluster's own: these have the data.
+func ownClaimsGoing(p *plan.Plan) []string {
+	var going []string
+	stays := false
+	for _, i := range p.Snapshot.Instances {
+		for _, v := range i.Volumes {
+			switch {
+			case !v.Ours:
+				return nil
+			case v.Terminating:
+				going = append(going, v.Name)
+			default:
+				stays = true
+			}
+		}
+	}
+	if !stays {
+		return nil
+	}
+	return going
+}
+
+// inherit makes those that have a volume the instances, and reports whether there are any.
+func inherit(p *plan.Plan) bool {
+	names, latest := inherited(p)
+	if len(names) > 0 {
+		p.Status.InstanceNames, p.Status.LatestGeneratedNode = names, max(p.Status.LatestGeneratedNode, latest)
+	}
+	return len(names) > 0
+}
+
+// inherited are the instances that have a volume with data, by ordinal; none unless all volumes are this Cluster's.
+func inherited(p *plan.Plan) (names []string, latest int32) {
+	for _, i := range p.Snapshot.Instances {
+		for _, v := range i.Volumes {
+			if !v.Ours || v.Terminating {
+				return nil, 0
+			}
+			if v.Name == i.Name {
+				names, latest = append(names, i.Name), max(latest, i.Ordinal)
+			}
+		}
+	}
+	return names, latest
+}
+
+// evidentPrimary is the instance that must have been the primary, or could be it as well as any other: either all hold the
+// same, or the Lease names it as its last holder and it holds all that any other does. Whoever merely holds more than
+// the others may hold what no primary ever had.
+func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
+	last := api.HolderInstance(p.Snapshot.Lease.Holder)
+	all, same := "", true
+	var barred []string
+	for _, name := range names {
+		i := p.Instance(name)
+		switch {
+		case p.Fenced(name) && !i.Running():
+			return "", name + " is fenced: end that first"
+		case !i.Running() || !i.Joined():
+			return "", name + " does not answer"
+		case i.Report.MySQL.Writable():
+			return "", name + " is still writable"
+		case !i.Report.MySQL.Held().Intersect(health.Disowned(p.View)).IsEmpty():
+			return "", name + " holds transactions that the archive has disowned"
+		case i.Report.MySQL.Replication != nil && i.Report.MySQL.Replication.SQLErrno != 0:
+			return "", fmt.Sprintf("%s has an applier that stopped with error %d", name, i.Report.MySQL.Replication.SQLErrno)
+		}
+		same = same && i.Report.MySQL.Held().Equal(p.Instance(names[0]).Report.MySQL.Held())
+		if why := election.IneligibleWithoutHandoff(p.View, i); why != "" {
+			barred = append(barred, name+" "+why)
+		} else if all == "" || election.Rank(p.View, name) < election.Rank(p.View, all) {
+			all = name
+		}
+	}
+	switch {
+	case slices.Contains(names, last) && election.IneligibleWithoutHandoff(p.View, p.Instance(last)) == "" && holdsAll(p, last, names):
+		return last, ""
+	case !same:
+		return "", strings.Join(append([]string{"they hold different transactions"}, barred...), "; ")
+	case all == "":
+		return "", strings.Join(barred, "; ")
+	}
+	return all, ""
+}
+
+// holdsAll reports whether an instance holds everything that these hold.
+func holdsAll(p *plan.Plan, name string, names []string) bool {
+	held := p.Instance(name).Report.MySQL.Held()
+	return !slices.ContainsFunc(names, func(other string) bool {
+		return !held.Contains(p.Instance(other).Report.MySQL.Held())
+	})
+}

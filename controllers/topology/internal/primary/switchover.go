@@ -1,0 +1,254 @@
+package primary
+
+import (
+	"fmt"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// switchoverRunning sees a switchover to its end. It ends with a writable primary or a failover, never with
+// two: before the old primary may resume, the target cannot write.
+func switchoverRunning(p *plan.Plan) bool {
+	t := p.Pending()
+	if t == nil || t.Kind != api.TransitionSwitchover {
+		return false
+	}
+	reportSwitchover(p, t)
+	targetHasLease := p.Snapshot.Lease.HeldBy(t.To)
+	if p.Status.TargetPrimary == t.From && !targetHasLease {
+		abortSwitchover(p, t, t.To, "it was cancelled")
+		return true
+	}
+	if why := sourceLost(p, t); why != "" {
+		replaceSwitchover(p, t, why)
+		return true
+	}
+	why, left, fault := targetLost(p, t), remaining(p, t), t.To
+	if why == "" && left <= 0 {
+		why = fmt.Sprintf("it did not finish within maxSwitchoverDelay (%d s)", p.Cluster.Spec.MaxSwitchoverDelay)
+	} else if why == "" {
+		why, fault = sourceStays(p, t), t.From
+	}
+	if why == "" {
+		p.Recheck(left)
+		return true
+	}
+	if targetHasLease {
+		stopTargetPod(p, t, why)
+		return true
+	}
+	abortSwitchover(p, t, fault, why)
+	return true
+}
+
+func reportSwitchover(p *plan.Plan, t *api.PrimaryTransition) {
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "the primary moves from %s to %s (%s)", t.From, t.To, t.Reason)
+}
+
+func remaining(p *plan.Plan, t *api.PrimaryTransition) time.Duration {
+	if t.Deadline == nil {
+		return time.Duration(1<<63 - 1)
+	}
+	return t.Deadline.Sub(p.Snapshot.Now)
+}
+
+// abortSwitchover ends a switchover before the target has the lease: the old primary resumes. fault is the instance that did not do its part.
+func abortSwitchover(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
+	p.Status.PrimaryTransition = nil
+	p.Status.TargetPrimary = t.From
+	rememberFailback(p, t, fault, why)
+	if p.Status.PrimaryFailingSince != nil {
+		// Whoever wants to move the role again waits as long as for the first time.
+		now := p.Now()
+		p.Status.PrimaryFailingSince = &now
+	}
+	p.Warn(api.EventSwitchoverAborted, "the switchover from %s to %s was ended: %s", t.From, t.To, why)
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "the switchover to %s was ended (%s); %s resumes", t.To, why, t.From)
+}
+
+// stopTargetPod takes the lease away from a target that cannot finish: its Pod is deleted, and nothing else
+// happens until it has released the lease or the lease has expired.
+func stopTargetPod(p *plan.Plan, t *api.PrimaryTransition, why string) {
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonLeaseHeld, "%s cannot take the role (%s); waiting until its lease is released or expired", t.To, why)
+	p.Recheck(p.Snapshot.Lease.Remaining())
+	// A Pod that was made anew meanwhile does not hold the lease, and a fenced one gives it back by itself.
+	if i := p.Instance(t.To); i != nil && i.Pod != nil && !p.Fenced(t.To) && !i.Stopping() && p.Snapshot.Lease.Holder == api.LeaseHolder(t.To, i.Pod.UID) {
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: t.To, PodUID: i.Pod.UID, Why: "it is the target of a switchover that is being ended, and keeps the lease: " + why})
+	}
+}
+
+// sourceLost says why the old primary cannot hand over any more. That it is read-only is no reason: it is
+// what was asked of it. A handoff that the target holds in full needs no old primary.
+func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
+	i, to := p.Instance(t.From), p.Instance(t.To)
+	handedOver := election.HandedOver(p.View, t)
+	if handedOver && to.Running() && to.Report.MySQL.Held().Contains(*p.Snapshot.Lease.Handoff) {
+		return ""
+	}
+	lost := ""
+	switch holder := api.HolderInstance(p.Snapshot.Lease.Holder); {
+	case handedOver || !p.Snapshot.Lease.Known || holder == t.To:
+	case holder == "":
+		lost = "it released its lease without a handoff"
+	case p.Snapshot.Lease.Expired():
+		lost = "it does not renew its lease any more"
+	default:
+		p.Recheck(p.Snapshot.Lease.Remaining())
+		if i.Running() && i.StorageProblem() != "" && p.Snapshot.Now.Sub(t.StartedAt.Time) >= health.FailureTimeout(p.View) {
+			lost = i.StorageProblem() + ", so that it cannot hand over"
+		}
+	}
+	if i.Running() {
+		return lost
+	}
+	switch v := Evidence(p, i); v.State {
+	case health.Failed:
+		return v.Why
+	case health.Opening:
+		// Its server hangs: the time that a primary may not serve runs.
+		markFailing(p)
+		p.Recheck(v.Again)
+		return ""
+	default:
+		return lost
+	}
+}
+
+// ReadOnlyTimeout is how long the server of a primary may take to become read-only: as long as statements run, which are ended.
+const ReadOnlyTimeout = time.Minute
+
+// sourceStays says why the old primary does not become read-only although it is well. Its clients are refused meanwhile. One whose Pod is
+// being stopped could not keep the role either.
+func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
+	i := p.Instance(t.From)
+	if !i.Running() || i.Stopping() || i.StorageProblem() != "" || p.Fenced(t.From) || i.Report.MySQL.Closed() || !p.Snapshot.Lease.HeldBy(t.From) {
+		return ""
+	}
+	if left := ReadOnlyTimeout - p.Snapshot.Now.Sub(t.StartedAt.Time); left > 0 {
+		p.Recheck(left)
+		return ""
+	}
+	return fmt.Sprintf("%s did not become read-only in %d s, as while a large statement that was ended is rolled back", t.From, int(ReadOnlyTimeout.Seconds()))
+}
+
+// replaceSwitchover turns a switchover whose old primary died into a failover.
+func replaceSwitchover(p *plan.Plan, t *api.PrimaryTransition, why string) {
+	markFailing(p)
+	if !p.Snapshot.Lease.Free() && !p.Snapshot.Lease.HeldBy(t.To) {
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s failed during the switchover (%s); waiting until its lease is released or expired", t.From, why)
+		p.Recheck(p.Snapshot.Lease.Remaining())
+		stopPrimaryPod(p, why)
+		return
+	}
+	failOver(p, fmt.Sprintf("%s failed during a switchover: %s", t.From, why))
+}
+
+// targetUnavailable says why the target of a transition is gone or refuses; empty when it only makes no progress.
+func targetUnavailable(p *plan.Plan, t *api.PrimaryTransition) string {
+	i := p.Instance(t.To)
+	switch {
+	case i == nil || i.Pod == nil:
+		return "its Pod is gone"
+	case i.Stopping():
+		return "its Pod is being stopped"
+	case p.Fenced(i.Name):
+		return "it is fenced"
+	case i.Unreachable() && !i.Pod.Ready:
+		return "its manager does not answer and its Pod is not Ready"
+	case i.Report == nil && election.Partitioned(p.View, i):
+		return "it neither answers nor takes the role"
+	case i.Report == nil:
+		return ""
+	case i.RefusesPromotion(t):
+		return i.Report.Role.PromotionRefused
+	case i.Report.Server.State != protocol.ServerRunning:
+		return "its server is " + string(i.Report.Server.State)
+	case p.Diverged(i.Name):
+		return "it has diverged from the primary"
+	case election.Partitioned(p.View, i):
+		return "it does not reach the API server"
+	}
+	return ""
+}
+
+// targetLost says why the target of a transition cannot finish.
+func targetLost(p *plan.Plan, t *api.PrimaryTransition) string {
+	if why := targetUnavailable(p, t); why != "" {
+		return why
+	}
+	if p.Instance(t.To).Report == nil {
+		p.Recheck(plan.PollInterval)
+		return ""
+	}
+	if left := election.NoticeTimeout - p.Snapshot.Now.Sub(t.StartedAt.Time); left > 0 {
+		p.Recheck(left)
+	} else if p.Snapshot.Lease.Free() {
+		p.Recheck(plan.PollInterval)
+	}
+	return targetStalled(p, t)
+}
+
+// targetStalled says why the target of a transition comes no further although its server runs; empty when it does. Its manager
+// would go on renewing the lease.
+func targetStalled(p *plan.Plan, t *api.PrimaryTransition) string {
+	i, moved := p.Instance(t.To), t.Kind == api.TransitionSwitchover
+	switch {
+	case i == nil || i.Report == nil || i.Report.Server.State != protocol.ServerRunning:
+		return ""
+	case i.Report.MySQL == nil && i.Unread >= api.PrimaryLeaseTTL:
+		return "its server does not answer its manager"
+	case i.Report.MySQL == nil:
+		p.Recheck(api.PrimaryLeaseTTL - i.Unread)
+		return ""
+	case i.StorageProblem() != "" && (moved || election.Elect(p.Stored()).Winner != ""):
+		// After a failure it is waited for, unless another can take over by what is known now.
+		return i.StorageProblem()
+	case !moved || !election.HandedOver(p.View, t) || i.Report.MySQL.Held().Contains(*p.Snapshot.Lease.Handoff):
+		return ""
+	}
+	p.Recheck(plan.PollInterval)
+	if r := i.Report.MySQL.Replication; r != nil && r.Connected || i.HeardSource(api.PrimaryLeaseTTL) || p.Snapshot.Now.Sub(t.StartedAt.Time) < api.PrimaryLeaseTTL {
+		return ""
+	}
+	return fmt.Sprintf("it has lost its connection to %s before it had received everything", t.From)
+}
+
+// switchoverRequested validates what a user wrote to targetPrimary.
+func switchoverRequested(p *plan.Plan) bool {
+	to := p.Status.TargetPrimary
+	if to == "" || to == p.Status.CurrentPrimary || p.Pending() != nil {
+		return false
+	}
+	switch why := election.TargetBlocker(p.View, to); {
+	case why == "":
+	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to):
+		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "%s is to be the primary, and more is known of it in a moment: %s", to, why)
+		p.Recheck(time.Second)
+		return true
+	default:
+		p.Status.TargetPrimary = p.Status.CurrentPrimary
+		p.Warn(api.EventSwitchoverRefused, "%s cannot become the primary: %s", to, why)
+		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "")
+		return true
+	}
+	if p.Primary().StorageProblem() != "" {
+		// It may not be able to hand over: the time that it may not serve runs.
+		markFailing(p)
+	}
+	pause := ""
+	if !health.HasRecorded(p.View, to) {
+		pause = fmt.Sprintf("; that has still to receive what the primary had a while ago, and nobody can write until it has, for maxSwitchoverDelay (%d s) at most", p.Cluster.Spec.MaxSwitchoverDelay)
+	}
+	if behind := p.Instance(to).Report.MySQL.Replication.SecondsBehind; behind != nil && *behind > health.MaxSecondsBehind {
+		pause = fmt.Sprintf("; that is %d s behind, and nobody can write until it has applied what it lacks, for maxSwitchoverDelay (%d s) at most", *behind, p.Cluster.Spec.MaxSwitchoverDelay)
+	}
+	p.StartTransition(api.TransitionSwitchover, api.CauseAsked, to, "asked for")
+	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s%s", p.Status.CurrentPrimary, to, pause)
+	reportSwitchover(p, p.Status.PrimaryTransition)
+	return true
+}

@@ -1,0 +1,138 @@
+package primary
+
+import (
+	"fmt"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// A primary that the API server has lost sight of goes on by the word of all other instances. That keeps writes going through
+// an outage; where the API server is there and only the primary is cut off, it means that no client is led to it any more, for
+// its node's Pods are not Ready then, and that an expired lease does not yet show that nobody writes. What follows is about both.
+
+// trackRouting notes since when no client is led to a primary that lives.
+func trackRouting(p *plan.Plan) {
+	i := p.Primary()
+	v := Evidence(p, i)
+	switch {
+	case p.Pending() != nil || v.State != health.Healthy && v.State != health.Unreachable:
+		p.Status.PrimaryUnroutedSince = nil
+	case i.Pod.Ready && (i.Report != nil || i.Pod.Role == api.RolePrimary):
+		p.Status.PrimaryUnroutedSince = nil
+	case i.Report == nil && !i.Asked:
+		// Nothing is known yet.
+	case p.Status.PrimaryUnroutedSince == nil:
+		now := p.Now()
+		p.Status.PrimaryUnroutedSince = &now
+	}
+}
+
+// primaryUnroutable moves the role away from a primary that is writable for nobody.
+func primaryUnroutable(p *plan.Plan) bool {
+	i := p.Primary()
+	if Evidence(p, i).State != health.Healthy {
+		return false
+	}
+	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "no client is led to the primary %s, because its Pod is not Ready", p.Status.CurrentPrimary)
+	return replaceUnroutable(p, i)
+}
+
+// replaceUnroutable moves the role away from a primary that lives, once no client has been led to it for as long as a primary may not
+// serve; false while that is not due, or would help nobody: the Pod of who takes over must be Ready.
+func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
+	since := p.Status.PrimaryUnroutedSince
+	if since == nil || i.Report == nil && !i.Asked {
+		return false
+	}
+	if left := health.FailureTimeout(p.View) - max(p.Snapshot.Now.Sub(since.Time), 0); left > 0 {
+		p.Recheck(left)
+		return false
+	}
+	to := election.BestReplica(p.View, func(i *snapshot.Instance) bool { return i.Pod.Ready })
+	if to == "" {
+		return false
+	}
+	if h := FailoverCooldown(p); h.Active() && !p.Fenced(i.Name) {
+		p.Outcome.Message += "; moving it away is " + h.String()
+		p.Recheck(max(h.Left, time.Second))
+		return true
+	}
+	held := p.Snapshot.Lease.HeldBy(i.Name)
+	if !held && !health.HasRecorded(p.View, to) {
+		p.Outcome.Message += fmt.Sprintf("; it is to stop once %s has received what was last recorded of it", to)
+		p.Recheck(plan.PollInterval)
+		return true
+	}
+	if p.Status.PrimaryFailingSince == nil {
+		p.Status.PrimaryFailingSince = since
+	}
+	if !held {
+		// It cannot be asked to hand over.
+		recall(p, api.CauseUnreachable, "no client reaches it")
+		return true
+	}
+	p.StartTransition(api.TransitionSwitchover, api.CauseUnreachable, to, "no client reaches the primary")
+	p.Warn(api.EventSwitchoverStarted, "the primary moves from %s to %s, because no client reaches it", i.Name, to)
+	reportSwitchover(p, p.Status.PrimaryTransition)
+	return true
+}
+
+// PeersConfirmLease reports whether the holder of an expired lease may still accept writes by the others' word. It needs that of each
+// instance that it knows, so one of these that gives none shows that it does not.
+func PeersConfirmLease(p *plan.Plan) bool {
+	vouching := false
+	for n := range p.Snapshot.Instances {
+		i := &p.Snapshot.Instances[n]
+		// What one says whose server was not read may be of before this pass.
+		if i.Name == api.HolderInstance(p.Snapshot.Lease.Holder) || !p.IsMember(i.Name) || election.UnknownPeer(p.View, i.Name) || !i.Running() {
+			continue
+		}
+		if !i.Report.Lease.Vouching {
+			return false
+		}
+		vouching = true
+	}
+	return vouching && p.Snapshot.Lease.Expired()
+}
+
+// recall makes the primary stop before its successor is elected, by a transition that names nobody yet. No instance vouches
+// for a primary that is to be replaced, so it is read-only within seconds; one that can read the Cluster hands over.
+func recall(p *plan.Plan, cause api.TransitionCause, why string) {
+	if !recalled(p) {
+		p.StartTransition(api.TransitionFailover, cause, "", why)
+		p.Warn(api.EventPrimaryFailing, "the primary %s is to stop, so that another can be elected: %s", p.Status.CurrentPrimary, why)
+	}
+	awaitStop(p, why)
+}
+
+// recalled reports whether a transition under way keeps the others from vouching for the holder of the lease.
+func recalled(p *plan.Plan) bool {
+	t := p.Pending()
+	return t != nil && t.To != api.HolderInstance(p.Snapshot.Lease.Holder)
+}
+
+func awaitStop(p *plan.Plan, why string) {
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "the primary %s is being replaced (%s); waiting until its lease is released, or has expired and nobody vouches for it any more", p.Status.CurrentPrimary, why)
+	p.Recheck(max(p.Snapshot.Lease.Remaining(), time.Second))
+}
+
+// stopRunning waits until the primary has stopped, and has its successor elected. One that renews its lease again meanwhile
+// stays, and can be asked to hand over if still no client reaches it.
+func stopRunning(p *plan.Plan, t *api.PrimaryTransition) {
+	switch {
+	case p.Snapshot.Lease.HeldBy(t.From):
+		p.Status.PrimaryTransition = nil
+		p.Event(api.EventPrimaryRecovered, "%s renews its lease again and stays the primary", t.From)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s renews its lease again and stays the primary", t.From)
+		p.Recheck(time.Second)
+	case !p.Snapshot.Lease.Free():
+		awaitStop(p, t.Reason)
+	default:
+		failOver(p, t.Reason)
+	}
+}

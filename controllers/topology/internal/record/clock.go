@@ -1,0 +1,54 @@
+package record
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// CorrectTimes makes the times count from now that lie in the future, where another operator wrote them on a machine
+// whose date is ahead: what waits for them would wait until this one's has come there.
+func CorrectTimes(p *plan.Plan) {
+	correctRecords(p)
+	now, t := p.Now(), p.Status.PrimaryTransition
+	if f := p.Status.PrimaryFailingSince; f != nil && f.After(p.Snapshot.Now) {
+		p.Status.PrimaryFailingSince = &now
+	}
+	if u := p.Status.PrimaryUnroutedSince; u != nil && u.After(p.Snapshot.Now) {
+		p.Status.PrimaryUnroutedSince = &now
+	}
+	if o := p.Status.PrimaryOpening; o != nil && o.Since.After(p.Snapshot.Now) {
+		o.Since = now
+	}
+	if e := p.Status.LastElection; e != nil && e.At.After(p.Snapshot.Now) {
+		e.At = metav1.NewTime(p.Snapshot.Now)
+	}
+	if e := p.Status.LastElection; e != nil && e.WaitingSince != nil && e.WaitingSince.After(p.Snapshot.Now) {
+		e.WaitingSince = &now
+	}
+	if t == nil {
+		return
+	}
+	if t.StartedAt.After(p.Snapshot.Now) {
+		t.StartedAt = now
+	}
+	if latest := metav1.NewMicroTime(p.Snapshot.Now.Add(p.MaxSwitchoverDelay())); t.Deadline != nil && t.Deadline.After(latest.Time) {
+		t.Deadline = &latest
+	}
+}
+
+// correctRecords does the same for the times of what is recorded, which would not be recorded again until then.
+func correctRecords(p *plan.Plan) {
+	if h := p.Status.PrimaryHealthySince; h != nil && h.After(p.Snapshot.Now) {
+		p.Status.PrimaryHealthySince = new(p.Now())
+	}
+	records := []*metav1.Time{p.Status.GTIDExecutedUpdatedAt, p.Status.ReplicationLagUpdatedAt, p.Status.LastFailoverSettled}
+	if f := p.Status.Failback; f != nil {
+		records = append(records, &f.EndedAt)
+	}
+	for _, at := range records {
+		if at != nil && at.After(p.Snapshot.Now) {
+			*at = metav1.NewTime(p.Snapshot.Now)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package record
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// markDisowned marks every instance that holds a disowned transaction as diverged, with or without a live primary.
+func markDisowned(p *plan.Plan) {
+	disowned := health.Disowned(p.View)
+	if disowned.IsEmpty() {
+		return
+	}
+	for n := range p.Snapshot.Instances {
+		i := &p.Snapshot.Instances[n]
+		if !i.Running() || !i.Joined() || i.Name == p.Status.CurrentPrimary || p.Discarded(i) {
+			continue
+		}
+		if held := i.Report.MySQL.Held().Intersect(disowned); !held.IsEmpty() {
+			p.MarkDiverged(i.Name, p.Status.CurrentPrimary, held.Union(p.Errant(i.Name)))
+		}
+	}
+	p.SetDivergence(p.Status.Divergence)
+}
+
+// recordDivergence marks instances that hold what the primary does not. Without a live primary nothing is
+// marked by comparison and nothing is cleared: there is nothing to compare with. But whoever holds more than is known of it is
+// not to take its role before it has answered or has failed.
+func recordDivergence(p *plan.Plan) {
+	primary := p.Primary()
+	live := primary.Writable(p.Status.CurrentPrimaryGeneration) && p.Pending() == nil
+	var kept []api.Divergence
+	for n := range p.Snapshot.Instances {
+		i := &p.Snapshot.Instances[n]
+		mark := p.Divergence(i.Name)
+		if i.Name == p.Status.CurrentPrimary {
+			// It is marked only when it is given up with what nobody else has.
+			if t := p.Pending(); mark != nil && t != nil && t.To != i.Name {
+				kept = append(kept, *mark)
+			}
+			continue
+		}
+		if p.Discarded(i) {
+			// What it marks is gone.
+			continue
+		}
+		if live && i.Running() {
+			mark = compare(p, i, primary, mark)
+		}
+		if mark != nil {
+			kept = append(kept, *mark)
+		}
+	}
+	p.SetDivergence(kept)
+	markDisowned(p)
+	if live {
+		return
+	}
+	if known, problem := health.PrimaryHistory(p.View); problem == "" {
+		p.Suspects = slices.AppendSeq(p.Suspects, maps.Keys(health.UnknownToPrimary(p.View, known)))
+	}
+}
+
+// compare judges a reachable instance against the live primary. What was marked stays so until the primary has it.
+func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) *api.Divergence {
+	executed := primary.Report.MySQL.Executed
+	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
+	errant = errant.Union(p.Errant(i.Name).Intersect(i.Report.MySQL.Held()).Minus(executed))
+	if errant.IsEmpty() {
+		return nil
+	}
+	if mark == nil && !hadBefore(p, i, primary, errant) {
+		p.Suspects = append(p.Suspects, i.Name)
+		return nil
+	}
+	return p.NewDivergence(i.Name, primary.Name, errant, mark)
+}
+
+// hadBefore tells that an instance had some of this before the primary was last read, so that the primary lacks it indeed: an
+// instance that has lost its received set does not know any more what the primary sent. Where the instance was read later,
+// what is recorded of it tells; if that is too old it is recorded now, and the primary's next report decides.
+func hadBefore(p *plan.Plan, i, primary *snapshot.Instance, errant gtid.Set) bool {
+	if primary.Age <= i.Age {
+		return true
+	}
+	p.Recheck(time.Second)
+	if p.LastRecorded(i.Name).Intersect(errant).IsEmpty() {
+		// What is only in the relay log is recorded of nobody.
+		p.RecordNow = p.RecordNow || !i.Report.MySQL.Executed.Intersect(errant).IsEmpty()
+		return false
+	}
+	// The status has full seconds.
+	at := p.Status.GTIDExecutedUpdatedAt
+	return at != nil && p.Snapshot.Now.Add(-primary.Age).Sub(at.Time) >= time.Second
+}

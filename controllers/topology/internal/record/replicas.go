@@ -1,0 +1,182 @@
+package record
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Interval is how often the executed sets in the status are refreshed while nothing else happens: they
+// change with every write, and a status written with every write would load the API server.
+const Interval = 30 * time.Second
+
+// Replicas updates what is known of every instance's data and replication.
+func Replicas(p *plan.Plan) {
+	recordDivergence(p)
+	recordKnown(p)
+	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
+	recordErrors(p)
+	for _, name := range added(p.Cluster.Status.ReplicationBrokenInstances, p.Status.ReplicationBrokenInstances) {
+		warnBroken(p, p.Instance(name))
+	}
+	p.Status.FailedInstances = p.Names(func(i *snapshot.Instance) bool {
+		message, _ := health.Problem(i)
+		return p.IsMember(i.Name) && (message != "" || i.Pod != nil && i.Pod.Ended != "")
+	})
+	p.Status.StoppedInstances = p.Names(func(i *snapshot.Instance) bool { return health.Stopped(p.View, i) })
+	warnProblems(p)
+	recordProvisioning(p)
+	recordExecuted(p)
+	recordLag(p)
+}
+
+func warnBroken(p *plan.Plan, i *snapshot.Instance) {
+	if _, is := health.NeedsPurged(p.View, i); is || i.Report.MySQL.Replication.Fault() == nil {
+		p.Warn(api.EventReplicationBroken, "%s %s", i.Name, health.ReplicationProblem(p.View, i))
+		return
+	}
+	fault := i.Report.MySQL.Replication.Fault()
+	p.Warn(api.EventReplicationBroken, "%s does not replicate: %s: %s", i.Name, fault, fault.Text)
+}
+
+// recordErrors keeps in full what the state has in brief: at which error each broken replica stopped.
+func recordErrors(p *plan.Plan) {
+	before := p.Status.ReplicationErrorByInstance
+	p.Status.ReplicationErrorByInstance = map[string]string{}
+	for _, name := range p.Status.ReplicationBrokenInstances {
+		text := before[name]
+		if i := p.Instance(name); i.Running() {
+			text = cmp.Or(i.Report.MySQL.Replication.Fault(), &protocol.ReplicationFault{}).Text
+		}
+		if text != "" {
+			p.Status.ReplicationErrorByInstance[name] = strings.TrimSpace(text)
+		}
+	}
+}
+
+func recordProvisioning(p *plan.Plan) {
+	p.Status.Provisioning = nil
+	for _, i := range p.Snapshot.Instances {
+		if i.Report == nil || i.Report.Provision == nil {
+			continue
+		}
+		pr := i.Report.Provision
+		p.Status.Provisioning = append(p.Status.Provisioning, api.InstanceProvisioning{
+			Instance: i.Name, Step: pr.Step, Percent: health.Percent(pr), Attempts: pr.Attempts, LastError: pr.LastError,
+		})
+	}
+}
+
+// recordKnown keeps which instances the primary knows of, as its own reports tell.
+func recordKnown(p *plan.Plan) {
+	i := p.Primary()
+	if !i.Writable(p.Status.CurrentPrimaryGeneration) || len(i.Report.Lease.Peers) == 0 {
+		return
+	}
+	known := func(name string) bool {
+		return name == i.Name || slices.Contains(p.Status.PrimaryKnows, name) || slices.Contains(i.Report.Lease.Peers, name)
+	}
+	p.Status.PrimaryKnows = slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return !known(name) })
+}
+
+// recordExecuted keeps the last executed set seen of every instance. That of a failed primary stays: the
+// next election measures its loss by it.
+func recordExecuted(p *plan.Plan) {
+	next := map[string]string{}
+	fresh := false
+	for _, i := range p.Snapshot.Instances {
+		old, known := p.Status.GTIDExecutedByInstance[i.Name]
+		if known && (p.IsMember(i.Name) || i.Name == p.Status.CurrentPrimary) {
+			next[i.Name] = old
+		}
+		if i.Running() && i.Joined() && p.IsMember(i.Name) {
+			next[i.Name] = i.Report.MySQL.Executed.String()
+			fresh = fresh || !known
+		}
+	}
+	if old, ok := p.Status.GTIDExecutedByInstance[p.Status.CurrentPrimary]; ok && next[p.Status.CurrentPrimary] == "" {
+		next[p.Status.CurrentPrimary] = old
+	}
+	due := p.RecordNow || p.Status.GTIDExecutedUpdatedAt == nil || p.Snapshot.Now.Sub(p.Status.GTIDExecutedUpdatedAt.Time) >= Interval
+	if maps.Equal(next, p.Status.GTIDExecutedByInstance) || !due && !fresh && len(next) == len(p.Status.GTIDExecutedByInstance) {
+		return
+	}
+	now := metav1.NewTime(p.Snapshot.Now)
+	p.Status.GTIDExecutedByInstance, p.Status.GTIDExecutedUpdatedAt = next, &now
+}
+
+// added lists what is in next and not in previous.
+func added(previous, next []string) []string {
+	var out []string
+	for _, name := range next {
+		if !slices.Contains(previous, name) {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+// recordLag keeps how far every replica is behind. What a replica that is not behind can be measured to be is recorded as
+// nothing, so that a Cluster to which nothing happens is not written.
+func recordLag(p *plan.Plan) {
+	next := map[string]int64{}
+	for n := range p.Snapshot.Instances {
+		i := &p.Snapshot.Instances[n]
+		lag, known := i.Lag()
+		if !known || !p.IsMember(i.Name) || i.Name == p.Status.CurrentPrimary {
+			continue
+		}
+		next[i.Name] = health.RoundLag(p.View, lag).Milliseconds()
+		if health.Lagging(p.View, i) {
+			// However little it is, it keeps clients away.
+			next[i.Name] = lag.Milliseconds()
+		}
+	}
+	due := p.Status.ReplicationLagUpdatedAt == nil || p.Snapshot.Now.Sub(p.Status.ReplicationLagUpdatedAt.Time) >= Interval
+	if !due || maps.Equal(next, p.Status.ReplicationLagByInstance) {
+		return
+	}
+	now := metav1.NewTime(p.Snapshot.Now)
+	p.Status.ReplicationLagByInstance, p.Status.ReplicationLagUpdatedAt = next, &now
+	if len(next) == 0 {
+		p.Status.ReplicationLagByInstance = nil
+	}
+}
+
+// warnProblems tells of every instance that got into trouble, or from one kind of it into another. What is new
+// is seen by the status alone, so that an operator that starts anew repeats nothing.
+func warnProblems(p *plan.Plan) {
+	for _, name := range p.Status.FailedInstances {
+		message, reason := health.Problem(p.Instance(name))
+		if message == "" || slices.Contains(p.Cluster.Status.FailedInstances, name) && !problemChanged(p, name, reason) {
+			continue
+		}
+		event := api.EventProvisioningFailed
+		if reason == api.ReasonForeignObject {
+			event = api.EventForeignObject
+		}
+		p.Warn(event, "%s", message)
+	}
+}
+
+// problemReasons are the reasons of the condition Ready that describe the first failed instance.
+var problemReasons = []string{
+	api.ReasonVolumeNotBound, api.ReasonApplyFailed, api.ReasonForeignObject, api.ReasonImagePull,
+	api.ReasonPodUnschedulable, api.ReasonSecretMissing, api.ReasonServerDoesNotStart,
+}
+
+// problemChanged reports whether the stored status gives another reason for the problem of a failed instance. It has a
+// reason only for the first failed instance.
+func problemChanged(p *plan.Plan, name, reason string) bool {
+	return slices.Index(p.Cluster.Status.FailedInstances, name) == 0 && !p.HadReason(reason) && slices.ContainsFunc(problemReasons, p.HadReason)
+}
