@@ -81,7 +81,7 @@ func TestABrokenPromiseIsPrinted(t *testing.T) {
 	(&result{from: "c-1", to: "c-2", promotions: 1, broken: errors.New("two writers\nanother"), outcomes: []*outcome{
 		{fault: plan.Fault{Kind: plan.DiskFull, Target: plan.Primary}, instance: "c-1", impossible: errNoLimit},
 	}}).print(&out)
-	for _, want := range []string{"BROKEN: two writers", "BROKEN: another", "c-1 → c-2 in 1 promotion", "could not be done"} {
+	for _, want := range []string{"BROKEN: two writers", "BROKEN: another", "c-1 → c-2 in 1 promotion", "could not be injected"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, out.String())
 		}

@@ -103,7 +103,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 				len(lost), table, instance, lost[0], ledger.When(lost[0]).UTC().Format("15:04:05.000")))
 		}
 		if len(strange) > 0 {
-			err = errors.Join(err, fmt.Errorf("%d rows in %s on %s were written by nobody, the first of them key %d", len(strange), table, instance, strange[0]))
+			err = errors.Join(err, fmt.Errorf("%d rows in %s on %s were never written by a client, the first of them key %d", len(strange), table, instance, strange[0]))
 		}
 		missing, invented = missing+len(lost), invented+len(strange)
 	}
@@ -126,14 +126,14 @@ func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 			return err
 		}
 	}
-	return framework.Await(ctx, "servers that hold the same", heldWithin, func(ctx context.Context) (bool, string, error) {
+	return framework.Await(ctx, "equal GTID sets", heldWithin, func(ctx context.Context) (bool, string, error) {
 		held, err := r.ask(ctx, primary, true)
 		if err != nil {
 			return false, "", fmt.Errorf("%s: %w", primary, err)
 		}
 		for instance, set := range replicas {
 			if errant := set.Minus(held); !errant.IsEmpty() {
-				return false, fmt.Sprintf("%s holds what the primary does not: %s", instance, errant), nil
+				return false, fmt.Sprintf("%s has errant transactions: %s", instance, errant), nil
 			}
 		}
 		return true, "", nil

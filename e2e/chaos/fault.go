@@ -87,6 +87,6 @@ func (s *scene) ask(kind plan.Kind, instance string) fault {
 type unknown struct{ kind plan.Kind }
 
 func (u unknown) begin(context.Context) (string, error) {
-	return "", fmt.Errorf("nobody knows how to do %s", u.kind)
+	return "", fmt.Errorf("unknown fault %s", u.kind)
 }
 func (unknown) heal(context.Context) (string, error) { return "", nil }

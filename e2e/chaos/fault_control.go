@@ -103,7 +103,7 @@ func (h hangOperator) heal(ctx context.Context) (string, error) {
 		return err
 	})
 	if n == 0 {
-		return "gone when it should have gone on", nil
+		return "already gone when it was to be resumed", nil
 	}
 	return "", nil
 }
@@ -183,7 +183,7 @@ func (s switchover) heal(ctx context.Context) (string, error) {
 		return "", nil
 	}
 	if err := s.ask(ctx, s.back); err != nil {
-		return "not taken back: " + brief(err), nil
+		return "not undone: " + brief(err), nil
 	}
 	return "asked for " + s.back + " again", nil
 }
@@ -205,7 +205,7 @@ func (f fenceInstance) begin(ctx context.Context) (string, error) { return "", f
 
 // heal ends the fence, once the API server is there to be told.
 func (f fenceInstance) heal(ctx context.Context) (string, error) {
-	return "", framework.Await(ctx, "the end of the fence of "+f.instance, healWithin, func(ctx context.Context) (bool, string, error) {
+	return "", framework.Await(ctx, "the unfencing of "+f.instance, healWithin, func(ctx context.Context) (bool, string, error) {
 		err := f.ask(ctx, "off")
 		return err == nil, "", err
 	})

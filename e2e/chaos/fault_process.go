@@ -71,7 +71,7 @@ func goneIsFine(_ string, err error) (string, error) {
 	}
 	for _, fine := range []string{"no such container runs", "no such process", "not running", "not paused", "cannot resume"} {
 		if strings.Contains(err.Error(), fine) {
-			return "gone when it should have gone on", nil
+			return "already gone when it was to be resumed", nil
 		}
 	}
 	return "", err

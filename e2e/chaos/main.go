@@ -34,13 +34,13 @@ type options struct {
 func main() {
 	o := options{}
 	flag.StringVar(&o.archive, "archive", "bin/operator.tar", "the `file` with the operator's image")
-	flag.IntVar(&o.nodes, "nodes", 3, "how many nodes a lab gets that is made for this")
-	flag.Uint64Var(&o.seed, "seed", 1, "of the sequence of faults")
+	flag.IntVar(&o.nodes, "nodes", 3, "number of nodes, if a lab is created")
+	flag.Uint64Var(&o.seed, "seed", 1, "seed of the fault sequence")
 	flag.DurationVar(&o.duration, "duration", 10*time.Minute, "no round begins after this `time`")
-	kinds := flag.String("kinds", "", "only these `faults`, with commas; empty is all: "+names(plan.All()))
-	flag.StringVar(&o.logs, "logs", "dist/chaos", "the `folder` for what is recorded")
+	kinds := flag.String("kinds", "", "only these `faults`, comma-separated; empty for all: "+names(plan.All()))
+	flag.StringVar(&o.logs, "logs", "dist/chaos", "the `folder` for the timeline and logs")
 	flag.IntVar(&o.dry, "dry-run", 0, "print this many rounds and do nothing")
-	flag.BoolVar(&o.async, "async", false, "commits wait for no replica: what a failover loses is counted, and a primary that is cut off goes on acknowledging until it stops by itself")
+	flag.BoolVar(&o.async, "async", false, "disable semi-sync: count the writes that failovers lose; a partitioned primary acknowledges writes until it self-fences")
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
 	flag.Parse()
 	err := o.choose(*kinds)
@@ -64,7 +64,7 @@ func (o *options) choose(list string) error {
 	o.kinds = nil
 	for name := range strings.SplitSeq(list, ",") {
 		if _, known := plan.Kinds[plan.Kind(name)]; !known {
-			return fmt.Errorf("there is no fault %q; there are %s", name, names(plan.All()))
+			return fmt.Errorf("unknown fault %q; use one of %s", name, names(plan.All()))
 		}
 		o.kinds = append(o.kinds, plan.Kind(name))
 	}
@@ -90,7 +90,7 @@ func start(ctx context.Context, o options) error {
 	}
 	folder := filepath.Join(root, o.logs, fmt.Sprintf("seed-%d-%s", o.seed, time.Now().UTC().Format("20060102-150405")))
 	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return fmt.Errorf("making the folder for logs: %w", err)
+		return fmt.Errorf("creating the folder for logs: %w", err)
 	}
 	lab := framework.Lab{Script: filepath.Join(root, "e2e/lab/lab")}
 	return lab.During(ctx, o.nodes, filepath.Join(folder, "lab"), func() error {
@@ -100,7 +100,7 @@ func start(ctx context.Context, o options) error {
 		}
 		text, err := os.Create(filepath.Join(folder, "report.txt"))
 		if err != nil {
-			return fmt.Errorf("making the report: %w", err)
+			return fmt.Errorf("creating the report: %w", err)
 		}
 		r := &runner{options: o, e: e, archive: filepath.Join(root, o.archive), folder: folder, out: io.MultiWriter(os.Stdout, text)}
 		return errors.Join(r.run(ctx), text.Close())

@@ -20,10 +20,10 @@ func (r *result) print(out io.Writer) {
 	if r.promotions != 0 {
 		primary = fmt.Sprintf("primary %s → %s in %d promotion(s)", r.from, r.to, r.promotions)
 	}
-	_, _ = fmt.Fprintf(out, "           => %s; longest pause %s through the Service (from %s), %s directly; after the last repair writable in %s, all well in %s\n",
+	_, _ = fmt.Fprintf(out, "           => %s; longest pause %s through the Service (from %s), %s directly; after the last repair writable in %s, healthy in %s\n",
 		primary, seconds(r.service), r.since.UTC().Format("15:04:05.0"), seconds(r.direct), seconds(r.writable), seconds(r.ready))
-	for _, line := range r.madeAnew {
-		_, _ = fmt.Fprintf(out, "              %s\n", line)
+	for _, d := range r.recloned {
+		_, _ = fmt.Fprintf(out, "              %s had diverged (%s) and was re-cloned\n", d.Instance, d.GTIDSet)
 	}
 	if r.broken == nil {
 		_, _ = fmt.Fprintf(out, "           => missing 0, two-writer time 0 s, generation %d, labels right, all attached\n", r.found.generation)
@@ -46,9 +46,9 @@ func (o *outcome) String() string {
 		s += ": " + strings.Join(o.said, ", ")
 	}
 	if o.impossible != nil {
-		return s + "; could not be done: " + brief(o.impossible)
+		return s + "; could not be injected: " + brief(o.impossible)
 	}
-	return s + "; writes stood still for " + seconds(o.still)
+	return s + "; write downtime " + seconds(o.still)
 }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
@@ -63,7 +63,7 @@ type tally struct {
 
 // summary is what a run comes to.
 type summary struct {
-	rounds, faults, promotions, madeAnew int
+	rounds, faults, promotions, recloned int
 	kinds                                map[plan.Kind]*tally
 	last                                 findings
 	stale, longest, slowest              time.Duration
@@ -74,7 +74,7 @@ func newSummary() *summary { return &summary{kinds: map[plan.Kind]*tally{}} }
 func (s *summary) add(r *result) {
 	s.rounds++
 	s.promotions += int(r.promotions)
-	s.madeAnew += len(r.madeAnew)
+	s.recloned += len(r.recloned)
 	s.longest, s.slowest = max(s.longest, r.service), max(s.slowest, r.ready)
 	s.stale = max(s.stale, r.found.stale)
 	s.last = r.found
@@ -100,7 +100,7 @@ func (s *summary) add(r *result) {
 }
 
 func (s *summary) print(out io.Writer, r *runner) {
-	_, _ = fmt.Fprintf(out, "\n%-22s %6s %10s %7s %22s %24s\n", "fault", "done", "impossible", "alone", "longest pause alone", "longest pause in company")
+	_, _ = fmt.Fprintf(out, "\n%-22s %6s %10s %7s %22s %24s\n", "fault", "done", "impossible", "alone", "longest pause alone", "longest pause combined")
 	for _, kind := range slices.Sorted(maps.Keys(s.kinds)) {
 		t := s.kinds[kind]
 		alone, company := "-", "-"
@@ -112,9 +112,9 @@ func (s *summary) print(out io.Writer, r *runner) {
 		}
 		_, _ = fmt.Fprintf(out, "%-22s %6d %10d %7d %22s %24s\n", kind, t.done, t.impossible, t.solo, alone, company)
 	}
-	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d instances made anew because they had diverged\n", s.rounds, s.faults, s.promotions, s.madeAnew)
+	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d diverged instances re-cloned\n", s.rounds, s.faults, s.promotions, s.recloned)
 	_, _ = fmt.Fprintf(out, "%d writes acknowledged through the Service, %d directly; missing %d, invented %d, two-writer time %s\n",
 		r.clients.service.Count(), r.clients.direct.Count(), s.last.missing, s.last.invented, seconds(s.last.overlap))
-	_, _ = fmt.Fprintf(out, "longest pause %s; all well at most %s after the last repair; a label outlived its role for at most %s\n\n",
+	_, _ = fmt.Fprintf(out, "longest pause %s; healthy at most %s after the last repair; a label outlived its role for at most %s\n\n",
 		seconds(s.longest), seconds(s.slowest), seconds(s.stale))
 }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
 )
@@ -72,7 +72,7 @@ func (r *runner) look(ctx context.Context) (*scene, error) {
 	}
 	slices.Sort(s.replicas)
 	if s.primary == "" || len(s.replicas) != instances-1 {
-		return nil, fmt.Errorf("primary %q, replicas %v: not a Cluster of %d that is well", s.primary, s.replicas, instances)
+		return nil, fmt.Errorf("primary %q, replicas %v: not a healthy Cluster of %d", s.primary, s.replicas, instances)
 	}
 	nodes := &corev1.NodeList{}
 	if err := r.e.Client.List(ctx, nodes); err != nil {
@@ -107,7 +107,7 @@ type result struct {
 	since      time.Time     // when the longest through the Service began
 	writable   time.Duration // from the last repair to the first acknowledgement
 	ready      time.Duration // and until all was well
-	madeAnew   []string
+	recloned   []api.Divergence
 	took       time.Duration
 	found      findings
 	broken     error
@@ -176,7 +176,7 @@ func (s *scene) one(ctx context.Context, f fault, o *outcome) {
 	o.note(said)
 	if err != nil {
 		o.impossible = err
-		s.r.history.say(time.Now(), who, "could not be done: "+brief(err))
+		s.r.history.say(time.Now(), who, "could not be injected: "+brief(err))
 	} else {
 		s.r.history.say(time.Now(), who, "done: "+said)
 		pause(ctx, o.fault.For)
@@ -211,14 +211,10 @@ func pause(ctx context.Context, d time.Duration) bool {
 }
 
 // settle waits until the Cluster says that all is well and clients are served without pauses. An instance that has
-// diverged is made anew, as its documentation says; that nothing acknowledged was on it alone is checked later.
+// diverged is re-cloned, as its documentation says; that nothing acknowledged was on it alone is checked later.
 func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) error {
-	err := r.e.AwaitHealed(ctx, r.key, readyWithin, func(now string) {
-		if strings.Contains(now, "making it anew") {
-			res.madeAnew = append(res.madeAnew, now)
-		}
-		r.history.say(time.Now(), "chaos", now)
-	})
+	var err error
+	res.recloned, err = r.e.Heal(ctx, r.key, readyWithin, func(now string) { r.history.say(time.Now(), "chaos", now) })
 	if err != nil {
 		return err
 	}

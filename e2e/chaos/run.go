@@ -53,7 +53,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	r.begin, r.key = time.Now(), client.ObjectKey{Namespace: namespace, Name: clusterName}
 	timeline, err := os.Create(filepath.Join(r.folder, "timeline.txt"))
 	if err != nil {
-		return fmt.Errorf("making the timeline: %w", err)
+		return fmt.Errorf("creating the timeline: %w", err)
 	}
 	recording, stop := context.WithCancel(context.WithoutCancel(ctx))
 	r.history = newHistory(r.e, r.key, timeline)
@@ -82,7 +82,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	if copied != nil {
 		return copied
 	}
-	r.say("nothing was broken; timeline and logs are in %s", r.folder)
+	r.say("no invariant was violated; timeline and logs are in %s", r.folder)
 	return nil
 }
 
@@ -105,7 +105,7 @@ func (r *runner) rounds(ctx context.Context, sum *summary) error {
 
 // setUp installs the operator and makes a Cluster whose every change is recorded.
 func (r *runner) setUp(ctx, recording context.Context) error {
-	r.say("seed %d for %s; what is recorded goes to %s", r.seed, r.duration, r.folder)
+	r.say("seed %d for %s; recording to %s", r.seed, r.duration, r.folder)
 	if err := r.e.Install(ctx, r.archive); err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ func (d *demo) dropAndRecover(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		d.say.detail(fmt.Sprintf("the table is back: %d acknowledged, %d missing, %d never written", d.writer.Ledger.Count(), len(missing), len(invented)))
+		d.say.detail(fmt.Sprintf("the table is back: %d acknowledged, %d missing, %d unexpected", d.writer.Ledger.Count(), len(missing), len(invented)))
 		if len(missing)+len(invented) > 0 {
 			return errors.New("the recovered table does not match the ledger")
 		}

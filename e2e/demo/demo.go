@@ -65,7 +65,7 @@ func (d *demo) run(ctx context.Context) error {
 	case d.context != "":
 		d.nextStepsOnExisting()
 	default:
-		d.goOn()
+		d.nextSteps()
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 		primary := c.Status.CurrentPrimary
 		others := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == primary })
 		if len(others) == 0 {
-			return errors.New("there is no other instance than the primary")
+			return errors.New("the Cluster has no replica")
 		}
 		what, do := way.begin(ctx, primary, others[0])
 		err = d.say.step(what, func() error {
@@ -159,7 +159,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 				return err
 			}
 			if !givenBack() {
-				return errors.New("the primary lease was not given back: writes stood still until it had expired")
+				return errors.New("the primary lease was not released: writes were blocked until it expired")
 			}
 			return nil
 		})
@@ -187,7 +187,7 @@ func (d *demo) killServer(ctx context.Context, primary, _ string) (what string, 
 }
 
 func (d *demo) deletePod(ctx context.Context, primary, _ string) (what string, do func() error) {
-	return "deletion: kubectl delete pod " + primary + ", the primary", func() error {
+	return "Pod deletion: kubectl delete pod " + primary + ", the primary", func() error {
 		_, err := d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "delete", "pod", primary, "--wait=false")
 		return err
 	}
@@ -211,9 +211,9 @@ func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begi
 	}
 	long := d.writer.Ledger.Gap(begin, time.Now())
 	d.gaps = append(d.gaps, gap{what, long})
-	d.say.detail(fmt.Sprintf("%s is the primary; writes stood still for %.2f s", primary, long.Seconds()))
+	d.say.detail(fmt.Sprintf("%s is the primary; write downtime: %.2f s", primary, long.Seconds()))
 	if long > patience {
-		return fmt.Errorf("writes stood still for %s, more than %s", long, patience)
+		return fmt.Errorf("write downtime was %s, more than %s", long, patience)
 	}
 	return d.onePromotion(ctx, before)
 }
@@ -226,12 +226,12 @@ func (d *demo) onePromotion(ctx context.Context, before *api.Cluster) error {
 	}
 	primary := now.Status.CurrentPrimary
 	if got, want := now.Status.CurrentPrimaryGeneration, before.Status.CurrentPrimaryGeneration+1; got != want {
-		return fmt.Errorf("%s is the primary of generation %d, want %d: the role is to move once", primary, got, want)
+		return fmt.Errorf("%s is the primary of generation %d, want %d: expected exactly one promotion", primary, got, want)
 	}
 	replicas := slices.DeleteFunc(slices.Clone(now.Status.InstanceNames), func(name string) bool { return name == primary })
 	for service, want := range map[string][]string{"rw": {primary}, "ro": replicas} {
 		key := client.ObjectKey{Namespace: d.cluster.Namespace, Name: now.ServiceName(service)}
-		err := framework.Await(ctx, fmt.Sprintf("Service %s to lead to %v", key.Name, want), 10*time.Second, func(ctx context.Context) (bool, string, error) {
+		err := framework.Await(ctx, fmt.Sprintf("Service %s to route to %v", key.Name, want), 10*time.Second, func(ctx context.Context) (bool, string, error) {
 			got, err := d.env.Endpoints(ctx, key)
 			return slices.Equal(got, want), fmt.Sprint(got), err
 		})
@@ -257,10 +257,10 @@ func (d *demo) settleAccounts(ctx context.Context) error {
 				return err
 			}
 			lost += len(missing) + len(invented)
-			d.say.detail(fmt.Sprintf("%-8s %d acknowledged, %d missing, %d that nobody wrote", host, d.writer.Ledger.Count(), len(missing), len(invented)))
+			d.say.detail(fmt.Sprintf("%-8s %d acknowledged, %d missing, %d unexpected", host, d.writer.Ledger.Count(), len(missing), len(invented)))
 		}
 		if lost > 0 {
-			return errors.New("writes are missing or wrong")
+			return errors.New("rows are missing or unexpected")
 		}
 		return nil
 	})
@@ -278,7 +278,7 @@ func (d *demo) showStatus(ctx context.Context) error {
 
 // end deletes the Clusters, whose servers would go on taking their part of the machine.
 func (d *demo) end(ctx context.Context) error {
-	return d.say.step("end: kubectl delete mysql "+d.cluster.Name+" "+d.recovered().Name, func() error {
+	return d.say.step("cleanup: kubectl delete mysql "+d.cluster.Name+" "+d.recovered().Name, func() error {
 		return d.deleteCluster(ctx, d.cluster, d.recovered())
 	})
 }
@@ -291,7 +291,7 @@ func (d *demo) deleteCluster(ctx context.Context, keys ...client.ObjectKey) erro
 		}
 	}
 	for _, key := range keys {
-		err := framework.Await(ctx, "the Pods of "+key.Name+" to go", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
+		err := framework.Await(ctx, "the Pods of "+key.Name+" to be deleted", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
 			pods, err := d.env.Pods(ctx, key)
 			return len(pods) == 0, fmt.Sprintf("%d Pods", len(pods)), err
 		})
@@ -306,22 +306,22 @@ func (d *demo) deleteCluster(ctx context.Context, keys ...client.ObjectKey) erro
 func (d *demo) sum() {
 	errs, _ := d.writer.Ledger.Errors()
 	var text strings.Builder
-	text.WriteString("Writes stood still:\n")
+	text.WriteString("Write downtime:\n")
 	for _, g := range d.gaps {
 		fmt.Fprintf(&text, "  %6.2f s  %s\n", g.long.Seconds(), g.what)
 	}
-	fmt.Fprintf(&text, "Acknowledged writes: %d. Missing: 0. Writes that ended with an error and were not counted: %d.\n", d.writer.Ledger.Count(), errs)
+	fmt.Fprintf(&text, "Acknowledged writes: %d. Missing: 0. Failed writes (not acknowledged): %d.\n", d.writer.Ledger.Count(), errs)
 	d.say.text(text.String())
 }
 
-func (d *demo) goOn() {
-	d.say.text(fmt.Sprintf(`Go on with it:
+func (d *demo) nextSteps() {
+	d.say.text(fmt.Sprintf(`Try it yourself:
   export KUBECONFIG=%s PATH=%s:$PATH
   kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
   kubectl exec -it demo-1 -c mysql -- mysql --socket /run/cnmsql/mysql.sock -u root -p   # password: Secret %s
   %s forward 127.0.0.1:3306 demo-rw.default:3306      # then any MySQL client; account: Secret demo-app
-End it:
+Stop the lab:
   make demo-down
 `, d.env.Kubeconfig, filepath.Join(d.root, "bin"), "demo-root", d.lab.Script))
 }

@@ -22,8 +22,8 @@ import (
 func main() {
 	d := &demo{}
 	flag.StringVar(&d.image, "image", "cnmsql/operator:dev", "the operator's `image`")
-	flag.StringVar(&d.archive, "archive", "bin/operator.tar", "the `file` that holds it")
-	flag.IntVar(&d.nodes, "nodes", 1, "how many nodes the lab gets")
+	flag.StringVar(&d.archive, "archive", "bin/operator.tar", "the `file` that contains the image")
+	flag.IntVar(&d.nodes, "nodes", 1, "number of lab nodes")
 	flag.BoolVar(&d.delete, "delete", false, "delete the Cluster at the end")
 	flag.StringVar(&d.context, "context", "", "use this `context` of the kubeconfig instead of the lab")
 	flag.StringVar(&d.load, "load", "", "the `command` that imports an image archive into the nodes of -context; not needed for kind")
@@ -37,7 +37,7 @@ func main() {
 	}
 	fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
 	if d.context == "" {
-		fmt.Fprintln(os.Stderr, "The lab is left as it is, if it is up. make demo-down ends it.")
+		fmt.Fprintln(os.Stderr, "If the lab is up, it was left running. Stop it with make demo-down.")
 	} else if d.changed {
 		fmt.Fprintf(os.Stderr, "make demo-down CONTEXT=%s deletes what the demo created.\n", d.context)
 	}

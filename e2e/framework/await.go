@@ -32,7 +32,7 @@ func Await(ctx context.Context, what string, limit time.Duration, look func(cont
 			if ctx.Err() != nil {
 				return fmt.Errorf("waiting for %s: %w", what, ctx.Err())
 			}
-			return fmt.Errorf("waited %s for %s in vain; last seen: %s", limit, what, seen)
+			return fmt.Errorf("timed out after %s waiting for %s; last seen: %s", limit, what, seen)
 		case <-ticker.C:
 		}
 	}

@@ -13,24 +13,29 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// AwaitHealed is AwaitReady after a primary was killed or cut off. Such a primary may hold a write that no replica had
-// received and no client was told of: it has then diverged, and stays out until a person has it made anew, which is
-// what this does. limit is for each part.
+// AwaitHealed is Heal for callers that do not need to know which instances were re-cloned.
 func (e *Environment) AwaitHealed(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
+	_, err := e.Heal(ctx, key, limit, progress)
+	return err
+}
+
+// Heal is AwaitReady after a primary was killed or partitioned. Such a primary may hold an unacknowledged write that no
+// replica received. It has then diverged, and Heal re-clones and returns it. limit applies to each step.
+func (e *Environment) Heal(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) ([]api.Divergence, error) {
 	if progress == nil {
 		progress = func(string) {}
 	}
 	diverged, err := e.awaitJudged(ctx, key, limit)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, d := range diverged {
-		progress(fmt.Sprintf("%s holds what nobody else has and no client was told of (%s): making it anew", d.Instance, d.GTIDSet))
-		if err := e.makeAnew(ctx, client.ObjectKey{Namespace: key.Namespace, Name: d.Instance}, limit); err != nil {
-			return err
+		progress(fmt.Sprintf("%s has unacknowledged transactions that the new primary lacks (%s): re-cloning it", d.Instance, d.GTIDSet))
+		if err := e.reclone(ctx, client.ObjectKey{Namespace: key.Namespace, Name: d.Instance}, limit); err != nil {
+			return diverged, err
 		}
 	}
-	return e.AwaitReady(ctx, key, limit, progress)
+	return diverged, e.AwaitReady(ctx, key, limit, progress)
 }
 
 // AwaitUnharmed is AwaitHealed after a planned move of the role. That hands everything over, so that an instance which has diverged
@@ -41,7 +46,7 @@ func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, l
 		return err
 	}
 	if len(diverged) > 0 {
-		return fmt.Errorf("%s has diverged (%s), although no primary was killed or cut off", diverged[0].Instance, diverged[0].GTIDSet)
+		return fmt.Errorf("%s has diverged (%s), although no primary was killed or partitioned", diverged[0].Instance, diverged[0].GTIDSet)
 	}
 	return e.AwaitReady(ctx, key, limit, progress)
 }
@@ -64,13 +69,13 @@ func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, lim
 		if err != nil || out < 0 {
 			return err == nil, "", err
 		}
-		return false, "clients are not led to " + pods[out].Name, nil
+		return false, "no Service routes to " + pods[out].Name, nil
 	})
 	return diverged, err
 }
 
-// makeAnew deletes an instance's volume with its Pod, and waits until the operator has made another.
-func (e *Environment) makeAnew(ctx context.Context, instance client.ObjectKey, limit time.Duration) error {
+// reclone deletes an instance's volume with its Pod, and waits until the operator has made another.
+func (e *Environment) reclone(ctx context.Context, instance client.ObjectKey, limit time.Duration) error {
 	uid := func() (types.UID, error) {
 		claim := &corev1.PersistentVolumeClaim{}
 		err := e.Client.Get(ctx, instance, claim)

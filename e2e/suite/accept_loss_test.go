@@ -29,7 +29,7 @@ func aLossThatAPersonAcceptsIsFollowed(t *testing.T, e *framework.Environment, k
 	t.Log(out)
 	g.Expect(out).To(And(
 		ContainSubstring("Promoting "+chosen+" loses "), ContainSubstring(before.CurrentPrimaryServerUUID),
-		ContainSubstring("the primary "+old+" does not answer"), ContainSubstring(chosen+" is the primary")))
+		ContainSubstring("The primary "+old+" is unreachable"), ContainSubstring(chosen+" is the primary")))
 	plugin(t, e, key, "fence", "off", key.Name, old)
 	must(t, run(chosen, "CREATE DATABASE afterwards"))
 

@@ -174,7 +174,7 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 		}, "60s", "500ms").Should(Equal([]string{"ON", "0"}))
 		out, err := e.Plugin(t.Context(), key.Namespace, "explain", key.Name)
 		must(t, err)
-		g.Expect(out).NotTo(ContainSubstring("could not be asked"))
+		g.Expect(out).NotTo(ContainSubstring("could not be queried"))
 		ready(t, e, key)
 	})
 	if got := session(); got != mine {

@@ -38,7 +38,7 @@ func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.
 		g.Expect(logs).To(MatchRegexp(`(?m)^` + instance + ` +\S`))
 		g.Expect(certificates).To(ContainSubstring(api.ServerTLSSecretName(instance)))
 	}
-	g.Expect(plugin(t, e, key, "status", key.Name)).To(And(ContainSubstring("Ready"), ContainSubstring("the next to expire")))
+	g.Expect(plugin(t, e, key, "status", key.Name)).To(And(ContainSubstring("Ready"), ContainSubstring("expires first")))
 
 	// What it writes, the API server takes.
 	manifest := filepath.Join(t.TempDir(), "new.yaml")

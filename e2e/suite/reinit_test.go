@@ -59,7 +59,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 
 		// What must not be.
 		_, err := e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, primary, "--yes")
-		g.Expect(err).To(MatchError(ContainSubstring("promote another first")))
+		g.Expect(err).To(MatchError(ContainSubstring("promote another instance first")))
 		_, err = e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, name)
 		g.Expect(err).To(MatchError(ContainSubstring("--yes")))
 		_, err = e.Kubectl(t.Context(), "-n", key.Namespace, "annotate", "mysql", key.Name, api.AnnotationReinit+"="+primary)
@@ -68,7 +68,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 		g.Eventually(func() map[string]string { return status(t, e, key).Annotations }, "60s", "200ms").ShouldNot(HaveKey(api.AnnotationReinit))
 
 		out := plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")
-		g.Expect(out).To(And(ContainSubstring("transactions that the primary does not"), ContainSubstring(name+" is ready again")))
+		g.Expect(out).To(And(ContainSubstring("errant transactions, which will be lost"), ContainSubstring(name+" is ready again")))
 		ready(t, e, key)
 	})
 	c := status(t, e, key)
@@ -104,7 +104,7 @@ func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *fram
 	comesToRest(t, e, key, 20*time.Second)
 	t.Log(told(status(t, e, key), api.ConditionReady))
 	_, err = e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, primary, "--yes")
-	g.Expect(err).To(MatchError(ContainSubstring("promote another first")))
+	g.Expect(err).To(MatchError(ContainSubstring("promote another instance first")))
 	plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")
 	ready(t, e, key)
 	if claimUID(t, e, key, name) == volume {

@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,11 +18,11 @@ func acceptLossCommand(o Options) *cobra.Command {
 	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "accept-loss [CLUSTER] INSTANCE",
-		Short: "Promote an instance although that loses transactions",
-		Long: "Promote an instance although that loses transactions, where the primary has failed or the status was lost, and nobody can be promoted safely. " +
-			"The instances are asked as by explain; it shows what would be lost, who holds that, and what cannot be known, and asks. " +
-			"Instances that hold more are marked as diverged, and keep their data. Once the instance is the primary it cannot be taken back. " +
-			"Without --wait it is only asked for: the operator looks again, refuses if more would be lost than was shown, and then says why in an event. " +
+		Short: "Force a promotion that loses transactions",
+		Long: "Force a promotion when the primary has failed or the status was lost, and no instance can be promoted safely. " +
+			"The command queries the instances, shows which transactions would be lost and asks for confirmation. " +
+			"Instances with more transactions are marked as diverged and keep their data. The promotion cannot be undone. " +
+			"The operator refuses it if more would be lost than was shown. " + asynchronous + " " +
 			namesInstance + " " + namesCluster,
 		Example:           "  kubectl cnmsql accept-loss demo 2 --wait",
 		Args:              arguments(1, 2),
@@ -37,11 +36,11 @@ func acceptLossCommand(o Options) *cobra.Command {
 			if err := a.ask(cmd.Context(), yes); err != nil || !w.wait {
 				return err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s-, unless the operator has followed it already", a.cluster.Name, api.AnnotationAcceptLoss)
+			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (unless the promotion has started)", a.cluster.Name, api.AnnotationAcceptLoss)
 			return w.until(cmd.Context(), o.Out, undo, a.look)
 		},
 	}
-	w.flags(cmd, "it is the primary, and fail if it is refused", 2*time.Minute)
+	w.flags(cmd, "the instance is the primary; fail if the request is refused", 2*time.Minute)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
@@ -60,7 +59,7 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(a.o, yes, "Promote "+a.instance+", and lose this?"); err != nil {
+	if err := confirm(a.o, yes, "Promote "+a.instance+" and accept this loss?"); err != nil {
 		return err
 	}
 	a.started, a.text = a.o.Now(), a.instance+"="+l.Lost.String()
@@ -68,17 +67,17 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 		// The operator compares the sets again. It cannot know that they were shown of another failure, or what else was asked for since.
 		was, is := &a.shown.Status, &c.Status
 		if c.UID != a.shown.UID || is.CurrentPrimary != was.CurrentPrimary || is.CurrentPrimaryGeneration != was.CurrentPrimaryGeneration {
-			return "", fmt.Errorf("the primary of %s has changed since the loss was shown: nothing was done; kubectl cnmsql status %s says how it is", c.Name, c.Name)
+			return "", fmt.Errorf("the primary of %s changed after the loss was shown: nothing was changed; see kubectl cnmsql status %s", c.Name, c.Name)
 		}
 		if before != "" && before != a.shown.Annotations[api.AnnotationAcceptLoss] {
-			return "", fmt.Errorf("somebody has accepted a loss meanwhile (%s): nothing was done", before)
+			return "", fmt.Errorf("another accept-loss request was submitted meanwhile (%s): nothing was changed", before)
 		}
 		return a.text, nil
 	})
 	if err != nil {
 		return err
 	}
-	a.say("asked for %s as the primary of %s, with this loss", a.instance, a.cluster.Name)
+	a.say("promotion of %s in %s requested, with the loss accepted", a.instance, a.cluster.Name)
 	return nil
 }
 
@@ -97,23 +96,23 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	}
 	a.shown = s.Cluster
 	if slices.ContainsFunc(s.Instances, func(i core.Instance) bool { return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked }) {
-		return l, fmt.Errorf("what would be lost cannot be told without asking the instances: %s", strings.Join(notes, "; "))
+		return l, fmt.Errorf("cannot compute the loss without querying the instances: %s", strings.Join(notes, "; "))
 	}
 	for _, n := range notes {
 		_, _ = fmt.Fprintf(a.o.Err, "note: %s\n", n)
 	}
 	l, problem := core.LossOf(s, a.instance)
 	if problem != "" {
-		return l, fmt.Errorf("no loss is accepted for %s: %s; nothing was done, and kubectl cnmsql status %s says how it is", a.instance, problem, c.Name)
+		return l, fmt.Errorf("cannot accept a loss for %s: %s; nothing was changed, see kubectl cnmsql status %s", a.instance, problem, c.Name)
 	}
 	e := unaided(s)
 	// One that is Blocked sees something else than what is seen from here.
 	if winner := e.Decision.Winner; winner != "" && a.shown.Status.Phase != api.PhaseBlocked {
-		return l, fmt.Errorf("no loss need be accepted: the operator promotes %s by itself; nothing was done, and kubectl cnmsql status %s says how far it is", winner, c.Name)
+		return l, fmt.Errorf("accept-loss is not needed: the operator is promoting %s; nothing was changed, see kubectl cnmsql status %s", winner, c.Name)
 	}
 	a.tell(l)
 	if last := len(e.Failover) - 1; last >= 0 && e.Failover[last].Outcome.Winner != "" {
-		a.say("Without this, the rules promote %s if %s: kubectl cnmsql explain %s tells more.", e.Failover[last].Outcome.Winner, e.Failover[last].Assuming, c.Name)
+		a.say("Without accept-loss, the operator promotes %s if %s. See kubectl cnmsql explain %s.", e.Failover[last].Outcome.Winner, e.Failover[last].Assuming, c.Name)
 	}
 	return l, nil
 }
@@ -128,34 +127,34 @@ func unaided(s core.Snapshot) core.Explanation {
 // tell says what is lost, and what may be.
 func (a *acceptance) tell(l core.Loss) {
 	if l.Lost.IsEmpty() {
-		a.say("No transaction is known that %s lacks.", a.instance)
+		a.say("%s is not known to lack any transaction.", a.instance)
 	} else {
 		a.say("Promoting %s loses %s", a.instance, counted(l.Lost))
 	}
 	rest := l.Lost
 	for _, h := range l.Holders {
-		a.say("  %s is marked as diverged and keeps its data, with %s", h.Instance, counted(h.More))
+		a.say("  %s will be marked as diverged and keep its data, including %s", h.Instance, counted(h.More))
 		rest = rest.Minus(h.More)
 	}
 	if !rest.IsEmpty() {
-		a.say("  On nobody who answers, and known from what was recorded in the status, %s", counted(rest))
+		a.say("  No reachable instance has these, which the status records: %s", counted(rest))
 	}
 	primary := a.shown.Status.CurrentPrimary
 	for _, name := range l.Unread {
 		if name == primary {
-			a.say("The server of the primary %s does not answer: what it committed since it was last recorded is not known, and is lost too unless %s has it.", name, a.instance)
+			a.say("The primary %s is unreachable: any commits since its last recorded GTID set are also lost, unless %s has them.", name, a.instance)
 		} else {
-			a.say("The server of %s does not answer: it may hold more, and that is lost too.", name)
+			a.say("%s is unreachable: it may have more transactions, which are also lost.", name)
 		}
 	}
 	if len(l.Unread) > 0 {
-		a.say("Who comes back with more is marked as diverged then, and keeps its data.")
+		a.say("An instance that returns with more transactions is marked as diverged and keeps its data.")
 	}
 	if primary == "" {
-		a.say("The status names no primary: which of these transactions a client was told of is not known.")
+		a.say("The status names no primary, so it is unknown which of these transactions were acknowledged to clients.")
 	}
 	if before := a.shown.Annotations[api.AnnotationAcceptLoss]; before != "" {
-		a.say("This replaces a loss that was accepted before and is not answered yet: %s", before)
+		a.say("This replaces a pending accept-loss request: %s", before)
 	}
 }
 
@@ -180,16 +179,24 @@ func (a *acceptance) look(ctx context.Context) (done bool, how string, err error
 	case promoted && st.CurrentPrimary != a.instance:
 		return false, "", fmt.Errorf("%s did not become the primary: %s did", a.instance, st.CurrentPrimary)
 	case promoted && !a.serves(ctx, c):
-		return false, a.instance + " has the role, and is about to accept writes", nil
+		return false, a.instance + " is promoted; waiting for it to accept writes", nil
 	case promoted:
 		return true, fmt.Sprintf("%s is the primary of %s (generation %d)", a.instance, c.Name, st.CurrentPrimaryGeneration), nil
 	case t != nil && t.To == a.instance:
 		return false, a.instance + " is being promoted", nil
 	case c.Annotations[api.AnnotationAcceptLoss] == a.text:
-		return false, "the operator has not answered yet: " + cmp.Or(st.PhaseReason, "it says nothing"), nil
+		return false, "waiting for the operator to start promoting " + a.instance + a.delay(st), nil
 	}
 	if why := a.told(ctx, c, api.EventAcceptLossRefused); why != "" {
-		return false, "", fmt.Errorf("the operator refused it: %s", why)
+		return false, "", fmt.Errorf("the operator refused the request: %s", why)
 	}
-	return false, "", fmt.Errorf("%s did not become the primary: the operator refused it, somebody took it back, or it could not take the role; kubectl describe mysql %s may tell more", a.instance, c.Name)
+	return false, "", fmt.Errorf("%s did not become the primary: the request was refused or removed, or the promotion failed; see kubectl describe mysql %s", a.instance, c.Name)
+}
+
+// delay is the Cluster's state once the start has taken unusually long, to append to a sentence.
+func (a *acceptance) delay(st *api.ClusterStatus) string {
+	if a.o.Now().Sub(a.started) < usualStart || st.PhaseReason == "" {
+		return ""
+	}
+	return " (" + st.PhaseReason + ")"
 }

@@ -81,21 +81,21 @@ func TestTheLossThatIsShownIsTheOneThatIsAccepted(t *testing.T) {
 	}{
 		"another holds more": {func(*live) {}, all, []string{
 			"Promoting c1-2 loses 12 transactions: " + all,
-			"c1-3 is marked as diverged and keeps its data, with 7 transactions: " + sourceA + ":91-95," + sourceC + ":1-2",
-			"recorded in the status, 5 transactions: " + sourceA + ":96-100",
-			"the primary c1-1 does not answer: what it committed since it was last recorded is not known",
+			"c1-3 will be marked as diverged and keep its data, including 7 transactions: " + sourceA + ":91-95," + sourceC + ":1-2",
+			"the status records: 5 transactions: " + sourceA + ":96-100",
+			"The primary c1-1 is unreachable: any commits since its last recorded GTID set are also lost",
 		}},
-		"another is silent": {func(l *live) { l.silence("c1-3") }, sourceA + ":91-100", []string{"c1-3 does not answer: it may hold more"}},
+		"another is silent": {func(l *live) { l.silence("c1-3") }, sourceA + ":91-100", []string{"c1-3 is unreachable: it may have more"}},
 		"the operator would promote later": {func(l *live) {
 			l.holds("c1-2", sourceB, sourceA+":1-100")
 			l.holds("c1-3", sourceC, sourceA+":1-100")
 			l.change(func(c *api.Cluster) { c.Spec.FailoverDelay = 600 })
-		}, "", []string{"No transaction is known that c1-2 lacks", "Without this, the rules promote c1-2"}},
+		}, "", []string{"c1-2 is not known to lack any transaction", "Without accept-loss, the operator promotes c1-2"}},
 		"the status was lost": {func(l *live) {
 			l.reports["c1-1"] = l.report("c1-1")
 			l.reports["c1-1"].MySQL.ReadOnly, l.reports["c1-1"].MySQL.SuperReadOnly = true, true
 			l.change(func(c *api.Cluster) { c.Status = api.ClusterStatus{InstanceNames: c.Status.InstanceNames} })
-		}, all, []string{"c1-1 is marked as diverged", "c1-3 is marked as diverged", "The status names no primary"}},
+		}, all, []string{"c1-1 will be marked as diverged", "c1-3 will be marked as diverged", "The status names no primary"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -123,16 +123,16 @@ func TestNoLossIsAcceptedThatWouldNotBeFollowedOrWasNotConfirmed(t *testing.T) {
 		"not confirmed":           {answer: "n"},
 		"kubectl cnmsql promote":  {before: func(l *live) { l.reports["c1-1"] = l.report("c1-1") }},
 		"c1-2 does not answer":    {before: func(l *live) { l.silence("c1-2") }},
-		"no instance was asked":   {before: func(l *live) { l.forbidden = []string{"Secret"} }},
-		"promotes c1-3 by itself": {before: func(l *live) { l.holds("c1-3", sourceC, sourceA+":1-100") }},
+		"no instance was queried": {before: func(l *live) { l.forbidden = []string{"Secret"} }},
+		"is promoting c1-3":       {before: func(l *live) { l.holds("c1-3", sourceC, sourceA+":1-100") }},
 		"c1-1 is not known to have failed": {before: func(l *live) {
 			r := l.reports["c1-3"].MySQL.Replication
 			r.Connected, r.HeartbeatAgeMillis = true, 100
 		}},
-		"has changed since the loss was shown": {meanwhile: func(l *live) {
+		"changed after the loss was shown": {meanwhile: func(l *live) {
 			l.change(func(c *api.Cluster) { c.Status.CurrentPrimaryGeneration++ })
 		}},
-		"somebody has accepted a loss meanwhile": {meanwhile: func(l *live) {
+		"another accept-loss request": {meanwhile: func(l *live) {
 			l.change(func(c *api.Cluster) { c.Annotations = map[string]string{api.AnnotationAcceptLoss: "c1-3="} })
 		}},
 	} {
@@ -177,11 +177,11 @@ func TestWaitingForAnAcceptedLossTellsHowItEnded(t *testing.T) {
 		operator func(*live)
 		code     int
 	}{
-		"c1-2 is the primary of c1 (generation 2)":  {promote("c1-2"), 0},
-		"c1-2 did not become the primary: c1-3 did": {promote("c1-3"), 1},
-		"the operator has not answered yet":         {func(*live) {}, 2},
-		"somebody took it back":                     {func(l *live) { l.change(func(c *api.Cluster) { c.Annotations = nil }) }, 1},
-		"the operator refused it: it is more": {func(l *live) {
+		"c1-2 is the primary of c1 (generation 2)":         {promote("c1-2"), 0},
+		"c1-2 did not become the primary: c1-3 did":        {promote("c1-3"), 1},
+		"waiting for the operator to start promoting c1-2": {func(*live) {}, 2},
+		"the request was refused or removed":               {func(l *live) { l.change(func(c *api.Cluster) { c.Annotations = nil }) }, 1},
+		"the operator refused the request: it is more": {func(l *live) {
 			l.client.Create(context.Background(), &corev1.Event{
 				ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "refused"}, InvolvedObject: corev1.ObjectReference{UID: l.cluster.UID},
 				Reason: api.EventAcceptLossRefused, Message: "it is more", LastTimestamp: metav1.Now(),

@@ -12,24 +12,27 @@ import (
 // What the names are that most verbs take.
 const (
 	namesInstance = "INSTANCE is a name (demo-2) or a number (2)."
-	namesCluster  = "CLUSTER may be left out when the namespace has only one."
+	namesCluster  = "CLUSTER is optional if the namespace has only one."
 )
+
+// asynchronous is for the help of verbs that only write a request.
+const asynchronous = "Without --wait the command only submits the request; the operator reports a refusal in an event."
 
 // arguments checks how many names are given, and that each can be one. No upper bound is -1.
 func arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return fmt.Errorf("something is missing: %s", usage(cmd))
+			return fmt.Errorf("missing argument; usage: %s", usage(cmd))
 		case most >= 0 && len(args) > most:
-			return fmt.Errorf("%q is too much: %s", args[most], usage(cmd))
+			return fmt.Errorf("unexpected argument %q; usage: %s", args[most], usage(cmd))
 		}
 		for _, name := range args {
 			if kind, inner, is := strings.Cut(name, "/"); is {
-				return fmt.Errorf("%q is no name: give %s alone, and the namespace by --namespace if you meant %s as one", name, inner, kind)
+				return fmt.Errorf("invalid name %q: use %s alone, and add --namespace if %s is a namespace", name, inner, kind)
 			}
 			if name == "" {
-				return errors.New("one of the names is empty: leave it out, or say which")
+				return errors.New("an argument is empty: specify a name, or omit it")
 			}
 		}
 		return nil
@@ -49,9 +52,9 @@ func group(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 			names = append(names, usage(v))
 		}
 		if len(args) == 0 {
-			return fmt.Errorf("what to do is missing: %s", strings.Join(names, ", or "))
+			return fmt.Errorf("missing subcommand; usage: %s", strings.Join(names, ", or "))
 		}
-		return fmt.Errorf("%q is nothing that %s does: %s", args[0], cmd.CommandPath(), strings.Join(names, ", or "))
+		return fmt.Errorf("unknown subcommand %q for %s; usage: %s", args[0], cmd.CommandPath(), strings.Join(names, ", or "))
 	}
 	return cmd
 }
@@ -60,19 +63,19 @@ func group(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 func flagError(cmd *cobra.Command, err error) error {
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
 		f := invalid.GetFlag()
-		return fmt.Errorf("--%s %s: it takes %s", f.Name, invalid.GetValue(), expected(f))
+		return fmt.Errorf("--%s %s: expected %s", f.Name, invalid.GetValue(), expected(f))
 	}
-	return fmt.Errorf("%w; %s --help lists the flags", err, cmd.CommandPath())
+	return fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())
 }
 
 func expected(f *pflag.Flag) string {
 	switch f.Value.Type() {
 	case "duration":
-		return "a time with its unit, like 90s, 5m or 1h"
+		return "a duration with a unit, such as 90s, 5m or 1h"
 	case "bool":
 		return "true or false"
 	case "int32", "int64":
-		return "a whole number"
+		return "an integer"
 	}
 	return strings.ReplaceAll(f.Value.Type(), "|", " or ")
 }

@@ -20,29 +20,29 @@ import (
 // What somebody mistypes is told in the words that he typed, with what would have been right; and nothing is done.
 func TestWhatIsMistypedIsToldWithWhatWouldBeRight(t *testing.T) {
 	for line, want := range map[string]string{
-		"promote":                           "something is missing: kubectl cnmsql promote [CLUSTER] INSTANCE",
-		"promote c1":                        "which instance? the Cluster c1 has: c1-1 (the primary), c1-2, c1-3 (does not replicate)",
-		"reinit c1":                         "which instance? the Cluster c1 has",
-		"fence on c1":                       "which instance? the Cluster c1 has",
-		"promote c1 2 3":                    `"3" is too much: kubectl cnmsql promote [CLUSTER] INSTANCE`,
-		"status a/c1":                       "give c1 alone",
-		"fence c1 2":                        `"c1" is nothing that kubectl cnmsql fence does: kubectl cnmsql fence on [CLUSTER] INSTANCE, or`,
-		"fence":                             "what to do is missing: kubectl cnmsql fence on",
+		"promote":                           "missing argument; usage: kubectl cnmsql promote [CLUSTER] INSTANCE",
+		"promote c1":                        "specify an instance; the Cluster c1 has: c1-1 (primary), c1-2, c1-3 (not replicating)",
+		"reinit c1":                         "specify an instance; the Cluster c1 has",
+		"fence on c1":                       "specify an instance; the Cluster c1 has",
+		"promote c1 2 3":                    `unexpected argument "3"; usage: kubectl cnmsql promote [CLUSTER] INSTANCE`,
+		"status a/c1":                       "use c1 alone",
+		"fence c1 2":                        `unknown subcommand "c1" for kubectl cnmsql fence; usage: kubectl cnmsql fence on [CLUSTER] INSTANCE, or`,
+		"fence":                             "missing subcommand; usage: kubectl cnmsql fence on",
 		"debug":                             "kubectl cnmsql debug snapshot [CLUSTER]",
 		"cluster":                           "kubectl cnmsql cluster create NAME",
-		"cluster create":                    "something is missing: kubectl cnmsql cluster create NAME",
-		"promote c1 2 --wait --timeout 5":   "--timeout 5: it takes a time with its unit, like 90s",
-		"promote c1 2 --wait --timeout 0s":  "--timeout 0s: say how long",
-		"promote c1 2 --wait --timeout -1s": "--timeout -1s: say how long",
-		"promote c1 2 --timeout 1m":         "add --wait",
-		"fence on c1 2 --timeout 1m":        "add --wait",
-		"restart c1 --yes --timeout 1m":     "add --wait",
-		"reinit c1 2 --yes --timeout 1m":    "add --wait",
-		"logs c1 --follow --previous":       "leave one of them out",
-		"logs c1 --tail many":               "--tail many: it takes a whole number",
-		"logs c1 --since -1m":               "like 10m",
-		"cluster create shop --instances x": "--instances x: it takes a whole number",
-		"status --wide":                     "kubectl cnmsql status --help lists the flags",
+		"cluster create":                    "missing argument; usage: kubectl cnmsql cluster create NAME",
+		"promote c1 2 --wait --timeout 5":   "--timeout 5: expected a duration with a unit, such as 90s",
+		"promote c1 2 --wait --timeout 0s":  "--timeout 0s: must be positive",
+		"promote c1 2 --wait --timeout -1s": "--timeout -1s: must be positive",
+		"promote c1 2 --timeout 1m":         "requires --wait",
+		"fence on c1 2 --timeout 1m":        "requires --wait",
+		"restart c1 --yes --timeout 1m":     "requires --wait",
+		"reinit c1 2 --yes --timeout 1m":    "requires --wait",
+		"logs c1 --follow --previous":       "not both",
+		"logs c1 --tail many":               "--tail many: expected an integer",
+		"logs c1 --since -1m":               "such as 10m",
+		"cluster create shop --instances x": "--instances x: expected an integer",
+		"status --wide":                     "see kubectl cnmsql status --help",
 	} {
 		c := cluster("a", "c1")
 		c.Status.ReplicationBrokenInstances = []string{"c1-3"}
@@ -68,7 +68,7 @@ func TestWhatIsMistypedIsToldWithWhatWouldBeRight(t *testing.T) {
 
 func TestInstancesOfTheOnlyClusterNeedNoName(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
-	if out, err := w.call("restart", "2", "--yes"); err != nil || out != "asked to restart c1-2\n" {
+	if out, err := w.call("restart", "2", "--yes"); err != nil || out != "restart requested for c1-2\n" {
 		t.Errorf("%q, %v", out, err)
 	}
 	if out, err := w.call("reinit", "2", "c1-3", "--yes"); err != nil || w.ordered("c1") != "c1-2,c1-3" {
@@ -81,11 +81,11 @@ func TestInstancesOfTheOnlyClusterNeedNoName(t *testing.T) {
 
 func TestPromoteOfWhatCannotTakeTheRoleIsRefusedAtOnce(t *testing.T) {
 	for want, spoil := range map[string]func(*api.ClusterStatus){
-		"it is fenced; kubectl cnmsql fence off c1 c1-2": func(st *api.ClusterStatus) { st.FencedInstances = []string{"c1-2"} },
-		"kubectl cnmsql reinit c1 c1-2 discards them":    func(st *api.ClusterStatus) { st.DivergedInstances = []string{"c1-2"} },
-		"it is being re-initialised":                     func(st *api.ClusterStatus) { st.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} },
-		"it does not have its data yet":                  func(st *api.ClusterStatus) { st.Provisioning = []api.InstanceProvisioning{{Instance: "c1-2"}} },
-		"its replication is broken":                      func(st *api.ClusterStatus) { st.ReplicationBrokenInstances = []string{"c1-2"} },
+		"it is fenced; unfence it with kubectl cnmsql fence off c1 c1-2": func(st *api.ClusterStatus) { st.FencedInstances = []string{"c1-2"} },
+		"re-clone it with kubectl cnmsql reinit c1 c1-2":                 func(st *api.ClusterStatus) { st.DivergedInstances = []string{"c1-2"} },
+		"it is being re-cloned":                                          func(st *api.ClusterStatus) { st.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} },
+		"it is still being provisioned":                                  func(st *api.ClusterStatus) { st.Provisioning = []api.InstanceProvisioning{{Instance: "c1-2"}} },
+		"its replication is broken":                                      func(st *api.ClusterStatus) { st.ReplicationBrokenInstances = []string{"c1-2"} },
 	} {
 		// Also when it was asked for while it was fit, and the operator has not begun.
 		for _, target := range []string{"c1-1", "c1-2"} {
@@ -107,7 +107,7 @@ func TestTheRightThatIsMissingIsTheOneThatIsNamed(t *testing.T) {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, o.GetName(), errors.New("no"))
 	}
 	for _, line := range []string{"promote c1 2", "fence on c1 2", "restart c1 --yes", "reinit c1 2 --yes", "status c1"} {
-		if _, err := w.call(strings.Fields(line)...); err == nil || !strings.HasPrefix(err.Error(), `you may not read Clusters in namespace "a"`) {
+		if _, err := w.call(strings.Fields(line)...); err == nil || !strings.HasPrefix(err.Error(), `you are not allowed to read Clusters in namespace "a"`) {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
@@ -121,7 +121,7 @@ func TestAnAPIServerThatDoesNotAnswerIsNoMissingCluster(t *testing.T) {
 	}
 	w.funcs.List = func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { return gone }
 	for _, line := range []string{"status", "status c1", "promote c1 2", "logs c1"} {
-		if _, err := w.call(strings.Fields(line)...); err == nil || !strings.HasPrefix(err.Error(), "the API server does not answer (--context") {
+		if _, err := w.call(strings.Fields(line)...); err == nil || !strings.HasPrefix(err.Error(), "the API server is unreachable (check --context") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
@@ -149,7 +149,7 @@ func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
 		go func() { ended <- w.run(ctx, &out, append(strings.Fields(line), "--wait")...) }()
 		out.until(t, tc.how)
 		interrupt()
-		if err := <-ended; ExitCode(err) != ExitInterrupted || !strings.Contains(err.Error(), "goes on") || !strings.Contains(err.Error(), tc.undo) {
+		if err := <-ended; ExitCode(err) != ExitInterrupted || !strings.Contains(err.Error(), "continues") || !strings.Contains(err.Error(), tc.undo) {
 			t.Errorf("%s: %d, %v", line, ExitCode(err), err)
 		}
 	}

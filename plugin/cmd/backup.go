@@ -3,11 +3,13 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -78,7 +80,7 @@ func backupListCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list [CLUSTER]",
 		Short: "List the backups of a Cluster",
-		Long: "List the Backup objects of a Cluster, also of a deleted one. With --store, list what the store holds instead: " +
+		Long: "List the Backup objects of a Cluster, even a deleted one. With --store, list what the store holds instead: " +
 			"the base backups, with or without a Backup object, and the recoverable time ranges. " + needsExec + " " + namesCluster,
 		Example:           "  kubectl cnmsql backup list demo\n  kubectl cnmsql backup list demo --store",
 		Args:              arguments(0, 1),
@@ -112,15 +114,36 @@ func listBackups(ctx context.Context, o Options, name string, output format) err
 	if err := c.List(ctx, all, client.InNamespace(namespace)); err != nil {
 		return permitted(err, "list Backups")
 	}
-	list := view.NewBackups(name, all.Items)
-	if name == "" || len(list.Backups) == 0 {
+	if name == "" || len(view.NewBackups(name, all.Items).Backups) == 0 {
 		cluster, err := find(ctx, c, namespace, name)
-		if err != nil {
+		switch {
+		case err == nil:
+			name = cluster.Name
+		case !apierrors.IsForbidden(err):
 			return err
+		case name == "":
+			if name, err = onlyClusterOf(all.Items, namespace); err != nil {
+				return err
+			}
 		}
-		list = view.NewBackups(cluster.Name, all.Items)
 	}
-	return show(o, list, output)
+	return show(o, view.NewBackups(name, all.Items), output)
+}
+
+// onlyClusterOf is the Cluster that all Backups belong to, for a user who may not list Clusters.
+func onlyClusterOf(backups []api.Backup, namespace string) (string, error) {
+	names := sets.New[string]()
+	for _, b := range backups {
+		names.Insert(b.Spec.Cluster.Name)
+	}
+	switch list := sets.List(names); len(list) {
+	case 0:
+		return "", fmt.Errorf("namespace %q has no Backups", namespace)
+	case 1:
+		return list[0], nil
+	default:
+		return "", fmt.Errorf("specify a Cluster; namespace %q has Backups of: %s", namespace, strings.Join(list, ", "))
+	}
 }
 
 // moment is a flag that takes a time, or a duration before now.

@@ -51,8 +51,8 @@ func backupFindCommand(o Options) *cobra.Command {
 	f.StringVar(&s.since, "since", "", "the earliest commit: an age such as 2h or 7d, or an RFC 3339 time (default: 24h before --until)")
 	f.StringVar(&s.until, "until", "", "the latest commit, like --since")
 	f.StringVar(&s.query.Table, "table", "", "TABLE, DATABASE.TABLE or DATABASE.*")
-	f.StringVar(&s.query.Match, "match", "", "text in the statement, in any case")
-	f.IntVar(&s.query.Limit, "limit", 20, "how many of the newest matches")
+	f.StringVar(&s.query.Match, "match", "", "text to find in the statement, case-insensitive")
+	f.IntVar(&s.query.Limit, "limit", 20, "maximum number of matches; the newest are kept")
 	f.StringVar(&s.manifest, "manifest", "", "print only the manifest, with this name; needs exactly one match")
 	s.output.flag(cmd)
 	return cmd

@@ -10,8 +10,8 @@ func certificatesCommand(o Options) *cobra.Command {
 	output := format("")
 	cmd := &cobra.Command{
 		Use:   "certificates [CLUSTER]",
-		Short: "Show the certificates that a Cluster uses, and when they expire",
-		Long: "Show the certificates that a Cluster uses, what for, and when they expire, by what its status says: no Secret is read. " +
+		Short: "Show a Cluster's certificates and when they expire",
+		Long: "Show a Cluster's certificates, their purpose and when they expire. The data comes from the Cluster's status; no Secret is read. " +
 			namesCluster,
 		Example:           "  kubectl cnmsql certificates demo",
 		Args:              arguments(0, 1),

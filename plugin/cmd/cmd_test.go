@@ -122,7 +122,7 @@ func TestPromoteAsksForTheInstanceByNameOrNumber(t *testing.T) {
 	for _, args := range [][]string{{"promote", "c1", "c1-2"}, {"promote", "c1", "2"}, {"promote", "2"}, {"promote", "c1-2"}} {
 		w := newWorld(t, cluster("a", "c1"), cluster("b", "c1"))
 		out, err := w.call(args...)
-		if err != nil || !strings.Contains(out, "asked for c1-2") {
+		if err != nil || !strings.Contains(out, "switchover of c1 to c1-2 requested") {
 			t.Errorf("%v: %q, %v", args, out, err)
 		}
 		if got := w.get("c1").Status.TargetPrimary; got != "c1-2" {
@@ -155,7 +155,7 @@ func TestPromoteWhoseAnswerWasLostLooksWhetherItWasStored(t *testing.T) {
 			return apierrors.NewTimeoutError("the server took too long", 1)
 		}
 		out, err := w.call("promote", "c1", "c1-2")
-		if stores && (err != nil || !strings.Contains(out, "asked for c1-2")) || !stores && (!apierrors.IsTimeout(err) || out != "") {
+		if stores && (err != nil || !strings.Contains(out, "switchover of c1 to c1-2 requested")) || !stores && (!apierrors.IsTimeout(err) || out != "") {
 			t.Errorf("stored %t: %q, %v", stores, out, err)
 		}
 	}
@@ -178,14 +178,14 @@ func TestWrongNamesFailAndListWhatExists(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"promote", "c1", "c1-9"}, "c1-1 (the primary), c1-2, c1-3"},
-		{[]string{"promote", "c1", "9"}, "c1-1 (the primary), c1-2, c1-3"},
-		{[]string{"promote", "c1", "c2-1"}, "c1-1 (the primary), c1-2, c1-3"},
+		{[]string{"promote", "c1", "c1-9"}, "c1-1 (primary), c1-2, c1-3"},
+		{[]string{"promote", "c1", "9"}, "c1-1 (primary), c1-2, c1-3"},
+		{[]string{"promote", "c1", "c2-1"}, "c1-1 (primary), c1-2, c1-3"},
 		{[]string{"promote", "nope", "c1-2"}, `namespace "a" has: c1, other`},
-		{[]string{"promote", "2"}, "which Cluster?"},
+		{[]string{"promote", "2"}, "specify a Cluster"},
 		{[]string{"status", "nope"}, `namespace "a" has: c1, other`},
 		{[]string{"status"}, "c1, other"},
-		{[]string{"status", "c1", "-o", "wide"}, "--output wide: it takes json or yaml"},
+		{[]string{"status", "c1", "-o", "wide"}, "--output wide: expected json or yaml"},
 	} {
 		w := newWorld(t, cluster("a", "c1"), cluster("a", "other"))
 		out, err := w.call(c.args...)
@@ -237,7 +237,7 @@ func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
 		"nothing": {func(*api.Cluster, []*corev1.Pod) {}, ""},
 		"no other replica would acknowledge": {
 			func(c *api.Cluster, _ []*corev1.Pod) { c.Status.ReplicationBrokenInstances = []string{"c1-3"} },
-			"writes wait while c1-1 is down: nobody else can acknowledge them; kubectl cnmsql status c1 says what is wrong with c1-3\n",
+			"commits will block if c1-1 goes down: no other replica can acknowledge them; check c1-3 with kubectl cnmsql status c1\n",
 		},
 		"commits do not wait": {
 			func(c *api.Cluster, _ []*corev1.Pod) {
@@ -248,11 +248,11 @@ func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
 			func(c *api.Cluster, _ []*corev1.Pod) {
 				c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync.DataDurability = 2, api.DurabilityRequired
 			},
-			"writes wait while c1-1 or c1-3 is down: nobody else can acknowledge them\n",
+			"commits will block if c1-1 or c1-3 goes down: no other replica can acknowledge them\n",
 		},
 		"it is on the same node": {
 			func(_ *api.Cluster, pods []*corev1.Pod) { pods[1].Spec.NodeName = "n1" },
-			"c1-2 is on node n1, too: if that is to be maintained, promote an instance on another\n",
+			"c1-2 is also on node n1: to maintain that node, promote an instance on another node\n",
 		},
 		"there is only one node": {
 			func(_ *api.Cluster, pods []*corev1.Pod) { pods[1].Spec.NodeName, pods[2].Spec.NodeName = "n1", "n1" }, "",
@@ -268,7 +268,7 @@ func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
 				w.operator("c1", func(c *api.Cluster) { c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-2", 2 })
 			}
 			out, err := w.call("promote", "c1", "2", wait)
-			if told := strings.Contains(out, "wait while") || strings.Contains(out, "node"); err != nil || !strings.HasSuffix(out, tc.want) || told != (tc.want != "") {
+			if told := strings.Contains(out, "will block") || strings.Contains(out, "node"); err != nil || !strings.HasSuffix(out, tc.want) || told != (tc.want != "") {
 				t.Errorf("%s, %s: %q, %v", name, wait, out, err)
 			}
 		}
@@ -280,7 +280,7 @@ func TestPromoteWaitsUntilClientsCanWrite(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), aPod("c1-2", "x"))
 	w.operator("c1", func(c *api.Cluster) { c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-2", 2 })
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "300ms")
-	if err == nil || !strings.Contains(err.Error(), "c1-2 has the role, and is about to accept writes") {
+	if err == nil || !strings.Contains(err.Error(), "c1-2 is promoted; waiting for it to accept writes") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -303,7 +303,7 @@ func TestPromoteTellsWhyItWasRefused(t *testing.T) {
 func TestPromoteThatRunsOutOfTimeSaysHowItStands(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "50ms")
-	if err == nil || !strings.Contains(err.Error(), "it goes on: waiting for the switchover to start") {
+	if err == nil || !strings.Contains(err.Error(), "continues: waiting for the switchover to start") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -340,7 +340,7 @@ func TestStatusWorksWithoutTheRightToReadPods(t *testing.T) {
 		return errForbidden
 	}
 	out, err := w.call("status")
-	if err != nil || !strings.Contains(out, "the Pods cannot be read") || !strings.Contains(out, "unknown of 3 ready") {
+	if err != nil || !strings.Contains(out, "cannot read the Pods") || !strings.Contains(out, "unknown of 3 ready") {
 		t.Errorf("%q, %v", out, err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // errNotConfirmed is the end of a verb that a person did not confirm: nothing was done.
-var errNotConfirmed = errors.New("not confirmed: nothing was done")
+var errNotConfirmed = errors.New("not confirmed: nothing was changed")
 
 // confirm asks whoever sits at the terminal; yes is what was said before. Where nobody sits there it is an error.
 func confirm(o Options, yes bool, question string) error {
@@ -22,7 +22,7 @@ func confirm(o Options, yes bool, question string) error {
 		return nil
 	}
 	if !o.Terminal || o.In == nil {
-		return errors.New("this has to be confirmed, and there is no terminal to ask at: nothing was done; --yes confirms it")
+		return errors.New("confirmation is required, but there is no terminal: nothing was changed; add --yes to confirm")
 	}
 	if _, err := fmt.Fprintf(o.Out, "%s [y/N] ", question); err != nil {
 		return err
@@ -30,7 +30,7 @@ func confirm(o Options, yes bool, question string) error {
 	answer, err := bufio.NewReader(o.In).ReadString('\n')
 	switch {
 	case errors.Is(err, context.Canceled):
-		return interruption{errors.New("interrupted: nothing was done")}
+		return interruption{errors.New("interrupted: nothing was changed")}
 	case err != nil && !errors.Is(err, io.EOF):
 		return fmt.Errorf("reading the answer: %w", err)
 	}

@@ -15,16 +15,16 @@ import (
 )
 
 func clusterCommand(o Options) *cobra.Command {
-	return group(&cobra.Command{Use: "cluster", Short: "Write the manifest of a Cluster"}, clusterCreateCommand(o))
+	return group(&cobra.Command{Use: "cluster", Short: "Generate a Cluster manifest"}, clusterCreateCommand(o))
 }
 
 func clusterCreateCommand(o Options) *cobra.Command {
 	s := scaffold{}
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Write the manifest of a new Cluster to the standard output",
-		Long: "Write the manifest of a new Cluster to the standard output, checked as admission does. Nothing is sent anywhere: " +
-			"keep it, change it, and give it to kubectl apply. What is left out has the defaults.",
+		Short: "Print the manifest of a new Cluster",
+		Long: "Print a validated manifest for a new Cluster. Nothing is created: save or edit the output and pass it to kubectl apply. " +
+			"Omitted fields get their defaults.",
 		Example: "  kubectl cnmsql cluster create shop > shop.yaml\n" +
 			"  kubectl cnmsql cluster create shop --instances 5 --sync 2 --storage 100Gi --memory 8Gi | kubectl apply -f -",
 		Args:              arguments(1, 1),
@@ -46,16 +46,16 @@ func clusterCreateCommand(o Options) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.Int32Var(&s.instances, "instances", 3, "how many servers, the primary among them")
-	f.StringVar(&s.image, "image", "mysql:9.7", "the server's image")
-	f.StringVar(&s.storage, "storage", "10Gi", "the size of each volume")
-	f.StringVar(&s.class, "storage-class", "", "the class of the volumes (default: the Kubernetes cluster's)")
-	f.Int32Var(&s.sync, "sync", -1, "how many replicas have a commit on disk before it is answered; 0 for none (default: 1 if there are replicas)")
-	f.BoolVar(&s.required, "required", false, "rather promote nobody than lose a commit that may have been acknowledged (dataDurability: required)")
-	f.StringVar(&s.database, "database", "", "the application's database (default: app)")
-	f.StringVar(&s.owner, "owner", "", "the application's account (default: as the database)")
-	f.StringVar(&s.cpu, "cpu", "", "the CPU that each server asks for, like 2 or 500m")
-	f.StringVar(&s.memory, "memory", "", "the memory that each server asks for and is limited to, like 4Gi")
+	f.Int32Var(&s.instances, "instances", 3, "number of instances, including the primary")
+	f.StringVar(&s.image, "image", "mysql:9.7", "MySQL server image")
+	f.StringVar(&s.storage, "storage", "10Gi", "size of each volume")
+	f.StringVar(&s.class, "storage-class", "", "StorageClass of the volumes (default: the default StorageClass)")
+	f.Int32Var(&s.sync, "sync", -1, "replicas that must acknowledge each commit; 0 disables semi-sync (default: 1 if there are replicas)")
+	f.BoolVar(&s.required, "required", false, "block a failover that could lose an acknowledged commit (dataDurability: required)")
+	f.StringVar(&s.database, "database", "", "application database (default: app)")
+	f.StringVar(&s.owner, "owner", "", "application account (default: the database name)")
+	f.StringVar(&s.cpu, "cpu", "", "CPU request per instance, such as 2 or 500m")
+	f.StringVar(&s.memory, "memory", "", "memory request and limit per instance, such as 4Gi")
 	return cmd
 }
 
@@ -69,10 +69,10 @@ type scaffold struct {
 // cluster is the Cluster asked for, if admission would take it.
 func (s scaffold) cluster(name string) (*api.Cluster, error) {
 	if s.instances < 1 {
-		return nil, fmt.Errorf("--instances %d: a Cluster has one or more", s.instances)
+		return nil, fmt.Errorf("--instances %d: must be at least 1", s.instances)
 	}
 	if s.sync > s.instances-1 {
-		return nil, fmt.Errorf("--sync %d: with --instances %d the replicas that could acknowledge a commit are %d; ask for fewer acknowledgements, or for more instances",
+		return nil, fmt.Errorf("--sync %d: with --instances %d the maximum is %d; lower --sync or raise --instances",
 			s.sync, s.instances, s.instances-1)
 	}
 	c := &api.Cluster{
@@ -90,7 +90,7 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 		}
 	} else if s.required {
-		return nil, fmt.Errorf("--required says what is done about acknowledgements, and --sync 0 asks for none: leave one of them out")
+		return nil, fmt.Errorf("--required needs semi-sync: use at least 2 instances and --sync 1 or more, or omit --required")
 	}
 	if s.class != "" {
 		c.Spec.Storage.StorageClass = &s.class
@@ -102,7 +102,7 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 		return nil, err
 	}
 	if errs := validate.Cluster(c); len(errs) > 0 {
-		return nil, fmt.Errorf("such a Cluster is refused: %w", errs.ToAggregate())
+		return nil, fmt.Errorf("the Cluster is invalid: %w", errs.ToAggregate())
 	}
 	return c, nil
 }
@@ -114,7 +114,7 @@ func (s scaffold) quantities(c *api.Cluster) error {
 		}
 		q, err := resource.ParseQuantity(text)
 		if err != nil {
-			return fmt.Errorf("--%s %s is no quantity: say it like 500m, 4Gi or 2", flag, text)
+			return fmt.Errorf("--%s %s: expected a quantity, such as 500m, 4Gi or 2", flag, text)
 		}
 		into(q)
 		return nil
@@ -142,13 +142,13 @@ func (s scaffold) quantities(c *api.Cluster) error {
 func manifest(c *api.Cluster) ([]byte, error) {
 	all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c)
 	if err != nil {
-		return nil, fmt.Errorf("encoding it: %w", err)
+		return nil, fmt.Errorf("encoding the manifest: %w", err)
 	}
 	delete(all, "status")
 	prune(all)
 	raw, err := yaml.Marshal(all)
 	if err != nil {
-		return nil, fmt.Errorf("encoding it: %w", err)
+		return nil, fmt.Errorf("encoding the manifest: %w", err)
 	}
 	return raw, nil
 }

@@ -50,7 +50,7 @@ func TestAManifestThatWouldBeRefusedIsNotWritten(t *testing.T) {
 		"--sync 2: with":    {"shop", "--instances", "2", "--sync", "2"},
 		"--storage":         {"shop", "--storage", "ten"},
 		"--memory":          {"shop", "--memory", "lots"},
-		"--sync 0":          {"shop", "--sync", "0", "--required"},
+		"needs semi-sync":   {"shop", "--sync", "0", "--required"},
 		"spec.storage.size": {"shop", "--storage", "0"},
 		"--instances 0":     {"shop", "--instances", "0"},
 		"spec.instances":    {"shop", "--instances", "101"},

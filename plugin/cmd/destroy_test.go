@@ -41,9 +41,9 @@ func TestDestroyDiscardsWhatARemovedInstanceLeftAndNothingElse(t *testing.T) {
 	for asked, want := range map[string]string{
 		"c1-3": "kubectl cnmsql reinit c1 c1-3",
 		"3":    "kubectl scale mysql c1 --replicas=2",
-		"c1-5": "there are those of: c1-4, c1-6",
-		"9":    "there are those of: c1-4, c1-6",
-		"6":    "the Pod c1-6 still uses them",
+		"c1-5": "removed instances with PVCs: c1-4, c1-6",
+		"9":    "removed instances with PVCs: c1-4, c1-6",
+		"6":    "the Pod c1-6 still uses the PVCs",
 	} {
 		if out, err := w.call("destroy", "c1", asked, "--yes"); err == nil || !strings.Contains(err.Error(), want) || claims() != all {
 			t.Errorf("%s: %v %s; left %s", asked, err, out, claims())
@@ -65,7 +65,7 @@ func TestDestroyLeavesEverythingWhereTheStatusWasLost(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status = api.ClusterStatus{}
 	w := newWorld(t, c, aClaim(c, "c1-1", "c1-1"))
-	if out, err := w.call("destroy", "c1", "1", "--yes"); err == nil || !strings.Contains(err.Error(), "any data may be in use") {
+	if out, err := w.call("destroy", "c1", "1", "--yes"); err == nil || !strings.Contains(err.Error(), "any PVC may be in use") {
 		t.Errorf("%v %s", err, out)
 	}
 	if err := w.client.Get(context.Background(), client.ObjectKey{Namespace: "a", Name: "c1-1"}, &corev1.PersistentVolumeClaim{}); err != nil {

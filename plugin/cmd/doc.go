@@ -1,7 +1,6 @@
-// Package cmd is the verbs of `kubectl cnmsql`, one file each: parse the
-// arguments, fetch, hand over to package view.
+// Package cmd implements the verbs of `kubectl cnmsql`, one file each. A verb parses its arguments, fetches objects and
+// passes them to package view.
 //
-// What must stay true: a verb that changes something says that it was asked for
-// unless it saw it done; a wrong name is an error that lists what exists; an
-// exit code of 0 means what the text says.
+// Invariants: a verb reports a change as requested until it has observed it; an unknown name is an error that lists the
+// existing ones; verbs branch on reasons and fields, never on the operator's message text.
 package cmd

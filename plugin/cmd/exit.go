@@ -7,17 +7,17 @@ import (
 	"os/exec"
 )
 
-// What the program ends with.
+// Exit codes.
 const (
-	// ExitFailed is for what was refused or went wrong.
+	// ExitFailed means that the request was refused or failed.
 	ExitFailed = 1
-	// ExitTimeUp is for what was asked for and goes on, when --wait has waited for as long as --timeout says.
+	// ExitTimeUp means that --wait timed out. The operation continues.
 	ExitTimeUp = 2
-	// ExitInterrupted is for what somebody has interrupted. What was asked for before, with --wait, goes on.
+	// ExitInterrupted means that the user interrupted the command. A submitted request continues.
 	ExitInterrupted = 130
 )
 
-// ExitCode is what the program is to end with. That of a program which it ran is handed on.
+// ExitCode returns the exit code for an error. A subprocess's exit code is passed on.
 func ExitCode(err error) int {
 	if err == nil {
 		return 0
@@ -34,18 +34,18 @@ func ExitCode(err error) int {
 	return ExitFailed
 }
 
-// Told tells that whoever failed has said so himself.
+// Told reports whether a subprocess has already printed the error.
 func Told(err error) bool {
 	_, is := errors.AsType[*exec.ExitError](err)
 	return is
 }
 
-// timeUp is the end of waiting, and of nothing else.
+// timeUp is a --wait timeout.
 type timeUp struct{ error }
 
 func (e timeUp) Unwrap() error { return e.error }
 
-// interruption is the end of what somebody at the terminal did not wait for.
+// interruption is an interrupt by the user.
 type interruption struct{ error }
 
 func (e interruption) Unwrap() error { return e.error }

@@ -35,7 +35,7 @@ func TestTimeThatIsUpIsNoFailure(t *testing.T) {
 	} {
 		w := newWorld(t, diverged(), aPod("c1-1", "x"), aPod("c1-2", "x"), aPod("c1-3", "x"))
 		_, err := w.call(append(args, "--wait", "--timeout", "10ms")...)
-		if ExitCode(err) != ExitTimeUp || !strings.Contains(err.Error(), "time is up") {
+		if ExitCode(err) != ExitTimeUp || !strings.Contains(err.Error(), "timed out") {
 			t.Errorf("%q: %d, %v", args, ExitCode(err), err)
 		}
 	}

@@ -21,24 +21,24 @@ import (
 func explainCommand(o Options) *cobra.Command {
 	cmd := explanation(o, &cobra.Command{
 		Use:   "explain [CLUSTER]",
-		Short: "Show what the operator decides now and why, and what it would do if the primary died",
-		Long: "Show what the operator decides about the primary now, by which rule, and what it would do if the primary died: " +
-			"the operator's own rules are asked, as of this version of the plugin. Nothing is changed. " + namesCluster + " " + explainsFile +
-			" A Cluster that is called failover is explained by `kubectl cnmsql explain -- failover`.",
+		Short: "Show the operator's current decision and simulate a failover",
+		Long: "Show which rule applies to the primary now, what the operator does as a result, and what it would do if the primary failed. " +
+			"The plugin runs its own version of the operator's rules and changes nothing. " + explainsFile + " " + namesCluster +
+			" For a Cluster named failover, use `kubectl cnmsql explain -- failover`.",
 		Example: "  kubectl cnmsql explain demo\n" +
 			"  kubectl cnmsql explain --file snapshot.yaml",
 	}, func(e view.Explained) (answer, error) { return e, nil })
 	cmd.AddCommand(explanation(o, &cobra.Command{
 		Use:   "failover [CLUSTER]",
-		Short: "Show only what would happen if the primary died now",
-		Long: "Show who would be promoted if the primary died now, and why nobody else, or what would keep a failover from happening. " +
-			"Nothing is changed. " + namesCluster + " " + explainsFile,
+		Short: "Show what would happen if the primary failed now",
+		Long: "Show which replica would be promoted if the primary failed now and why, or what would block the failover. " +
+			"Nothing is changed. " + explainsFile + " " + namesCluster,
 		Example: "  kubectl cnmsql explain failover demo",
 	}, func(e view.Explained) (answer, error) { return view.NewFailover(e) }))
 	return cmd
 }
 
-const explainsFile = "With --file it is a snapshot that `kubectl cnmsql debug snapshot` wrote that is explained, and no cluster is looked at."
+const explainsFile = "With --file, explain the output of `kubectl cnmsql debug snapshot` instead of a live Cluster."
 
 // explanation makes a command of its texts, and of what it shows of an explanation.
 func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answer, error)) *cobra.Command {
@@ -46,7 +46,7 @@ func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answe
 	cmd.Args, cmd.ValidArgsFunction = arguments(0, 1), complete(o)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file != "" && len(args) > 0 {
-			return errors.New("either CLUSTER or --file, not both")
+			return errors.New("use CLUSTER or --file, not both")
 		}
 		s, notes, err := (&observer{o: o, lenient: true}).snapshot(cmd.Context(), file, first(args))
 		if apierrors.IsForbidden(err) && output == "" {
@@ -62,7 +62,7 @@ func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answe
 		return show(o, a, output)
 	}
 	output.flag(cmd)
-	cmd.Flags().StringVarP(&file, "file", "f", "", "a snapshot to explain, - for the standard input")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "snapshot file to explain, or - for standard input")
 	return cmd
 }
 
@@ -127,18 +127,18 @@ func readAll(o Options, file string) ([]byte, error) {
 }
 
 func debugCommand(o Options) *cobra.Command {
-	return group(&cobra.Command{Use: "debug", Short: "For finding out why something happened"}, snapshotCommand(o))
+	return group(&cobra.Command{Use: "debug", Short: "Collect data for a bug report"}, snapshotCommand(o))
 }
 
 func snapshotCommand(o Options) *cobra.Command {
 	output := format("yaml")
 	cmd := &cobra.Command{
 		Use:   "snapshot [CLUSTER]",
-		Short: "Write down all that the operator decides by, without secrets",
-		Long: "Write down all that the operator decides by, as of now: what the API server knows, and what the instances say. " +
-			"`kubectl cnmsql explain --file` reads it, and so do the tests of the rules: a snapshot in a bug report becomes a test. " +
-			"It holds no passwords, no keys, no environment and no parameters; of the servers' error messages neither statements nor values. " +
-			"Names of instances, Pods and images, and GTIDs are in it. Nothing is changed. " + namesCluster,
+		Short: "Dump the operator's decision inputs, without secrets",
+		Long: "Dump the operator's decision inputs: the Kubernetes objects and the instances' reports. " +
+			"Attach the dump to a bug report, or read it with `kubectl cnmsql explain --file`. " +
+			"It contains GTIDs and the names of instances, Pods and images. It omits passwords, keys, environment variables, parameters, " +
+			"and the statements and values in mysqld's error messages. " + namesCluster,
 		Example:           "  kubectl cnmsql debug snapshot demo > snapshot.yaml",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),

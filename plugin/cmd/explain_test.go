@@ -189,7 +189,7 @@ func (l *live) explained(args ...string) view.Explained {
 func TestExplainTellsTheRuleAndTheSuccessorOfALiveClusterAndOnlyReads(t *testing.T) {
 	l := newLive(t)
 	text := l.must("explain", "c1")
-	for _, want := range []string{"the primary is healthy", "What if c1-1 died now", "rule 8, the primary has failed", "c1-2       yes       0        is chosen"} {
+	for _, want := range []string{"the primary is healthy", "\nIf c1-1 ", "rule 8, the primary has failed", "c1-2       yes       0        elected"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
 		}
@@ -202,7 +202,7 @@ func TestExplainTellsTheRuleAndTheSuccessorOfALiveClusterAndOnlyReads(t *testing
 func TestWhatWouldFollowWithoutThePrimaryCanBeAskedAlone(t *testing.T) {
 	l := newLive(t)
 	text := l.must("explain", "failover")
-	if !strings.Contains(text, "c1-2 would be promoted if c1-1 died now") || strings.Contains(text, "Now:") || strings.Contains(text, "SWITCHOVER") {
+	if !strings.Contains(text, "c1-2 would be promoted if c1-1 ") || strings.Contains(text, "Now:") || strings.Contains(text, "SWITCHOVER") {
 		t.Errorf("%s", text)
 	}
 	if same := l.must("explain", "failover", "c1"); strings.Count(same, "\n") != strings.Count(text, "\n") {
@@ -217,7 +217,7 @@ func TestWhatWouldFollowWithoutThePrimaryCanBeAskedAlone(t *testing.T) {
 		t.Errorf("of a snapshot:\n%s", text)
 	}
 	l.forbidden = []string{"Secret"}
-	if _, _, err := l.call("explain", "failover"); err == nil || !strings.Contains(err.Error(), "no instance was asked: reading the client certificate") {
+	if _, _, err := l.call("explain", "failover"); err == nil || !strings.Contains(err.Error(), "no instance was queried: reading the client certificate") {
 		t.Errorf("where nobody can be asked: %v", err)
 	}
 }
@@ -233,7 +233,7 @@ func TestAClusterMayBeCalledFailover(t *testing.T) {
 	if text := l.must("explain", "--", "failover"); !strings.Contains(text, "Cluster  a/failover,") || !strings.Contains(text, "\nNow: ") {
 		t.Errorf("%s", text)
 	}
-	if _, _, err := l.call("explain", "failover", "failover"); err == nil || !strings.Contains(err.Error(), "a/failover has no primary that could die") {
+	if _, _, err := l.call("explain", "failover", "failover"); err == nil || !strings.Contains(err.Error(), "a/failover has no primary to fail over from") {
 		t.Errorf("%v", err)
 	}
 	if text := l.must("explain", "failover", "c1"); !strings.Contains(text, "Cluster  a/c1,") {
@@ -248,7 +248,7 @@ func TestInstanceThatDoesNotAnswerIsSilentToExplainAsToTheOperator(t *testing.T)
 	if i := e.Instances[2]; i.Answers != "does not answer" || i.Switchover != "its instance manager does not answer" {
 		t.Errorf("%+v", i)
 	}
-	if len(e.Notes) != 1 || !strings.Contains(e.Notes[0], "c1-3 could not be asked: connection refused") {
+	if len(e.Notes) != 1 || !strings.Contains(e.Notes[0], "c1-3 could not be queried: connection refused") {
 		t.Errorf("notes %v", e.Notes)
 	}
 }
@@ -267,7 +267,7 @@ func TestWhatAPersonMayNotReadIsNotedAndNeverHeldAgainstAnInstance(t *testing.T)
 		t.Errorf("%+v", e.Decision)
 	}
 	notes := strings.Join(e.Notes, "\n")
-	for _, want := range []string{"you may not read nodes", "taken to be there", "no instance was asked"} {
+	for _, want := range []string{"you are not allowed to read nodes", "assumed to exist", "no instance was queried"} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("%q is missing in %q", want, notes)
 		}
@@ -407,8 +407,8 @@ func TestExplainRefusesWhatItCannotRead(t *testing.T) {
 	for says, args := range map[string][]string{
 		"already set":                 {"explain", "-f", "-"},
 		"no such file":                {"explain", "-f", "/nowhere/at/all"},
-		"either CLUSTER or --file":    {"explain", "c1", "-f", "-"},
-		"it takes json or yaml":       {"explain", "c1", "-o", "wide"},
+		"use CLUSTER or --file":       {"explain", "c1", "-f", "-"},
+		"expected json or yaml":       {"explain", "c1", "-o", "wide"},
 		`there is no Cluster "c9" in`: {"explain", "c9"},
 		`there is no Cluster "c8" in`: {"debug", "snapshot", "c8"},
 	} {

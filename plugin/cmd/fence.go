@@ -14,19 +14,19 @@ import (
 )
 
 func fenceCommand(o Options) *cobra.Command {
-	return group(&cobra.Command{Use: "fence", Short: "Take an instance out of service without touching its data, or back"},
+	return group(&cobra.Command{Use: "fence", Short: "Take an instance out of service, or put it back, without changing its data"},
 		fenceVerb(o, true, &cobra.Command{
 			Use: "on [CLUSTER] INSTANCE", Short: "Take an instance out of service",
-			Long: "Take an instance out of service: it leaves every Service, its server stops, and its Pod and data stay for inspection. " +
-				"A primary hands over what it has first; then a replica is promoted in its place. The fence stays until fence off, whatever becomes of the Pod. " +
-				"If commits would block without the instance's semi-sync acknowledgements, the command warns and asks for confirmation.",
+			Long: "Remove an instance from all Services and stop its mysqld. Its Pod and data stay for inspection. " +
+				"A fenced primary hands off its transactions, then a replica is promoted. The fence lasts until fence off, even if the Pod is recreated. " +
+				"If commits would block without the instance's semi-sync acknowledgements, the command asks for confirmation.",
 			Example: "  kubectl cnmsql fence on demo 2 --wait",
-		}, "its server has stopped"),
+		}, "mysqld has stopped"),
 		fenceVerb(o, false, &cobra.Command{
 			Use: "off [CLUSTER] INSTANCE", Short: "Put a fenced instance back into service",
-			Long:    "Put a fenced instance back into service: its server starts, and it follows the primary. It is the primary again only if no other was promoted meanwhile.",
+			Long:    "Unfence an instance: its mysqld starts and replicates from the primary. A fenced primary resumes only if no replica was promoted meanwhile.",
 			Example: "  kubectl cnmsql fence off demo 2 --wait",
-		}, "it is ready again"),
+		}, "the instance is ready"),
 	)
 }
 
@@ -149,7 +149,7 @@ func (f *fence) clearPod(ctx context.Context) (bool, error) {
 		err = client.IgnoreNotFound(f.c.Patch(ctx, now, client.MergeFrom(pod), fieldOwner))
 	}
 	if err != nil {
-		return false, fmt.Errorf("whether the Pod %s asks for the fence (annotation %s) could not be seen or changed: %w", f.instance, api.AnnotationFencing, err)
+		return false, fmt.Errorf("checking or removing the annotation %s on the Pod %s: %w", api.AnnotationFencing, f.instance, err)
 	}
 	return true, nil
 }
@@ -157,17 +157,17 @@ func (f *fence) clearPod(ctx context.Context) (bool, error) {
 func (f *fence) tell(changed bool) {
 	switch {
 	case !changed && f.on:
-		f.say("%s is fenced already: nothing to do", f.instance)
+		f.say("%s is already fenced: nothing to do", f.instance)
 	case !changed:
 		f.say("%s is not fenced: nothing to do", f.instance)
 	case f.primary && f.alone:
-		f.say("asked to fence %s, the only instance of %s: nobody reads or writes until kubectl cnmsql fence off %s %s ends that", f.instance, f.cluster.Name, f.cluster.Name, f.instance)
+		f.say("fencing requested for %s, the only instance of %s: reads and writes stop until you run kubectl cnmsql fence off %s %s", f.instance, f.cluster.Name, f.cluster.Name, f.instance)
 	case f.primary:
-		f.say("asked to fence %s, the primary of %s: writes stop until a replica is promoted in its place", f.instance, f.cluster.Name)
+		f.say("fencing requested for %s, the primary of %s: writes stop until a replica is promoted", f.instance, f.cluster.Name)
 	case f.on:
-		f.say("asked to fence %s", f.instance)
+		f.say("fencing requested for %s", f.instance)
 	default:
-		f.say("asked to end the fence of %s", f.instance)
+		f.say("unfencing requested for %s", f.instance)
 	}
 }
 
@@ -188,17 +188,17 @@ func (f *fence) look(ctx context.Context) (done bool, how string, err error) {
 	case recorded != f.on:
 		return false, "waiting for the operator to unfence " + f.instance, nil
 	case f.on && ready:
-		return false, f.instance + " is fenced and still ready: its server has not stopped", nil
+		return false, f.instance + " is fenced but still ready; waiting for mysqld to stop", nil
 	case f.on && pod == nil:
-		return true, f.instance + " is fenced, and has no Pod" + f.successor(c), nil
+		return true, f.instance + " is fenced and has no Pod" + f.successor(c), nil
 	case f.on && !slices.Contains(c.Status.StoppedInstances, f.instance):
-		return false, f.instance + " is fenced and in no Service; its server is being stopped, or its manager does not answer the operator", nil
+		return false, f.instance + " is fenced and removed from all Services; waiting for its instance manager to report that mysqld has stopped", nil
 	case f.on:
-		return true, f.instance + " is fenced: in no Service, and its server has stopped" + f.successor(c), nil
+		return true, f.instance + " is fenced: it is removed from all Services and mysqld has stopped" + f.successor(c), nil
 	case !slices.Contains(c.Status.InstanceNames, f.instance):
-		return true, f.instance + " is not fenced, and no instance any more", nil
+		return true, f.instance + " is not fenced and is no longer an instance", nil
 	case !ready:
-		return false, f.instance + " is not ready yet", nil
+		return false, "waiting for " + f.instance + " to become ready", nil
 	}
 	return true, f.instance + " is back in service", nil
 }
@@ -207,9 +207,9 @@ func (f *fence) look(ctx context.Context) (done bool, how string, err error) {
 func (f *fence) successor(c *api.Cluster) string {
 	switch {
 	case f.primary && f.alone:
-		return fmt.Sprintf("; nobody serves in its place until kubectl cnmsql fence off %s %s ends that", c.Name, f.instance)
+		return fmt.Sprintf("; the Cluster is down until you run kubectl cnmsql fence off %s %s", c.Name, f.instance)
 	case c.Status.CurrentPrimary == f.instance:
-		return fmt.Sprintf("; nobody writes in its place yet: kubectl cnmsql status %s says what that waits for", c.Name)
+		return fmt.Sprintf("; no replica has been promoted yet: see kubectl cnmsql status %s", c.Name)
 	case f.primary:
 		return "; the primary is " + c.Status.CurrentPrimary
 	}

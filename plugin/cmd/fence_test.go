@@ -20,7 +20,7 @@ func TestFenceNamesTheInstanceInTheAnnotation(t *testing.T) {
 	for _, args := range [][]string{{"on", "c1", "c1-2"}, {"on", "c1", "2"}, {"on", "2"}} {
 		w := newWorld(t, cluster("a", "c1"))
 		out, err := w.call(append([]string{"fence"}, args...)...)
-		if err != nil || out != "asked to fence c1-2\n" || w.fenced("c1") != "c1-2" {
+		if err != nil || out != "fencing requested for c1-2\n" || w.fenced("c1") != "c1-2" {
 			t.Errorf("%v: %q, %v; annotation %q", args, out, err, w.fenced("c1"))
 		}
 	}
@@ -29,12 +29,12 @@ func TestFenceNamesTheInstanceInTheAnnotation(t *testing.T) {
 func TestFencesAreKeptBesideEachOther(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	for _, step := range []struct{ verb, instance, says, left string }{
-		{"on", "3", "asked to fence c1-3", "c1-3"},
-		{"on", "1", "asked to fence c1-1, the primary of c1: writes stop until a replica is promoted", "c1-1,c1-3"},
-		{"on", "1", "c1-1 is fenced already: nothing to do", "c1-1,c1-3"},
-		{"off", "3", "asked to end the fence of c1-3", "c1-1"},
+		{"on", "3", "fencing requested for c1-3", "c1-3"},
+		{"on", "1", "fencing requested for c1-1, the primary of c1: writes stop until a replica is promoted", "c1-1,c1-3"},
+		{"on", "1", "c1-1 is already fenced: nothing to do", "c1-1,c1-3"},
+		{"off", "3", "unfencing requested for c1-3", "c1-1"},
 		{"off", "2", "c1-2 is not fenced: nothing to do", "c1-1"},
-		{"off", "1", "asked to end the fence of c1-1", ""},
+		{"off", "1", "unfencing requested for c1-1", ""},
 	} {
 		out, err := w.call("fence", step.verb, "c1", step.instance)
 		if err != nil || !strings.Contains(out, step.says) || w.fenced("c1") != step.left {
@@ -50,7 +50,7 @@ func TestAFenceOfTheOnlyInstancePromisesNoOther(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status.InstanceNames, c.Status.FencedInstances, c.Status.StoppedInstances = []string{"c1-1"}, []string{"c1-1"}, []string{"c1-1"}
 	out, err := newWorld(t, c).call("fence", "on", "c1", "1", "--wait", "--timeout", "10s")
-	if err != nil || strings.Count(out, "until kubectl cnmsql fence off c1 c1-1 ends that") != 2 || strings.Contains(out, "promoted") {
+	if err != nil || strings.Count(out, "until you run kubectl cnmsql fence off c1 c1-1") != 2 || strings.Contains(out, "promoted") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -58,7 +58,7 @@ func TestAFenceOfTheOnlyInstancePromisesNoOther(t *testing.T) {
 func TestFenceOfWhatDoesNotExistSaysWhatDoes(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	for _, args := range [][]string{{"on", "c1", "c1-9"}, {"on", "c1", "c2-1"}, {"off", "c1", "c1-9"}} {
-		if _, err := w.call(append([]string{"fence"}, args...)...); err == nil || !strings.Contains(err.Error(), "c1-1 (the primary), c1-2, c1-3") {
+		if _, err := w.call(append([]string{"fence"}, args...)...); err == nil || !strings.Contains(err.Error(), "c1-1 (primary), c1-2, c1-3") {
 			t.Errorf("%v: %v", args, err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestFenceOffEndsARequestThatIsStillOnThePod(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "c1-2", Annotations: map[string]string{api.AnnotationFencing: "true", "other": "x"}}}
 	w := newWorld(t, cluster("a", "c1"), pod)
 	out, err := w.call("fence", "off", "c1", "c1-2")
-	if err != nil || out != "asked to end the fence of c1-2\n" {
+	if err != nil || out != "unfencing requested for c1-2\n" {
 		t.Fatalf("%q, %v", out, err)
 	}
 	if err := w.client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil || len(pod.Annotations) != 1 {
@@ -94,7 +94,7 @@ func TestFenceWithoutTheRightSaysWhichOneIsMissing(t *testing.T) {
 	w.funcs.Patch = func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)
 	}
-	if _, err := w.call("fence", "on", "c1", "2"); err == nil || !strings.Contains(err.Error(), "you may not change the Cluster c1") {
+	if _, err := w.call("fence", "on", "c1", "2"); err == nil || !strings.Contains(err.Error(), "you are not allowed to patch the Cluster c1") {
 		t.Error(err)
 	}
 }
@@ -121,12 +121,12 @@ func TestFenceWaitsUntilTheServerHasStopped(t *testing.T) {
 		fails bool
 	}{
 		{"on", newWorld(t, cluster("a", "c1"), pod(ready)), "waiting for the operator to fence c1-2", true},
-		{"on", newWorld(t, recorded(), pod(ready)), "c1-2 is fenced and still ready: its server has not stopped", true},
-		{"on", newWorld(t, recorded(), pod()), "its server is being stopped", true},
-		{"on", newWorld(t, stopped(), pod()), "c1-2 is fenced: in no Service, and its server has stopped", false},
-		{"on", newWorld(t, recorded()), "c1-2 is fenced, and has no Pod", false},
+		{"on", newWorld(t, recorded(), pod(ready)), "c1-2 is fenced but still ready", true},
+		{"on", newWorld(t, recorded(), pod()), "waiting for its instance manager", true},
+		{"on", newWorld(t, stopped(), pod()), "c1-2 is fenced: it is removed from all Services and mysqld has stopped", false},
+		{"on", newWorld(t, recorded()), "c1-2 is fenced and has no Pod", false},
 		{"off", newWorld(t, recorded(), pod()), "waiting for the operator to unfence c1-2", true},
-		{"off", newWorld(t, cluster("a", "c1"), pod()), "c1-2 is not ready yet", true},
+		{"off", newWorld(t, cluster("a", "c1"), pod()), "waiting for c1-2 to become ready", true},
 		{"off", newWorld(t, cluster("a", "c1"), pod(ready)), "c1-2 is back in service", false},
 	} {
 		out, err := tc.world.call("fence", tc.verb, "c1", "2", "--wait", "--timeout", "10ms")

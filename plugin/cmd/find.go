@@ -31,7 +31,7 @@ func instanceOf(ctx context.Context, o Options, args []string) (c client.WithWat
 	// Whoever names one thing may have forgotten the other.
 	found := &api.Cluster{}
 	if c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: instance}, found) == nil {
-		return c, cluster, "", fmt.Errorf("which instance? %s", instancesThere(found))
+		return c, cluster, "", fmt.Errorf("specify an instance; %s", instancesThere(found))
 	}
 	return c, cluster, instance, nil
 }
@@ -67,7 +67,7 @@ func resolve(c *api.Cluster, asked string) (string, error) {
 // instancesThere is for the end of an error message.
 func instancesThere(c *api.Cluster) string {
 	if len(c.Status.InstanceNames) == 0 {
-		return fmt.Sprintf("the Cluster %s has none yet: kubectl cnmsql status %s says what it waits for", c.Name, c.Name)
+		return fmt.Sprintf("the Cluster %s has no instances yet: see kubectl cnmsql status %s", c.Name, c.Name)
 	}
 	var all []string
 	for _, name := range c.Status.InstanceNames {
@@ -82,11 +82,11 @@ func marked(st *api.ClusterStatus, name string) string {
 		is    string
 		names []string
 	}{
-		{"the primary", []string{st.CurrentPrimary}},
+		{"primary", []string{st.CurrentPrimary}},
 		{"fenced", st.FencedInstances},
 		{"diverged", st.DivergedInstances},
-		{"does not run", st.FailedInstances},
-		{"does not replicate", st.ReplicationBrokenInstances},
+		{"not running", st.FailedInstances},
+		{"not replicating", st.ReplicationBrokenInstances},
 	} {
 		if slices.Contains(m.names, name) {
 			return fmt.Sprintf("%s (%s)", name, m.is)
@@ -126,24 +126,24 @@ func find(ctx context.Context, c client.Client, namespace, name string) (*api.Cl
 	case 1:
 		return &list.Items[0], nil
 	}
-	return nil, fmt.Errorf("which Cluster? %s", clusterNames(list, namespace))
+	return nil, fmt.Errorf("specify a Cluster; %s", clusterNames(list, namespace))
 }
 
 // existing is for the end of an error message.
 func existing(ctx context.Context, c client.Client, namespace string) string {
 	list := &api.ClusterList{}
 	if err := c.List(ctx, list, client.InNamespace(namespace)); err != nil {
-		return "which there are could not be listed: " + err.Error()
+		return "listing Clusters: " + err.Error()
 	}
 	return clusterNames(list, namespace)
 }
 
 // elsewhere is for whoever looks into the wrong namespace.
-const elsewhere = "--namespace chooses another, and kubectl get mysql --all-namespaces lists all"
+const elsewhere = "check --namespace, or run kubectl get mysql --all-namespaces"
 
 func clusterNames(list *api.ClusterList, namespace string) string {
 	if len(list.Items) == 0 {
-		return "it has none; " + elsewhere
+		return "the namespace has no Clusters; " + elsewhere
 	}
 	names := make([]string, 0, len(list.Items))
 	for _, c := range list.Items {
@@ -155,18 +155,18 @@ func clusterNames(list *api.ClusterList, namespace string) string {
 // unread says why Clusters could not be read.
 func unread(err error, namespace string) error {
 	if meta.IsNoMatchError(err) {
-		return fmt.Errorf("this Kubernetes cluster does not know Clusters; is the operator installed? (%w)", err)
+		return fmt.Errorf("the Cluster CRD is missing: is the operator installed? (%w)", err)
 	}
 	if _, is := errors.AsType[net.Error](err); is {
-		return fmt.Errorf("the API server does not answer (--context and --kubeconfig choose another): %w", err)
+		return fmt.Errorf("the API server is unreachable (check --context and --kubeconfig): %w", err)
 	}
 	return permitted(err, fmt.Sprintf("read Clusters in namespace %q", namespace))
 }
 
-// permitted says which right is missing where one is.
+// permitted names the missing permission if err is Forbidden.
 func permitted(err error, what string) error {
 	if apierrors.IsForbidden(err) {
-		return fmt.Errorf("you may not %s: docs/plugin.md has the Role that allows it (%w)", what, err)
+		return fmt.Errorf("you are not allowed to %s: see the Role in docs/plugin.md (%w)", what, err)
 	}
 	return err
 }

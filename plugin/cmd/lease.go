@@ -44,7 +44,7 @@ func (w *observer) look(ctx context.Context, c *api.Cluster) (core.Lease, error)
 
 // recordedLease is the Lease as the Cluster's status has it, for a user who may not read Leases.
 func (w *observer) recordedLease(c *api.Cluster) core.Lease {
-	w.note("you may not read Leases: the holder is taken from the Cluster's status, and assumed to renew its lease")
+	w.note("you are not allowed to read Leases: the holder is taken from the Cluster's status and assumed to renew its lease")
 	w.leaseAssumed = true
 	if l := c.Status.PrimaryLease; l != nil {
 		return core.Lease{Known: true, Holder: l.Holder}

@@ -23,9 +23,9 @@ func logsCommand(o Options) *cobra.Command {
 	l := logged{o: o}
 	cmd := &cobra.Command{
 		Use:   "logs [CLUSTER [INSTANCE...]]",
-		Short: "Show the logs of all instances as one, in the order of their times",
-		Long: "Show what the instance managers and their servers have written, of all instances or of those that are named, merged by time. " +
-			"The clocks are the nodes'. With --follow it goes on, also with Pods that are made later, until it is interrupted. " +
+		Short: "Show the logs of all instances, merged by time",
+		Long: "Show the instance manager and mysqld logs of the named instances, or of all, merged by the nodes' timestamps. " +
+			"--follow includes Pods that are created later. " +
 			namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql logs demo --follow --tail 20\n" +
 			"  kubectl cnmsql logs demo 2 --previous",
@@ -34,9 +34,9 @@ func logsCommand(o Options) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case l.follow && l.previous:
-				return errors.New("--previous shows what has ended, which --follow cannot go on with: leave one of them out")
+				return errors.New("use --previous or --follow, not both")
 			case l.since < 0:
-				return fmt.Errorf("--since %s: say how old a line may be, like 10m", l.since)
+				return fmt.Errorf("--since %s: must not be negative, such as 10m", l.since)
 			}
 			if err := l.find(cmd.Context(), args); err != nil {
 				return err
@@ -44,11 +44,11 @@ func logsCommand(o Options) *cobra.Command {
 			return l.show(cmd.Context())
 		},
 	}
-	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "go on with what is written later")
-	cmd.Flags().BoolVarP(&l.previous, "previous", "p", false, "of the containers that ran before those of now")
-	cmd.Flags().BoolVar(&l.times, "timestamps", false, "begin each line with its time")
-	cmd.Flags().DurationVar(&l.since, "since", 0, "only what is not older than this, like 10m")
-	cmd.Flags().Int64Var(&l.tail, "tail", -1, "only so many of the latest lines of each instance; -1 for all")
+	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "stream new lines until interrupted")
+	cmd.Flags().BoolVarP(&l.previous, "previous", "p", false, "show the logs of the previous containers")
+	cmd.Flags().BoolVar(&l.times, "timestamps", false, "prefix each line with its timestamp")
+	cmd.Flags().DurationVar(&l.since, "since", 0, "show only lines newer than this, such as 10m")
+	cmd.Flags().Int64Var(&l.tail, "tail", -1, "number of recent lines per instance; -1 for all")
 	return cmd
 }
 
@@ -106,10 +106,10 @@ func (l *logged) show(ctx context.Context) error {
 		return err
 	}
 	if begin(pods); len(l.seen) == 0 && !l.follow {
-		return fmt.Errorf("the Cluster %s has no container that has written anything; kubectl cnmsql status %s tells why", l.cluster.Name, l.cluster.Name)
+		return fmt.Errorf("the Cluster %s has no container with logs; see kubectl cnmsql status %s", l.cluster.Name, l.cluster.Name)
 	}
 	if l.opened == 0 && !l.follow {
-		return errors.New("no log can be read, as said above")
+		return errors.New("no log could be read; see the errors above")
 	}
 	l.later = true
 	if l.follow {
@@ -143,7 +143,7 @@ func (l *logged) which() []client.ListOption {
 func (l *logged) watch(ctx context.Context, tell func([]corev1.Pod)) {
 	for ctx.Err() == nil {
 		if err := l.watchOnce(ctx, tell); err != nil && ctx.Err() == nil {
-			l.warn("Pods that are made from now on are not seen: %s", err)
+			l.warn("new Pods will not be followed: %s", err)
 			return
 		}
 	}

@@ -80,7 +80,7 @@ func TestLogsOfAllInstancesComeInTheOrderOfTheirTimes(t *testing.T) {
 	if out, err = w.call("logs"); err == nil || !strings.Contains(out, "c1-2: unexpected EOF") {
 		t.Errorf("when none can be read: %v\n%s", err, out)
 	}
-	if _, err = w.call("logs", "c1", "9"); err == nil || !strings.Contains(err.Error(), "c1-1 (the primary), c1-2, c1-3") {
+	if _, err = w.call("logs", "c1", "9"); err == nil || !strings.Contains(err.Error(), "c1-1 (primary), c1-2, c1-3") {
 		t.Errorf("of an instance that there is not: %v", err)
 	}
 }
@@ -111,7 +111,7 @@ func TestLogsReadTheSameOnEveryScreen(t *testing.T) {
 	golden(t, "logs-colour", strings.ReplaceAll(out, "\x1b", "ESC"))
 }
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func golden(t *testing.T, name, got string) {
 	t.Helper()
@@ -233,15 +233,15 @@ func TestTheClientIsStartedInThePodAndNoPasswordLeavesIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{
-		"no primary at present":            {"mysql"},
-		"no account \"boss\"":              {"mysql", "--account", "boss"},
-		"no instance \"7\"":                {"mysql", "c1", "7"},
-		"no Cluster \"7\"":                 {"mysql", "7"},
-		"fence off c1 c1-2":                {"mysql", "c1", "2"},
-		"c1-1 does not run, it is Pending": {"mysql", "c1", "1"},
-		"c1-3 has no Pod":                  {"mysql", "c1", "3"},
-		"-- -e 'SELECT 1'":                 {"mysql", "c1", "-e", "SELECT 1"},
-		"\"2\" is too much":                {"mysql", "c1", "1", "2", "--", "-e", "SELECT 1"},
+		"there is no primary":          {"mysql"},
+		"unknown account \"boss\"":     {"mysql", "--account", "boss"},
+		"no instance \"7\"":            {"mysql", "c1", "7"},
+		"no Cluster \"7\"":             {"mysql", "7"},
+		"fence off c1 c1-2":            {"mysql", "c1", "2"},
+		"c1-1 is Pending, not Running": {"mysql", "c1", "1"},
+		"c1-3 has no Pod":              {"mysql", "c1", "3"},
+		"-- -e 'SELECT 1'":             {"mysql", "c1", "-e", "SELECT 1"},
+		"unexpected argument \"2\"":    {"mysql", "c1", "1", "2", "--", "-e", "SELECT 1"},
 	} {
 		if _, err := w.call(args...); err == nil || !strings.Contains(err.Error(), want) || ran != nil {
 			t.Errorf("%q: %v, ran %q", args, err, ran)

@@ -18,7 +18,7 @@ import (
 var errForbidden = apierrors.NewForbidden(corev1.Resource("anything"), "", errors.New("not you"))
 
 func TestExplainWorksWithoutTheRightToReadLeasesOrPVCs(t *testing.T) {
-	for kind, note := range map[string]string{"PersistentVolumeClaim": "you may not list PVCs", "Lease": "you may not read Leases"} {
+	for kind, note := range map[string]string{"PersistentVolumeClaim": "you are not allowed to list PVCs", "Lease": "you are not allowed to read Leases"} {
 		l := newLive(t)
 		l.cluster.Status.PrimaryLease = &api.PrimaryLeaseStatus{Holder: "c1-1/pod-c1-1"}
 		if err := l.client.Update(t.Context(), l.cluster); err != nil {
@@ -39,7 +39,7 @@ func TestExplainShowsTheRecordedStatusWithoutTheRightToReadPods(t *testing.T) {
 	l := newLive(t)
 	l.forbidden = []string{"Pod"}
 	out, _, err := l.call("explain", "c1")
-	if !strings.Contains(out, "Primary    c1-1") || !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "you may not list Pods") {
+	if !strings.Contains(out, "Primary    c1-1") || !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "you are not allowed to list Pods") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -84,6 +84,44 @@ func TestPromoteSuggestsALookOnlyWhenTheSwitchoverIsLate(t *testing.T) {
 		p.started = time.Now().Add(-waited)
 		if _, how, err := p.look(t.Context()); err != nil || !strings.Contains(how, want) {
 			t.Errorf("after %s: %q, %v", waited, how, err)
+		}
+	}
+}
+
+func TestBackupListWorksWithoutTheRightToReadClusters(t *testing.T) {
+	for _, tc := range []struct {
+		clusters   []string
+		line, want string
+		fails      bool
+	}{
+		{[]string{"c1"}, "backup list", "of-c1", false},
+		{[]string{"c1", "c2"}, "backup list c2", "of-c2", false},
+		{[]string{"c1"}, "backup list c2", "c2 has no Backup objects", false},
+		{[]string{"c1", "c2"}, "backup list", "has Backups of: c1, c2", true},
+		{nil, "backup list", "has no Backups", true},
+	} {
+		var backups []client.Object
+		for _, name := range tc.clusters {
+			b := &api.Backup{}
+			b.Namespace, b.Name, b.Spec.Cluster.Name = "a", "of-"+name, name
+			backups = append(backups, b)
+		}
+		w := newWorld(t, backups...)
+		w.funcs.Get = func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return errForbidden
+		}
+		w.funcs.List = func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+			if _, is := list.(*api.BackupList); !is {
+				return errForbidden
+			}
+			return c.List(ctx, list, opts...)
+		}
+		out, err := w.call(strings.Fields(tc.line)...)
+		if err != nil {
+			out += err.Error()
+		}
+		if (err != nil) != tc.fails || !strings.Contains(out, tc.want) {
+			t.Errorf("%s with Backups of %v: %q, want %q", tc.line, tc.clusters, out, tc.want)
 		}
 	}
 }

@@ -44,13 +44,11 @@ func mysqlCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "mysql [CLUSTER] [INSTANCE] [-- ARGUMENTS]",
 		Aliases: []string{"shell"},
-		Short:   "Open a MySQL client on the primary, or on another instance",
-		Long: "Open the MySQL client of an instance's image inside its Pod, connected to the server there: on the primary, unless INSTANCE " +
-			"is given. What comes after -- is the client's. Without -e it reads SQL from the standard input when that is no terminal; " +
-			"commands of the client's own, like \\G and source, are then taken for mistakes, as newer clients do. " +
-			"From such a script, the mysql schema of a dump is skipped; statements that turn off the binary log or change the " +
-			"operator's accounts are refused. " +
-			"It needs the right to create pods/exec, and kubectl in the PATH. " + namesInstance + " " + namesCluster,
+		Short:   "Open a MySQL client on the primary or another instance",
+		Long: "Run the mysql client in the Pod of the primary, or of INSTANCE. Arguments after -- go to the client. " +
+			"Without -e, piped input is run as a script. In a script, client commands such as \\G and source are errors with newer clients, " +
+			"a dump's mysql schema is skipped, and statements that turn off the binary log or change the operator's accounts are refused. " +
+			"Requires kubectl in the PATH and permission to create pods/exec. " + namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql mysql demo\n" +
 			"  kubectl cnmsql mysql demo 2 -- -e 'SHOW REPLICA STATUS\\G'\n" +
 			"  kubectl cnmsql mysql demo --account app < schema.sql",
@@ -61,7 +59,7 @@ func mysqlCommand(o Options) *cobra.Command {
 		ValidArgsFunction: complete(o),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if account != accountRoot && account != accountApp {
-				return fmt.Errorf("there is no account %q to log in with: choose %s or %s", account, accountRoot, accountApp)
+				return fmt.Errorf("unknown account %q: use %s or %s", account, accountRoot, accountApp)
 			}
 			own, rest := split(cmd, args)
 			c, namespace, err := o.Connect()
@@ -102,9 +100,9 @@ func mysqlCommand(o Options) *cobra.Command {
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return fmt.Errorf("%w; what is for the client comes after --, like: kubectl cnmsql mysql demo -- -e 'SELECT 1'", flagError(cmd, err))
+		return fmt.Errorf("%w; put client arguments after --, as in: kubectl cnmsql mysql demo -- -e 'SELECT 1'", flagError(cmd, err))
 	})
-	cmd.Flags().StringVar(&account, "account", accountRoot, "who to log in as: "+accountRoot+", or "+accountApp+", the application's account, in its database")
+	cmd.Flags().StringVar(&account, "account", accountRoot, "account to log in as: "+accountRoot+", or "+accountApp+" for the application's account and database")
 	return cmd
 }
 
@@ -151,17 +149,17 @@ func server(ctx context.Context, c client.Client, namespace string, args []strin
 		instance = names[0]
 	}
 	if instance == "" {
-		return nil, "", fmt.Errorf("there is no primary at present: name an instance; %s", instancesThere(found))
+		return nil, "", fmt.Errorf("there is no primary: specify an instance; %s", instancesThere(found))
 	}
 	if slices.Contains(found.Status.FencedInstances, instance) {
-		return nil, "", fmt.Errorf("%s is fenced, and a fenced instance has no server to connect to: kubectl cnmsql fence off %s %s ends that", instance, found.Name, instance)
+		return nil, "", fmt.Errorf("%s is fenced, so its mysqld is stopped: unfence it with kubectl cnmsql fence off %s %s", instance, found.Name, instance)
 	}
 	pod := &corev1.Pod{}
 	switch err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: instance}, pod); {
 	case apierrors.IsNotFound(err):
-		return nil, "", fmt.Errorf("%s has no Pod at present; kubectl cnmsql status %s tells more", instance, found.Name)
+		return nil, "", fmt.Errorf("%s has no Pod; see kubectl cnmsql status %s", instance, found.Name)
 	case err == nil && pod.Status.Phase != corev1.PodRunning:
-		return nil, "", fmt.Errorf("the Pod of %s does not run, it is %s; kubectl cnmsql status %s tells why", instance, pod.Status.Phase, found.Name)
+		return nil, "", fmt.Errorf("the Pod of %s is %s, not Running; see kubectl cnmsql status %s", instance, pod.Status.Phase, found.Name)
 	}
 	return found, instance, nil // who may not read Pods may still be allowed to run a client in one
 }
@@ -187,7 +185,7 @@ func passedOn(cmd *cobra.Command) (out []string) {
 func runKubectl(ctx context.Context, in io.Reader, args ...string) error {
 	path, err := exec.LookPath("kubectl")
 	if err != nil {
-		return errors.New("this is done by kubectl, which is not in the PATH: put it there")
+		return errors.New("kubectl is not in the PATH, and this command needs it")
 	}
 	// An interrupt is the client's business: it ends a statement and not the session.
 	c := exec.CommandContext(context.WithoutCancel(ctx), path, args...) // #nosec G204 -- kubectl with the person's own rights

@@ -48,7 +48,7 @@ func (w *observer) watch(ctx context.Context, namespace, name string) (core.Snap
 	if err != nil || w.leaseAssumed || !leaseMatters(s) {
 		return s, err
 	}
-	_, _ = fmt.Fprintf(w.o.Err, "watching the Lease %s for up to %s, as an operator does that has just started\n", s.Cluster.LeaseName(), api.PrimaryLeaseTTL)
+	_, _ = fmt.Fprintf(w.o.Err, "watching the Lease %s for up to %s to see whether it expires\n", s.Cluster.LeaseName(), api.PrimaryLeaseTTL)
 	for {
 		select {
 		case <-ctx.Done():
@@ -123,7 +123,7 @@ func (w *observer) claims(ctx context.Context, c *api.Cluster) ([]corev1.Persist
 	list := &corev1.PersistentVolumeClaimList{}
 	err := w.c.List(ctx, list, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})
 	if w.lenient && apierrors.IsForbidden(err) {
-		w.note("you may not list PVCs: every instance is assumed to have its volumes")
+		w.note("you are not allowed to list PVCs: every instance is assumed to have its volumes")
 		w.claimsAssumed = true
 		return nil, nil
 	}
@@ -157,7 +157,7 @@ func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, e
 		node := &corev1.Node{}
 		err := w.c.Get(ctx, client.ObjectKey{Name: name}, node)
 		if apierrors.IsForbidden(err) {
-			w.note("whether a node is cordoned is not known: you may not read nodes")
+			w.note("you are not allowed to read nodes: cordons are ignored")
 		} else if client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("reading node %s: %w", name, err)
 		}
@@ -166,9 +166,9 @@ func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, e
 	if f.WaitsForVolume() {
 		list := &storagev1.StorageClassList{}
 		if err := w.c.List(ctx, list); apierrors.IsForbidden(err) {
-			w.note("why a volume is waited for is not known: you may not list storage classes")
+			w.note("you are not allowed to list StorageClasses: the cause of a pending volume is unknown")
 		} else if err != nil {
-			return nil, fmt.Errorf("listing storage classes: %w", err)
+			return nil, fmt.Errorf("listing StorageClasses: %w", err)
 		} else {
 			f.Classes = list
 		}
@@ -183,7 +183,7 @@ func (w *observer) secretExists(ctx context.Context, namespace, name string) (bo
 	err := w.c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, m)
 	switch {
 	case apierrors.IsForbidden(err):
-		w.note("the Secrets with certificates are taken to be there: you may not read all of them")
+		w.note("you are not allowed to read all certificate Secrets: they are assumed to exist")
 		return true, nil
 	case apierrors.IsNotFound(err):
 		return false, nil
@@ -198,7 +198,7 @@ func (w *observer) secretExists(ctx context.Context, namespace, name string) (bo
 func (w *observer) ask(ctx context.Context, c *api.Cluster, pods map[string]*corev1.Pod) map[string]facts.Sight {
 	identity, err := w.identity(ctx, c)
 	if err != nil {
-		w.note(fmt.Sprintf("no instance was asked: reading the client certificate: %s", err))
+		w.note(fmt.Sprintf("no instance was queried: reading the client certificate: %s", err))
 		return nil
 	}
 	var group sync.WaitGroup
@@ -212,7 +212,7 @@ func (w *observer) ask(ctx context.Context, c *api.Cluster, pods map[string]*cor
 			report, err := w.o.Ask(ctx, w.dial, identity, string(c.UID), pod)
 			asked := !refusedToAsk(err)
 			if err != nil {
-				w.note(fmt.Sprintf("%s could not be asked: %s", name, err))
+				w.note(fmt.Sprintf("%s could not be queried: %s", name, err))
 			}
 			mu.Lock()
 			defer mu.Unlock()

@@ -21,10 +21,10 @@ func promoteCommand(o Options) *cobra.Command {
 	w := waiting{}
 	cmd := &cobra.Command{
 		Use:   "promote [CLUSTER] INSTANCE",
-		Short: "Ask for another primary (a switchover)",
-		Long: "Ask for another primary (a switchover): no acknowledged write is lost. Writes stand still for a second or two. " +
-			"In place of a primary that has failed the instance is promoted without waiting for failoverDelay or minTimeBetweenFailovers, if it holds all that the others hold. " +
-			"Without --wait it is only asked for: the operator may refuse it, and then says why in an event. " + namesInstance + " " + namesCluster,
+		Short: "Make another instance the primary (switchover)",
+		Long: "Make another instance the primary (switchover). No acknowledged write is lost; writes pause for a second or two. " +
+			"If the primary has failed, this skips failoverDelay and minTimeBetweenFailovers, provided the instance has every transaction that the others have. " +
+			asynchronous + " " + namesInstance + " " + namesCluster,
 		Example: `  kubectl cnmsql promote demo 2 --wait
   kubectl cnmsql promote demo-2`,
 		SuggestFor:        []string{"switchover", "failover"},
@@ -41,7 +41,7 @@ func promoteCommand(o Options) *cobra.Command {
 				return err
 			}
 			if w.wait {
-				undo := fmt.Sprintf("kubectl cnmsql promote %s %s, while that is the primary", p.cluster.Name, p.before)
+				undo := fmt.Sprintf("kubectl cnmsql promote %s %s (while it is still the primary)", p.cluster.Name, p.before)
 				if err := w.until(cmd.Context(), o.Out, undo, p.look); err != nil {
 					return err
 				}
@@ -50,7 +50,7 @@ func promoteCommand(o Options) *cobra.Command {
 			return nil
 		},
 	}
-	w.flags(cmd, "it is done, and fail if it is refused or ended", 2*time.Minute)
+	w.flags(cmd, "the instance is the primary; fail if the switchover is refused or aborted", 2*time.Minute)
 	return cmd
 }
 
@@ -88,16 +88,16 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 		if err != nil && p.stored(ctx) {
 			return nil
 		}
-		return permitted(err, fmt.Sprintf("write the status of the Cluster %s, which is how a switchover is asked for", c.Name))
+		return permitted(err, fmt.Sprintf("patch the status of the Cluster %s", c.Name))
 	})
 	switch {
 	case err != nil:
 		return false, err
 	case done:
-		p.say("%s is the primary of %s already: nothing to do", p.instance, p.cluster.Name)
+		p.say("%s is already the primary of %s: nothing to do", p.instance, p.cluster.Name)
 		return true, nil
 	}
-	p.say("asked for %s as the primary of %s", p.instance, p.cluster.Name)
+	p.say("switchover of %s to %s requested", p.cluster.Name, p.instance)
 	return false, nil
 }
 
@@ -115,15 +115,15 @@ func unfit(c *api.Cluster, name string) string {
 	case name == st.CurrentPrimary:
 		return "" // whatever is wrong with it, another switchover can be taken back
 	case slices.Contains(st.FencedInstances, name):
-		return fmt.Sprintf("it is fenced; kubectl cnmsql fence off %s %s ends that", c.Name, name)
+		return fmt.Sprintf("it is fenced; unfence it with kubectl cnmsql fence off %s %s", c.Name, name)
 	case slices.Contains(st.DivergedInstances, name):
-		return fmt.Sprintf("it holds transactions that the primary does not; kubectl cnmsql reinit %s %s discards them and makes it anew", c.Name, name)
+		return fmt.Sprintf("it has errant transactions; discard them and re-clone it with kubectl cnmsql reinit %s %s", c.Name, name)
 	case st.Discarding(name) != nil:
-		return "it is being re-initialised: name another, or ask again when that is over"
+		return "it is being re-cloned; choose another instance, or retry when it is ready"
 	case slices.ContainsFunc(st.Provisioning, func(p api.InstanceProvisioning) bool { return p.Instance == name }):
-		return "it does not have its data yet: name another, or ask again when it has"
+		return "it is still being provisioned; choose another instance, or retry when it is ready"
 	case slices.Contains(st.ReplicationBrokenInstances, name):
-		return fmt.Sprintf("its replication is broken; kubectl cnmsql status %s says why", c.Name)
+		return fmt.Sprintf("its replication is broken; see kubectl cnmsql status %s", c.Name)
 	}
 	return ""
 }
@@ -150,7 +150,7 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 	}
 	switch st := &c.Status; {
 	case settled(c, p.instance) && !p.serves(ctx, c):
-		return false, p.instance + " has the role, and is about to accept writes", nil
+		return false, p.instance + " is promoted; waiting for it to accept writes", nil
 	case settled(c, p.instance):
 		return true, fmt.Sprintf("%s is the primary of %s after %.1f s (generation %d)", p.instance, c.Name, p.o.Now().Sub(p.started).Seconds(), st.CurrentPrimaryGeneration), nil
 	case st.TargetPrimary != p.instance:
@@ -160,7 +160,7 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 	case p.o.Now().Sub(p.started) < usualStart:
 		return false, "waiting for the switchover to start", nil
 	default:
-		return false, fmt.Sprintf("the switchover has not started within %s; kubectl cnmsql explain %s shows why", usualStart, c.Name), nil
+		return false, fmt.Sprintf("the switchover has not started within %s; see kubectl cnmsql explain %s", usualStart, c.Name), nil
 	}
 }
 
@@ -185,7 +185,7 @@ func (p *promotion) warn(ctx context.Context) {
 	node := nodes[p.instance]
 	onAnother := func(name string) bool { return nodes[name] != "" && nodes[name] != node }
 	if node != "" && nodes[p.before] == node && slices.ContainsFunc(c.Status.InstanceNames, onAnother) {
-		p.say("%s is on node %s, too: if that is to be maintained, promote an instance on another", p.instance, node)
+		p.say("%s is also on node %s: to maintain that node, promote an instance on another node", p.instance, node)
 	}
 }
 
@@ -209,12 +209,12 @@ func onWhomWritesDepend(c *api.Cluster, primary string) string {
 	if !c.SemiSyncEnabled() || len(can)+len(cannot) == 0 || len(can) > needed {
 		return ""
 	}
-	text := fmt.Sprintf("writes wait while %s is down: nobody else can acknowledge them", strings.Join(can, " or "))
+	text := fmt.Sprintf("commits will block if %s goes down: no other replica can acknowledge them", strings.Join(can, " or "))
 	if len(can) < needed {
-		text = fmt.Sprintf("writes wait already: each needs %s, and %d can be had", api.Acknowledgements(needed), len(can))
+		text = fmt.Sprintf("commits are blocked: each needs %s, with %d available", api.Acknowledgements(needed), len(can))
 	}
 	if len(cannot) > 0 {
-		text += fmt.Sprintf("; kubectl cnmsql status %s says what is wrong with %s", c.Name, strings.Join(cannot, ", "))
+		text += fmt.Sprintf("; check %s with kubectl cnmsql status %s", strings.Join(cannot, ", "), c.Name)
 	}
 	return text
 }

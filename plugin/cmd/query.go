@@ -21,7 +21,7 @@ import (
 )
 
 // needsExec ends the help of the verbs that read the store.
-const needsExec = "The store is read from an instance's Pod, which needs kubectl in the PATH and the right to create pods/exec."
+const needsExec = "Reading the store requires kubectl in the PATH and permission to create pods/exec."
 
 // withStore connects and reads a Cluster that has a backup store.
 func withStore(ctx context.Context, o Options, name string) (client.WithWatch, *api.Cluster, error) {
@@ -58,7 +58,7 @@ func queryStore(cmd *cobra.Command, o Options, c client.Client, cluster *api.Clu
 	case err != nil:
 		return a, fmt.Errorf("reading the store from %s: %w", instance, err)
 	case unreadable != nil, (q.Catalog == nil) != (a.Catalog == nil), (q.Plan == nil) != (a.Plan == nil), (q.Find == nil) != (a.Find == nil):
-		return a, fmt.Errorf("%s gave no valid answer; use the plugin of the operator's version", instance)
+		return a, fmt.Errorf("%s returned an invalid response; use the plugin version that matches the operator", instance)
 	}
 	return a, nil
 }

@@ -16,7 +16,7 @@ import (
 // reason is why a switchover was not carried out.
 func (p *promotion) reason(ctx context.Context, c *api.Cluster) string {
 	return cmp.Or(p.told(ctx, c, api.EventSwitchoverRefused, api.EventSwitchoverAborted),
-		fmt.Sprintf("status.targetPrimary is %s now, and no event with the reason could be read; see kubectl describe mysql %s", c.Status.TargetPrimary, c.Name))
+		fmt.Sprintf("status.targetPrimary changed to %s, and no event gives the reason; see kubectl describe mysql %s", c.Status.TargetPrimary, c.Name))
 }
 
 // told looks for the last of these events since it was asked; empty when there is none. Events come a moment after

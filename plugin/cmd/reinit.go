@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
@@ -18,10 +19,10 @@ func reinitCommand(o Options) *cobra.Command {
 	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "reinit [CLUSTER] INSTANCE [INSTANCE...]",
-		Short: "Discard an instance's data and make it anew from the primary",
-		Long: "Discard an instance's data and make it anew: its Pod and its volume claims are deleted, with all that is in them, and it is cloned from the primary. " +
-			"It keeps its name, its number and its server_id. Several go one after the other. For a replica that has diverged, is broken, or is too far behind. " +
-			"The primary is refused: promote another first. Without --wait it is only asked for: the operator may refuse it, and then says why in an event. " +
+		Short: "Discard a replica's data and re-clone it from the primary",
+		Long: "Delete a replica's Pod and PVCs, then clone it from the primary. Use it for a replica that has diverged, is broken or is too far behind. " +
+			"The replica keeps its name and server_id. Several replicas are re-cloned one at a time. To re-clone the primary, promote another instance first. " +
+			asynchronous + " " +
 			namesInstance + " " + namesCluster,
 		Example:           "  kubectl cnmsql reinit demo 3 --wait",
 		Args:              arguments(1, -1),
@@ -34,11 +35,11 @@ func reinitCommand(o Options) *cobra.Command {
 			if err := r.ask(cmd.Context(), yes); err != nil || !w.wait {
 				return err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s-, for those whose data have not been discarded yet", r.cluster.Name, api.AnnotationReinit)
+			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (for instances whose data is not yet deleted)", r.cluster.Name, api.AnnotationReinit)
 			return w.until(cmd.Context(), o.Out, undo, r.look)
 		},
 	}
-	w.flags(cmd, "it is ready again, and fail if it is refused", 15*time.Minute)
+	w.flags(cmd, "the instances are ready; fail if the request is refused", 15*time.Minute)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
@@ -48,8 +49,9 @@ type reinit struct {
 	request
 	// asked are the instances as given or named, instances their full names.
 	asked, instances []string
-	// pods are those that the instances had before; an instance without one has none here.
-	pods map[string]types.UID
+	// before identifies what each instance had before the request, and earlier is the answer to an earlier request.
+	before  map[string]incarnation
+	earlier *metav1.Condition
 }
 
 // means finds out which instances of which Cluster are named.
@@ -80,19 +82,15 @@ func (r *reinit) ask(ctx context.Context, yes bool) error {
 	if err := r.choose(c); err != nil {
 		return err
 	}
-	r.pods = map[string]types.UID{}
+	r.before, r.earlier = map[string]incarnation{}, meta.FindStatusCondition(c.Status.Conditions, api.ConditionReinitFollowed)
 	for _, name := range r.instances {
-		pod, err := r.pod(ctx, name)
-		if err != nil {
+		if r.before[name], err = r.incarnation(ctx, c, name); err != nil {
 			return err
-		}
-		if pod != nil {
-			r.pods[name] = pod.UID
 		}
 		r.say("%s", loss(c, name))
 	}
 	r.warnOfBlockedCommits(c, r.instances)
-	if err := confirm(r.o, yes, "Discard "+strings.Join(r.instances, ", ")+"?"); err != nil {
+	if err := confirm(r.o, yes, "Discard the data of "+strings.Join(r.instances, ", ")+"?"); err != nil {
 		return err
 	}
 	err = r.annotate(ctx, api.AnnotationReinit, func(c *api.Cluster, before string) (string, error) {
@@ -105,7 +103,7 @@ func (r *reinit) ask(ctx context.Context, yes bool) error {
 	if err != nil {
 		return err
 	}
-	r.say("asked to re-initialise %s", strings.Join(r.instances, ", "))
+	r.say("re-clone requested for %s", strings.Join(r.instances, ", "))
 	return nil
 }
 
@@ -130,46 +128,47 @@ func refuse(c *api.Cluster, name string) error {
 	t := st.PendingTransition()
 	switch {
 	case st.CurrentPrimary == "":
-		return fmt.Errorf("the Cluster %s has no primary to clone %s from: kubectl cnmsql status %s says what that waits for", c.Name, name, c.Name)
+		return fmt.Errorf("the Cluster %s has no primary to clone %s from: see kubectl cnmsql status %s", c.Name, name, c.Name)
 	case st.CurrentPrimary == name:
-		return fmt.Errorf("%s is the primary of %s, which the others are cloned from: promote another first (kubectl cnmsql promote %s INSTANCE)", name, c.Name, c.Name)
+		return fmt.Errorf("%s is the primary of %s and cannot be re-cloned: promote another instance first (kubectl cnmsql promote %s INSTANCE)", name, c.Name, c.Name)
 	case t != nil && t.To == name || st.TargetPrimary == name:
-		return fmt.Errorf("%s is about to become the primary of %s: ask again when that is over", name, c.Name)
+		return fmt.Errorf("%s is about to become the primary of %s: retry when the promotion has finished", name, c.Name)
 	case slices.Contains(st.FencedInstances, name):
-		return fmt.Errorf("%s is fenced, which keeps its data for somebody: end that first (kubectl cnmsql fence off %s %s)", name, c.Name, name)
+		return fmt.Errorf("%s is fenced, which protects its data: unfence it first (kubectl cnmsql fence off %s %s)", name, c.Name, name)
 	}
 	return nil
 }
 
 // loss is what is discarded with an instance.
 func loss(c *api.Cluster, name string) string {
-	text := fmt.Sprintf("%s: its Pod and its volume claims are deleted, with all that is in them; then it is cloned anew from %s.\n", name, c.Status.CurrentPrimary)
+	text := fmt.Sprintf("%s: its Pod, PVCs and all their data will be deleted, then it will be cloned from %s.\n", name, c.Status.CurrentPrimary)
 	for _, d := range c.Status.Divergence {
 		if d.Instance == name {
-			return text + fmt.Sprintf("  It holds %d transactions that the primary does not. They are lost by this: %s", d.Count, d.GTIDSet)
+			return text + fmt.Sprintf("  It has %d errant transactions, which will be lost: %s", d.Count, d.GTIDSet)
 		}
 	}
 	if slices.Contains(c.Status.FailedInstances, name) {
 		return text + "  " + lastKnown(c, name)
 	}
-	text += "  No transaction is known that it holds and the primary does not."
+	text += "  It has no known errant transactions."
 	if slices.Contains(c.Status.ReplicationBrokenInstances, name) {
-		text += "\n  If its replication stopped because rows differ (errors 1032, 1062), it may hold changes that were never logged: compare the table\n" +
-			"  that the error names on both servers before you discard it."
+		text += "\n  If its replication stopped because rows differ (errors 1032, 1062), it may have changes that were never logged.\n" +
+			"  Compare the table named in the error on both servers before you continue."
 	}
 	return text
 }
 
 // lastKnown is what is known of an instance that cannot be compared with the primary.
 func lastKnown(c *api.Cluster, name string) string {
-	const since = "Its server does not run, and what it has committed since it was last seen is not known."
-	held, err := gtid.Parse(c.Status.GTIDExecutedByInstance[name])
-	primary, primaryErr := gtid.Parse(c.Status.GTIDExecutedByInstance[c.Status.CurrentPrimary])
+	const since = "Its mysqld is not running, so any later commits are unknown."
+	var timeline gtid.Timeline
+	held, err := timeline.Parse(c.Status.GTIDExecutedByInstance[name])
+	primary, primaryErr := timeline.Parse(c.Status.GTIDExecutedByInstance[c.Status.CurrentPrimary])
 	if err != nil || primaryErr != nil || held.IsEmpty() {
-		return "Its server does not run: whether it holds transactions that the primary does not is not known."
+		return "Its mysqld is not running, so it is unknown whether it has errant transactions."
 	}
 	if more := held.Minus(primary); !more.IsEmpty() {
-		return fmt.Sprintf("It was last seen with %d transactions that the primary does not hold. They are lost by this: %s\n  %s", more.Count(), more, since)
+		return fmt.Sprintf("When last seen it had %d errant transactions, which will be lost: %s\n  %s", more.Count(), more, since)
 	}
-	return "It was last seen with nothing that the primary does not hold. " + since
+	return "When last seen it had no errant transactions. " + since
 }

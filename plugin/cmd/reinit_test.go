@@ -50,7 +50,7 @@ func TestReinitNamesTheInstancesInTheAnnotation(t *testing.T) {
 	} {
 		w := newWorld(t, cluster("a", "c1"))
 		out, err := w.call(append([]string{"reinit", "--yes"}, tc.args...)...)
-		if err != nil || w.ordered("c1") != tc.want || !strings.Contains(out, "asked to re-initialise "+strings.ReplaceAll(tc.want, ",", ", ")) {
+		if err != nil || w.ordered("c1") != tc.want || !strings.Contains(out, "re-clone requested for "+strings.ReplaceAll(tc.want, ",", ", ")) {
 			t.Errorf("%v: %q, %v; annotation %q", tc.args, out, err, w.ordered("c1"))
 		}
 	}
@@ -63,14 +63,14 @@ func TestReinitNamesTheInstancesInTheAnnotation(t *testing.T) {
 }
 
 func TestReinitShowsWhatIsLostAndAsks(t *testing.T) {
-	const lost = "It holds 3 transactions that the primary does not. They are lost by this: 4d22aa10-0000-11ee-be56-0242ac120002:1-3"
+	const lost = "It has 3 errant transactions, which will be lost: 4d22aa10-0000-11ee-be56-0242ac120002:1-3"
 	for _, tc := range []struct {
 		typed string
 		asked string
 	}{{"y\n", "c1-3"}, {"YES\n", "c1-3"}, {"\n", ""}, {"n\n", ""}, {"", ""}, {"c1-3\n", ""}} {
 		w := newWorld(t, diverged())
 		out, err := w.answer(tc.typed, "reinit", "c1", "3")
-		if (err == nil) != (tc.asked != "") || w.ordered("c1") != tc.asked || !strings.Contains(out, lost) || !strings.Contains(out, "Discard c1-3? [y/N] ") {
+		if (err == nil) != (tc.asked != "") || w.ordered("c1") != tc.asked || !strings.Contains(out, lost) || !strings.Contains(out, "Discard the data of c1-3? [y/N] ") {
 			t.Errorf("%q: %q, %v; annotation %q", tc.typed, out, err, w.ordered("c1"))
 		}
 	}
@@ -78,7 +78,7 @@ func TestReinitShowsWhatIsLostAndAsks(t *testing.T) {
 	if out, err := w.call("reinit", "c1", "3", "--yes"); err != nil || !strings.Contains(out, lost) {
 		t.Errorf("with --yes it is shown, too: %q, %v", out, err)
 	}
-	if out, err := w.answer("y\n", "reinit", "c1", "2"); err != nil || !strings.Contains(out, "No transaction is known that it holds and the primary does not") {
+	if out, err := w.answer("y\n", "reinit", "c1", "2"); err != nil || !strings.Contains(out, "It has no known errant transactions") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -87,9 +87,9 @@ func TestReinitShowsWhatIsLostAndAsks(t *testing.T) {
 func TestReinitSaysWhatIsNotKnownOfAServerThatDoesNotRun(t *testing.T) {
 	const uuid = "3e11fa47-71ca-11e1-9e33-c80aa9429562"
 	for held, says := range map[string]string{
-		uuid + ":1-100": "It was last seen with 5 transactions that the primary does not hold. They are lost by this: " + uuid + ":96-100",
-		uuid + ":1-95":  "It was last seen with nothing that the primary does not hold. Its server does not run",
-		"":              "whether it holds transactions that the primary does not is not known",
+		uuid + ":1-100": "When last seen it had 5 errant transactions, which will be lost: " + uuid + ":96-100",
+		uuid + ":1-95":  "When last seen it had no errant transactions. Its mysqld is not running",
+		"":              "it is unknown whether it has errant transactions",
 	} {
 		c := cluster("a", "c1")
 		c.Status.FailedInstances = []string{"c1-3"}
@@ -102,7 +102,7 @@ func TestReinitSaysWhatIsNotKnownOfAServerThatDoesNotRun(t *testing.T) {
 
 func TestReinitWithoutATerminalNeedsYes(t *testing.T) {
 	w := newWorld(t, diverged())
-	if _, err := w.call("reinit", "c1", "3"); err == nil || !strings.Contains(err.Error(), "--yes confirms it") || w.ordered("c1") != "" {
+	if _, err := w.call("reinit", "c1", "3"); err == nil || !strings.Contains(err.Error(), "add --yes to confirm") || w.ordered("c1") != "" {
 		t.Errorf("%v; annotation %q", err, w.ordered("c1"))
 	}
 }
@@ -117,9 +117,9 @@ func TestReinitRefusesAtOnceWhatTheOperatorWouldRefuse(t *testing.T) {
 		args    []string
 		says    string
 	}{
-		{cluster("a", "c1"), []string{"c1", "c1-1"}, "c1-1 is the primary of c1, which the others are cloned from: promote another first (kubectl cnmsql promote c1 INSTANCE)"},
+		{cluster("a", "c1"), []string{"c1", "c1-1"}, "c1-1 is the primary of c1 and cannot be re-cloned: promote another instance first (kubectl cnmsql promote c1 INSTANCE)"},
 		{cluster("a", "c1"), []string{"c1", "2", "1"}, "c1-1 is the primary of c1"},
-		{cluster("a", "c1"), []string{"c1", "c1-9"}, "the Cluster c1 has: c1-1 (the primary), c1-2, c1-3"},
+		{cluster("a", "c1"), []string{"c1", "c1-9"}, "the Cluster c1 has: c1-1 (primary), c1-2, c1-3"},
 		{cluster("a", "c1"), []string{"nope", "c1-2"}, `there is no Cluster "nope"`},
 		{moving, []string{"c1", "c1-2"}, "about to become the primary"},
 		{fenced, []string{"c1", "c1-3"}, "kubectl cnmsql fence off c1 c1-3"},
@@ -156,7 +156,7 @@ func TestReinitWithoutTheRightSaysWhichOneIsMissing(t *testing.T) {
 	w.funcs.Patch = func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)
 	}
-	if _, err := w.call("reinit", "c1", "2", "--yes"); err == nil || !strings.Contains(err.Error(), "you may not change the Cluster c1") {
+	if _, err := w.call("reinit", "c1", "2", "--yes"); err == nil || !strings.Contains(err.Error(), "you are not allowed to patch the Cluster c1") {
 		t.Error(err)
 	}
 }
@@ -179,20 +179,20 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 	}{
 		{"nothing has happened", func(*api.Cluster) {}, newPod("old", ready), "waiting for the operator to start re-cloning c1-2", true},
 		{"it waits", func(c *api.Cluster) {
-			condition(api.ReasonReinitWaits, "c1-2 waits to be re-initialised: the primary is being changed")(c)
+			condition(api.ReasonReinitWaits, "c1-2 waits to be re-cloned: the primary is being changed")(c)
 			c.Annotations = map[string]string{api.AnnotationReinit: "c1-2"}
-		}, newPod("old", ready), "waits to be re-initialised: the primary is being changed", true},
-		{"it is refused", condition(api.ReasonReinitRefused, "c1-2 is not re-initialised: it is fenced"), newPod("old", ready), "the operator refused it: c1-2 is not re-initialised: it is fenced", true},
-		{"another was refused", condition(api.ReasonReinitRefused, "c1-9 is not re-initialised: there is no such instance"), newPod("new", ready), "c1-2 is ready again", false},
-		{"somebody took it back", done, newPod("old", ready), "c1-2 was not re-initialised", true},
-		{"its data go", func(c *api.Cluster) { c.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, newPod("old"), "the Pod and the volume claims of c1-2 are being deleted", true},
-		{"it has no Pod yet", done, nil, "c1-2 is being made anew", true},
+		}, newPod("old", ready), "waits to be re-cloned: the primary is being changed", true},
+		{"it is refused", condition(api.ReasonReinitRefused, "any wording"), newPod("old", ready), "the operator refused the request: any wording", true},
+		{"another was refused", condition(api.ReasonReinitRefused, "c1-9 is not re-cloned: there is no such instance"), newPod("new", ready), "c1-2 is ready again", false},
+		{"somebody took it back", done, newPod("old", ready), "c1-2 was not re-cloned", true},
+		{"its data go", func(c *api.Cluster) { c.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, newPod("old"), "deleting the Pod and PVCs of c1-2", true},
+		{"it has no Pod yet", done, nil, "c1-2 is being re-cloned", true},
 		{"it is cloned", func(c *api.Cluster) {
 			done(c)
 			c.Status.Provisioning = []api.InstanceProvisioning{{Instance: "c1-2", Step: "cloning", Percent: 40}}
-		}, newPod("new"), "c1-2 is being made anew: cloning (40 %)", true},
-		{"it is removed", func(c *api.Cluster) { done(c); c.Status.InstanceNames = []string{"c1-1"} }, nil, "c1-2 is no instance of c1 any more", true},
-		{"it is ready", done, newPod("new", ready), "c1-2 is ready again, with a copy of the data of c1-1", false},
+		}, newPod("new"), "c1-2 is being re-cloned: cloning (40%)", true},
+		{"it is removed", func(c *api.Cluster) { done(c); c.Status.InstanceNames = []string{"c1-1"} }, nil, "c1-2 is no longer an instance of c1", true},
+		{"it is ready", done, newPod("new", ready), "c1-2 is ready again, cloned from c1-1", false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := newWorld(t, cluster("a", "c1"), newPod("old", ready))
@@ -235,4 +235,26 @@ func (w *world) answered(change func(*api.Cluster), pod *corev1.Pod) error {
 		return err
 	}
 	return w.client.Create(ctx, pod.DeepCopy())
+}
+
+func TestReinitRecognizesARefusalWithoutReadingItsMessage(t *testing.T) {
+	refusal := metav1.Condition{Type: api.ConditionReinitFollowed, Reason: api.ReasonReinitRefused, Message: "any wording"}
+	for name, tc := range map[string]struct {
+		before, now incarnation
+		earlier     *metav1.Condition
+		refused     bool
+	}{
+		"only the Pod was recreated":  {before: incarnation{pvc: "a", pod: "a"}, now: incarnation{pvc: "a", pod: "b", ready: true}, refused: true},
+		"it had a PVC and no Pod":     {before: incarnation{pvc: "a"}, now: incarnation{pvc: "a"}, refused: true},
+		"it had neither":              {refused: true},
+		"the PVC was replaced":        {before: incarnation{pvc: "a", pod: "a"}, now: incarnation{pvc: "b", pod: "b", ready: true}},
+		"the refusal is an older one": {now: incarnation{pvc: "b", pod: "b"}, earlier: &refusal},
+	} {
+		c := cluster("a", "c1")
+		c.Status.Conditions = []metav1.Condition{refusal}
+		r := reinit{before: map[string]incarnation{"c1-2": tc.before}, earlier: tc.earlier}
+		if _, _, err := r.progress(c, "c1-2", tc.now); (err != nil) != tc.refused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

@@ -59,7 +59,7 @@ func (r *request) annotate(ctx context.Context, annotation string, next func(c *
 			delete(now.Annotations, annotation)
 		}
 		err = r.c.Patch(ctx, now, client.MergeFromWithOptions(c, client.MergeFromWithOptimisticLock{}), fieldOwner)
-		return permitted(err, fmt.Sprintf("change the Cluster %s, which is how this is asked for", c.Name))
+		return permitted(err, fmt.Sprintf("patch the Cluster %s", c.Name))
 	})
 }
 

@@ -19,11 +19,10 @@ func restartCommand(o Options) *cobra.Command {
 	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "restart [CLUSTER [INSTANCE...]]",
-		Short: "Restart instances, one after the other, the primary last",
-		Long: "Restart the instances that are named, or all of them: each Pod is deleted and made again from the present specification, " +
-			"one after the other, the next one when the last is ready again. The primary comes last, and gives its role to a replica " +
-			"before: writes stand still for as long as a promotion takes. A Cluster of one instance is away until its server is back. " +
-			"Use it to apply a specification that is only in effect after a restart (condition UpToDate, reason PodsOutdated). " +
+		Short: "Restart instances one at a time, the primary last",
+		Long: "Recreate the Pods of the named instances, or of all, one at a time from the current spec. Use it to apply changes that need a restart " +
+			"(condition UpToDate, reason PodsOutdated). The primary restarts last, after a switchover that briefly pauses writes. " +
+			"A single-instance Cluster is down until its mysqld is back. " +
 			namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql restart demo --wait\n" +
 			"  kubectl cnmsql restart demo 2 3",
@@ -38,11 +37,11 @@ func restartCommand(o Options) *cobra.Command {
 			if err := r.ask(cmd.Context(), yes); err != nil || !w.wait {
 				return err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s-, for those that have not been restarted yet", r.cluster.Name, api.AnnotationRestart)
+			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (for instances that have not restarted yet)", r.cluster.Name, api.AnnotationRestart)
 			return w.until(cmd.Context(), o.Out, undo, r.look)
 		},
 	}
-	w.flags(cmd, "all of them are ready again", 15*time.Minute)
+	w.flags(cmd, "all restarted instances are ready", 15*time.Minute)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
@@ -69,7 +68,7 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 			return err
 		}
 		if left = slices.DeleteFunc(left, func(name string) bool { return slices.Contains(names, name) }); len(left) > 0 {
-			r.say("An earlier restart is under way, and goes on: %s.", strings.Join(left, ", "))
+			r.say("An earlier restart is in progress and continues for: %s.", strings.Join(left, ", "))
 		}
 		names = api.JoinFencing(names, left)
 	}
@@ -79,12 +78,12 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 		which = strings.Join(names, ", ")
 	}
 	if r.order.Means(c.Status.CurrentPrimary) {
-		how := "its role moves to a replica first, and writes stand still meanwhile"
+		how := "a switchover comes first, which briefly pauses writes"
 		switch moves := c.Spec.EnableSwitchoverOnDrain; {
 		case len(c.Status.InstanceNames) == 1:
-			how = "it is the only instance: nothing can be read or written until it is back"
+			how = "it is the only instance, so reads and writes stop until it is back"
 		case moves != nil && !*moves:
-			how = "its role does not move first (enableSwitchoverOnDrain is false): nothing can be written until a replica has taken over, or it is back"
+			how = "no switchover comes first (enableSwitchoverOnDrain is false), so writes stop until a replica is promoted or it is back"
 		}
 		r.say("%s is the primary: %s.", c.Status.CurrentPrimary, how)
 	}
@@ -95,14 +94,14 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 	err = r.annotate(ctx, api.AnnotationRestart, func(_ *api.Cluster, before string) (string, error) {
 		// An order for some instances takes in what was left of the one that it replaces, so it has to be that one still.
 		if len(names) > 0 && before != c.Annotations[api.AnnotationRestart] {
-			return "", fmt.Errorf("another restart of %s was asked for meanwhile, and this one would replace it: ask again", c.Name)
+			return "", fmt.Errorf("another restart of %s was requested meanwhile, and this one would replace it: retry", c.Name)
 		}
 		return r.order.Value, nil
 	})
 	if err != nil {
 		return err
 	}
-	r.say("asked to restart %s", which)
+	r.say("restart requested for %s", which)
 	return nil
 }
 
@@ -113,7 +112,7 @@ func (r *restart) look(ctx context.Context) (done bool, how string, err error) {
 		return false, "", err
 	}
 	if now := c.Annotations[api.AnnotationRestart]; now != r.order.Value {
-		return false, "", fmt.Errorf("the order was replaced by somebody (annotation %s is now %q): what was not restarted yet may not be", api.AnnotationRestart, now)
+		return false, "", fmt.Errorf("the request was replaced (annotation %s is now %q): the remaining instances may not be restarted", api.AnnotationRestart, now)
 	}
 	left, err := r.left(ctx, c, r.order, func(pod *corev1.Pod) bool { return pod.DeletionTimestamp == nil && objects.PodReady(pod) })
 	if err != nil {
@@ -128,11 +127,9 @@ func (r *restart) look(ctx context.Context) (done bool, how string, err error) {
 	if len(left) == 0 {
 		return true, fmt.Sprintf("%d of %d restarted and ready; the primary is %s", all, all, c.Status.CurrentPrimary), nil
 	}
-	how = fmt.Sprintf("%d of %d restarted and ready; left: %s", all-len(left), all, strings.Join(left, ", "))
+	how = fmt.Sprintf("%d of %d restarted and ready; remaining: %s", all-len(left), all, strings.Join(left, ", "))
 	if told := meta.FindStatusCondition(c.Status.Conditions, api.ConditionRestartFollowed); told != nil && told.Reason == api.ReasonRestartWaits {
-		if _, why, found := strings.Cut(told.Message, "waiting: "); found {
-			how += " (" + why + ")"
-		}
+		how = fmt.Sprintf("%d of %d restarted and ready; %s", all-len(left), all, told.Message)
 	}
 	return false, how, nil
 }

@@ -35,7 +35,7 @@ func TestRestartIsAskedForByAnAnnotation(t *testing.T) {
 				t.Errorf("%v: %+v means %s: %t", tc.args, o, name, o.Means(name))
 			}
 		}
-		if told := strings.Contains(out, "c1-1 is the primary: its role moves to a replica first"); told != o.Means("c1-1") {
+		if told := strings.Contains(out, "c1-1 is the primary: a switchover comes first"); told != o.Means("c1-1") {
 			t.Errorf("%v: %s", tc.args, out)
 		}
 		if _, err := w.call(append([]string{"restart", "--yes"}, tc.args...)...); err != nil || w.restartOrder("c1").Value == o.Value {
@@ -58,7 +58,7 @@ func TestRestartAsksAndRefuses(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status.InstanceNames = c.Status.InstanceNames[:1]
 	w = newWorld(t, c)
-	if out, err := w.answer("y\n", "restart", "c1"); err != nil || !strings.Contains(out, "it is the only instance: nothing can be read or written") {
+	if out, err := w.answer("y\n", "restart", "c1"); err != nil || !strings.Contains(out, "it is the only instance, so reads and writes stop") {
 		t.Errorf("%s, %v", out, err)
 	}
 }
@@ -74,7 +74,7 @@ func TestRestartWaitsForEveryPodThatIsMeant(t *testing.T) {
 	}
 	w := newWorld(t, objects...)
 	out, err := w.call("restart", "c1", "2", "3", "--yes", "--wait", "--timeout", "1ms")
-	if err == nil || !strings.Contains(err.Error(), "time is up after 1ms, and it goes on: 0 of 2 restarted and ready; left: c1-2, c1-3") {
+	if err == nil || !strings.Contains(err.Error(), "timed out after 1ms, but the operation continues: 0 of 2 restarted and ready; remaining: c1-2, c1-3") {
 		t.Errorf("%s, %v", out, err)
 	}
 	r := restart{request: request{c: w.client, cluster: client.ObjectKey{Namespace: "a", Name: "c1"}}, order: w.restartOrder("c1")}
@@ -87,11 +87,11 @@ func TestRestartWaitsForEveryPodThatIsMeant(t *testing.T) {
 	made("c1-3")
 	now := w.get("c1")
 	now.Status.Conditions = []metav1.Condition{{Type: api.ConditionRestartFollowed, Status: metav1.ConditionFalse, Reason: api.ReasonRestartWaits,
-		Message: "to be restarted, one after the other: c1-2; waiting: c1-3 is not back yet", LastTransitionTime: metav1.Now()}}
+		Message: "c1-2 waits for c1-3", LastTransitionTime: metav1.Now()}}
 	if err := w.client.Status().Update(t.Context(), now); err != nil {
 		t.Fatal(err)
 	}
-	if done, how, err := r.look(t.Context()); done || err != nil || how != "1 of 2 restarted and ready; left: c1-2 (c1-3 is not back yet)" {
+	if done, how, err := r.look(t.Context()); done || err != nil || how != "1 of 2 restarted and ready; "+now.Status.Conditions[0].Message {
 		t.Errorf("%t, %q, %v", done, how, err)
 	}
 	made("c1-2")
@@ -101,7 +101,7 @@ func TestRestartWaitsForEveryPodThatIsMeant(t *testing.T) {
 	if _, err := w.call("restart", "c1", "--yes"); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := r.look(t.Context()); err == nil || !strings.Contains(err.Error(), "the order was replaced by somebody") {
+	if _, _, err := r.look(t.Context()); err == nil || !strings.Contains(err.Error(), "the request was replaced") {
 		t.Errorf("%v", err)
 	}
 }
@@ -114,7 +114,7 @@ func TestASecondRestartIncludesWhatIsLeftOfTheFirst(t *testing.T) {
 	done.Annotations = map[string]string{api.AnnotationRestart: "c1-2,c1-3@before"}
 	w := newWorld(t, c, aPod("c1-1", "x"), aPod("c1-2", "x"), done)
 	out, err := w.call("restart", "c1", "1", "--yes")
-	if o := w.restartOrder("c1"); err != nil || !o.Means("c1-1") || !o.Means("c1-2") || o.Means("c1-3") || !strings.Contains(out, "An earlier restart is under way, and goes on: c1-2.") {
+	if o := w.restartOrder("c1"); err != nil || !o.Means("c1-1") || !o.Means("c1-2") || o.Means("c1-3") || !strings.Contains(out, "An earlier restart is in progress and continues for: c1-2.") {
 		t.Errorf("%+v, %q, %v", o, out, err)
 	}
 }
@@ -136,7 +136,7 @@ func TestARestartDoesNotReplaceOneThatItDidNotSee(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if _, err := w.call("restart", "c1", "3"); err == nil || !strings.Contains(err.Error(), "ask again") || w.restartOrder("c1").Means("c1-3") {
+	if _, err := w.call("restart", "c1", "3"); err == nil || !strings.Contains(err.Error(), "retry") || w.restartOrder("c1").Means("c1-3") {
 		t.Errorf("%v, %+v", err, w.restartOrder("c1"))
 	}
 }

@@ -77,10 +77,10 @@ func New(o Options) *cobra.Command {
 	}
 	root := &cobra.Command{
 		Use:   "kubectl-cnmsql",
-		Short: "Look after MySQL clusters",
-		Long:  "Look after MySQL clusters. It takes kubectl's flags for which Kubernetes cluster and as whom, also those that are not listed here.",
-		Example: "  kubectl cnmsql status               # how is it, and what is wrong?\n" +
-			"  kubectl cnmsql explain failover     # who would take over now?",
+		Short: "Manage MySQL clusters",
+		Long:  "Manage MySQL clusters. All of kubectl's connection and authentication flags work, including those not listed here.",
+		Example: "  kubectl cnmsql status               # health, problems and remedies\n" +
+			"  kubectl cnmsql explain failover     # which replica would be promoted now",
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl cnmsql"},
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -93,11 +93,11 @@ func New(o Options) *cobra.Command {
 	})
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpFunc(o.help(root.HelpFunc()))
-	addGroup(root, "To look, which changes nothing:",
+	addGroup(root, "Read-only commands:",
 		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), debugCommand(o), clusterCommand(o), versionCommand(o))
-	addGroup(root, "To change something:",
+	addGroup(root, "Commands that change a Cluster:",
 		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o))
-	addGroup(root, "To back up and recover:", backupCommand(o), recoverCommand(o))
+	addGroup(root, "Backup and recovery commands:", backupCommand(o), recoverCommand(o))
 	return root
 }
 

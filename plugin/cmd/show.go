@@ -16,9 +16,9 @@ type format string
 
 // flag adds --output; what the format is by then is the default.
 func (f *format) flag(cmd *cobra.Command) {
-	usage := "for programs"
+	usage := "output format"
 	if *f == "" {
-		usage += ", instead of text for people"
+		usage += " (default: text)"
 	}
 	cmd.Flags().VarP(f, "output", "o", usage)
 }
@@ -31,7 +31,7 @@ func (f *format) Type() string { return "json|yaml" }
 // Set takes what somebody typed.
 func (f *format) Set(text string) error {
 	if text != "json" && text != "yaml" {
-		return errors.New("no such format")
+		return errors.New("unknown format")
 	}
 	*f = format(text)
 	return nil
@@ -53,7 +53,7 @@ func show(o Options, a answer, as format) error {
 		raw = []byte(a.Text(o.screen()))
 	}
 	if err != nil {
-		return fmt.Errorf("encoding it: %w", err)
+		return fmt.Errorf("encoding the output: %w", err)
 	}
 	_, err = o.Out.Write(raw)
 	return err

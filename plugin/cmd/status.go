@@ -14,8 +14,8 @@ func statusCommand(o Options) *cobra.Command {
 	output, follow := format(""), false
 	cmd := &cobra.Command{
 		Use:   "status [CLUSTER]",
-		Short: "Show a Cluster: who is the primary and why, the instances, what is wrong",
-		Long:  "Show a Cluster: who is the primary and why, the instances, what is wrong and what to do about it. " + namesCluster,
+		Short: "Show a Cluster's primary, instances and problems",
+		Long:  "Show a Cluster's state, primary and instances, and any problems with their remedies. " + namesCluster,
 		Example: "  kubectl cnmsql status\n" +
 			"  kubectl cnmsql status demo --watch",
 		Args:              arguments(0, 1),
@@ -27,7 +27,7 @@ func statusCommand(o Options) *cobra.Command {
 			}
 			if follow {
 				if output != "" {
-					return errors.New("--watch draws for people: leave --output out, or watch the Cluster with kubectl get mysql -w -o json")
+					return errors.New("--watch prints text only: omit --output, or use kubectl get mysql -w -o json")
 				}
 				w := watching{o: o, c: c, namespace: namespace, name: first(args)}
 				return w.run(cmd.Context())
@@ -40,7 +40,7 @@ func statusCommand(o Options) *cobra.Command {
 		},
 	}
 	output.flag(cmd)
-	cmd.Flags().BoolVarP(&follow, "watch", "w", false, "draw it anew with every change, until interrupted")
+	cmd.Flags().BoolVarP(&follow, "watch", "w", false, "refresh on every change, until interrupted")
 	return cmd
 }
 

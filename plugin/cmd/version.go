@@ -11,7 +11,8 @@ import (
 func versionCommand(o Options) *cobra.Command {
 	return &cobra.Command{
 		Use:               "version",
-		Short:             "Show the version of this program and of the API it speaks",
+		Short:             "Show the plugin version and its API version",
+		Example:           "  kubectl cnmsql version",
 		Args:              arguments(0, 0),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(*cobra.Command, []string) error {

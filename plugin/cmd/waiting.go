@@ -30,14 +30,14 @@ type waiting struct {
 // flags adds --wait and --timeout. until is what is waited for.
 func (w *waiting) flags(cmd *cobra.Command, until string, timeout time.Duration) {
 	cmd.Flags().BoolVar(&w.wait, "wait", false, "wait until "+until)
-	cmd.Flags().DurationVar(&w.timeout, "timeout", timeout, "how long to wait; what was asked for goes on afterwards")
+	cmd.Flags().DurationVar(&w.timeout, "timeout", timeout, "how long to wait; the operation continues after a timeout")
 	inner := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case w.timeout <= 0:
-			return fmt.Errorf("--timeout %s: say how long to wait, like 90s or 5m", w.timeout)
+			return fmt.Errorf("--timeout %s: must be positive, such as 90s or 5m", w.timeout)
 		case !w.wait && cmd.Flags().Changed("timeout"):
-			return errors.New("--timeout is how long --wait waits: add --wait, or leave it out; nothing was done")
+			return errors.New("--timeout requires --wait; nothing was changed")
 		}
 		return inner(cmd, args)
 	}
@@ -61,7 +61,7 @@ func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see loo
 		case err != nil && reading.Err() == nil && !passes(err):
 			return err
 		case err != nil:
-			how = fmt.Sprintf("how it stands cannot be read at present (%s)", err)
+			how = fmt.Sprintf("cannot read the progress, retrying (%s)", err)
 		}
 		if how != printed {
 			_, _ = fmt.Fprintln(out, how)
@@ -71,7 +71,7 @@ func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see loo
 		case done:
 			return nil
 		case waited >= w.timeout || reading.Err() != nil:
-			return timeUpf("time is up after %s, and it goes on: %s", w.timeout, how)
+			return timeUpf("timed out after %s, but the operation continues: %s", w.timeout, how)
 		}
 		select {
 		case <-ctx.Done():
@@ -91,5 +91,5 @@ func passes(err error) bool {
 }
 
 func interrupted(undo string) error {
-	return interruption{fmt.Errorf("interrupted: what was asked for goes on; to take it back: %s", undo)}
+	return interruption{fmt.Errorf("interrupted, but the operation continues; to undo it: %s", undo)}
 }

@@ -46,12 +46,12 @@ func TestWhoeverWaitsIsToldEachStepOnce(t *testing.T) {
 	}{
 		{"it is done", sights(seen{how: "one"}, seen{how: "one"}, seen{how: "two"}, seen{done: true, how: "three"}), "one\ntwo\nthree\n", 0, ""},
 		{"it is refused", sights(seen{how: "one"}, seen{err: errors.New("no")}), "one\n", ExitFailed, "no"},
-		{"time is up", sights(seen{how: "one"}), "one\n", ExitTimeUp, "time is up after 1m0s, and it goes on: one"},
+		{"time is up", sights(seen{how: "one"}), "one\n", ExitTimeUp, "timed out after 1m0s, but the operation continues: one"},
 		{
 			"the API server is restarted", sights(seen{how: "one"}, seen{err: unreachable}, seen{err: apierrors.NewServiceUnavailable("starting")}, seen{done: true, how: "two"}),
-			"one\nhow it stands cannot be read at present (Get \"https://api\": dial: connection refused)\nhow it stands cannot be read at present (starting)\ntwo\n", 0, "",
+			"one\ncannot read the progress, retrying (Get \"https://api\": dial: connection refused)\ncannot read the progress, retrying (starting)\ntwo\n", 0, "",
 		},
-		{"the API server is gone", sights(seen{err: unreachable}), "how it stands cannot be read at present (Get \"https://api\": dial: connection refused)\n", ExitTimeUp, "it goes on: how it stands cannot be read"},
+		{"the API server is gone", sights(seen{err: unreachable}), "cannot read the progress, retrying (Get \"https://api\": dial: connection refused)\n", ExitTimeUp, "continues: cannot read the progress"},
 		{"a right was taken away", sights(seen{err: apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)}), "", ExitFailed, "forbidden"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestEveryVerbThatWaitsTellsHowItStands(t *testing.T) {
 		"promote c1 2":           "waiting for the switchover to start",
 		"fence on c1 2":          "waiting for the operator to fence c1-2",
 		"fence off c1 3":         "waiting for the operator to unfence c1-3",
-		"restart c1 --yes":       "0 of 3 restarted and ready; left: c1-1, c1-2, c1-3",
+		"restart c1 --yes":       "0 of 3 restarted and ready; remaining: c1-1, c1-2, c1-3",
 		"reinit c1 2 --yes":      "waiting for the operator to start re-cloning c1-2",
 		"reinit c1 2 c1-2 --yes": "waiting for the operator to start re-cloning c1-2",
 	} {
@@ -121,7 +121,7 @@ func TestPromoteTellsWhatTheOperatorSaysOfIt(t *testing.T) {
 
 // Whoever fences the primary wants to know whether anybody writes.
 func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
-	for primary, want := range map[string]string{"c1-1": "nobody writes in its place yet", "c1-3": "; the primary is c1-3"} {
+	for primary, want := range map[string]string{"c1-1": "no replica has been promoted yet", "c1-3": "; the primary is c1-3"} {
 		w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"))
 		w.funcs.Patch = func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
 			if err := c.Patch(ctx, o, p, opts...); err != nil {
@@ -132,7 +132,7 @@ func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
 			})
 			return nil
 		}
-		if out, err := w.call("fence", "on", "c1", "1", "--wait"); err != nil || !strings.Contains(out, "its server has stopped") || !strings.Contains(out, want) {
+		if out, err := w.call("fence", "on", "c1", "1", "--wait"); err != nil || !strings.Contains(out, "mysqld has stopped") || !strings.Contains(out, want) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	}
@@ -154,7 +154,7 @@ func TestAQuestionCanBeInterrupted(t *testing.T) {
 	}()
 	out.until(t, "[y/N]")
 	interrupt()
-	if err := <-ended; ExitCode(err) != ExitInterrupted || !strings.Contains(err.Error(), "nothing was done") || w.ordered("c1") != "" {
+	if err := <-ended; ExitCode(err) != ExitInterrupted || !strings.Contains(err.Error(), "nothing was changed") || w.ordered("c1") != "" {
 		t.Errorf("%d, %v; annotation %q", ExitCode(err), err, w.ordered("c1"))
 	}
 }

@@ -137,5 +137,5 @@ func top(text string, rows int) string {
 	if rows < 3 || len(lines) < rows {
 		return text
 	}
-	return strings.Join(lines[:rows-2], "") + fmt.Sprintf("(%d more lines: make the window higher, or leave out --watch)\n", len(lines)-rows+2)
+	return strings.Join(lines[:rows-2], "") + fmt.Sprintf("(%d more lines: enlarge the window, or omit --watch)\n", len(lines)-rows+2)
 }

@@ -59,7 +59,7 @@ func TestATerminalIsFilledToItsWidthAndNoFurther(t *testing.T) {
 // What matters most comes first, and must not be scrolled away.
 func TestAWatchedStatusIsNoHigherThanTheTerminal(t *testing.T) {
 	text := "1\n2\n3\n4\n5\n"
-	for rows, want := range map[int]string{0: text, 6: text, 5: "1\n2\n3\n(2 more lines: make the window higher, or leave out --watch)\n"} {
+	for rows, want := range map[int]string{0: text, 6: text, 5: "1\n2\n3\n(2 more lines: enlarge the window, or omit --watch)\n"} {
 		if got := top(text, rows); got != want {
 			t.Errorf("%d rows: %q", rows, got)
 		}
@@ -70,19 +70,19 @@ func TestAWatchedStatusIsNoHigherThanTheTerminal(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
 	defer stop()
 	go func() { _ = w.run(ctx, &screen, "status", "-w") }()
-	screen.until(t, "more lines: make the window higher")
+	screen.until(t, "more lines: enlarge the window")
 }
 
 func TestCertificatesComeFromTheStatus(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
-	if out, err := w.call("certificates"); err != nil || !strings.Contains(out, "no certificate yet") {
+	if out, err := w.call("certificates"); err != nil || !strings.Contains(out, "No certificates yet") {
 		t.Errorf("%v: %s", err, out)
 	}
 	w.update("c1", func(c *api.Cluster) {
 		c.Status.Certificates = &api.CertificatesStatus{Expirations: map[string]string{"c1-ca": "2036-03-01T12:00:00Z", "c1-1-server-tls": "2020-05-25T12:00:00Z"}}
 	})
 	out, err := w.call("certificates", "c1")
-	if lines := strings.Split(out, "\n"); err != nil || len(lines) < 3 || !strings.HasPrefix(lines[1], "c1-1-server-tls  2020-05-25 12:00 UTC  EXPIRED") || !strings.Contains(lines[2], "the authority") {
+	if lines := strings.Split(out, "\n"); err != nil || len(lines) < 3 || !strings.HasPrefix(lines[1], "c1-1-server-tls  2020-05-25 12:00 UTC  EXPIRED") || !strings.Contains(lines[2], "CA that signs") {
 		t.Errorf("%v:\n%s", err, out)
 	}
 	if strings.Contains(out, "in time") || !strings.Contains(out, "c1-1-server-tls was not renewed") {
@@ -109,8 +109,8 @@ func TestCertificatesTellWhichAreYours(t *testing.T) {
 		t.Fatal(err)
 	}
 	for secret, use := range map[string]string{
-		"my-server": "yours, as spec.certificates.serverTLSSecret", "my-ca": "yours, as spec.certificates.serverCASecret",
-		"my-clients": "yours, as spec.certificates.clientCASecret", "c1-1-server-tls": "the manager of c1-1", "c1-replica-tls": "replicas log in to the primary", "c1-replication-tls": "replicas, while spec.certificates names no other",
+		"my-server": "user-provided: spec.certificates.serverTLSSecret", "my-ca": "user-provided: spec.certificates.serverCASecret",
+		"my-clients": "user-provided: spec.certificates.clientCASecret", "c1-1-server-tls": "instance manager of c1-1", "c1-replica-tls": "replication client", "c1-replication-tls": "replication client, unless spec.certificates overrides it",
 	} {
 		if !slices.ContainsFunc(strings.Split(out, "\n"), func(line string) bool {
 			return strings.HasPrefix(line, secret+" ") && strings.HasSuffix(line, "  "+use)
@@ -118,7 +118,7 @@ func TestCertificatesTellWhichAreYours(t *testing.T) {
 			t.Errorf("%s is not said to be %q:\n%s", secret, use, out)
 		}
 	}
-	if !strings.Contains(out, "those that are yours you renew yourself") {
+	if !strings.Contains(out, "You must renew the user-provided certificates") {
 		t.Errorf("nobody is told to renew:\n%s", out)
 	}
 }

@@ -88,13 +88,13 @@ func dial(dialer httpstream.Dialer, port int) (net.Conn, error) {
 	headers.Set(corev1.PortForwardRequestIDHeader, "0")
 	failure, err := connection.CreateStream(headers)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("opening the way into the Pod: %w", err), connection.Close())
+		return nil, errors.Join(fmt.Errorf("opening a port-forward to the Pod: %w", err), connection.Close())
 	}
 	_ = failure.Close() // nothing is sent on it
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := connection.CreateStream(headers)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("opening the way into the Pod: %w", err), connection.Close())
+		return nil, errors.Join(fmt.Errorf("opening a port-forward to the Pod: %w", err), connection.Close())
 	}
 	s := &stream{Stream: data, connection: connection}
 	go s.watch(failure)

@@ -24,29 +24,29 @@ func TestAlarmsAreRaisedForProblemsOnly(t *testing.T) {
 			st := &in.Cluster.Status
 			in.Cluster.Spec.MinSyncReplicas, st.Phase = 2, api.PhaseDegraded
 			st.SemiSync.Ackers, st.SemiSync.Raise = []string{"c1-2"}, &api.SemiSyncRaise{To: 2}
-		}, []string{"COMMITS WAIT: each needs 2 acknowledgements, and only c1-2 can acknowledge"}, []string{"waits for 1", "writes go on"}},
+		}, []string{"COMMITS BLOCKED: each needs 2 acknowledgements, and only c1-2 can acknowledge"}, []string{"waits for 1", "the primary accepts writes"}},
 		"acknowledgements do not arrive": {func(in *Input) {
 			setCondition(in, api.ConditionSemiSyncReady, metav1.ConditionFalse, api.ReasonSemiSyncStalled)
-		}, []string{"COMMITS WAIT", "✗ SemiSyncReady"}, nil},
+		}, []string{"COMMITS BLOCKED", "✗ SemiSyncReady"}, nil},
 		"an external replica acknowledges": {func(in *Input) {
 			in.Cluster.Status.SemiSync.Ackers = nil
 			setCondition(in, api.ConditionSemiSyncReady, metav1.ConditionFalse, api.ReasonOutsidersAcknowledge)
-		}, []string{"waits for 1 of: external replicas"}, []string{"COMMITS WAIT"}},
+		}, []string{"waits for 1 of: external replicas"}, []string{"COMMITS BLOCKED"}},
 		"the primary does not answer": {func(in *Input) {
 			in.Cluster.Status.SemiSync.Ackers = nil
 			setCondition(in, api.ConditionSemiSyncReady, metav1.ConditionUnknown, api.ReasonPrimaryUnreachable)
-		}, []string{"unknown: the primary does not answer"}, []string{"COMMITS WAIT"}},
+		}, []string{"unknown: the primary is unreachable"}, []string{"COMMITS BLOCKED"}},
 		"hibernated": {func(in *Input) {
 			in.Pods, in.Cluster.Status.Phase, in.Cluster.Status.SemiSync.Ackers = nil, api.PhaseHibernated, nil
 			setCondition(in, api.ConditionHibernated, metav1.ConditionTrue, api.ReasonHibernated)
 			setCondition(in, api.ConditionReady, metav1.ConditionFalse, api.ReasonHibernated)
 			setCondition(in, api.ConditionContinuousArchiving, metav1.ConditionUnknown, api.ReasonHibernated)
-		}, []string{"idle while the Cluster is hibernated", "· Ready"}, []string{"COMMITS WAIT", "✗", "  missing"}},
+		}, []string{"idle while the Cluster is hibernated", "· Ready"}, []string{"COMMITS BLOCKED", "✗", "  missing"}},
 		"scaling up": {func(in *Input) {
 			in.Cluster.Status.Phase = api.PhaseProvisioning
 			setCondition(in, api.ConditionReady, metav1.ConditionFalse, api.ReasonProvisioning)
 			setCondition(in, api.ConditionProgressing, metav1.ConditionTrue, api.ReasonProvisioning)
-		}, []string{"writes go on", "· Progressing"}, []string{"✗"}},
+		}, []string{"the primary accepts writes", "· Progressing"}, []string{"✗"}},
 		"a new primary is about to accept writes": {func(in *Input) {
 			in.Cluster.Status.Phase, in.Cluster.Status.PrimaryFailingSince = api.PhaseSwitchover, new(microAgo(time.Second))
 			setCondition(in, api.ConditionReady, metav1.ConditionFalse, api.ReasonNoPrimary)
@@ -91,6 +91,31 @@ func TestBehindIsMarkedWhenItIsNotCurrent(t *testing.T) {
 		s := New(in)
 		if text := s.Text(Screen{Now: now}); s.Instances[1].Stale != tc.stale || strings.Contains(text, "0 (stale)") != tc.stale {
 			t.Errorf("%s: stale is %t in\n%s", name, s.Instances[1].Stale, text)
+		}
+	}
+}
+
+func TestTheElectionIsShownByReasonWhateverTheWording(t *testing.T) {
+	for name, tc := range map[string]struct {
+		reason  string
+		waiting *metav1.MicroTime
+		shown   bool
+	}{
+		"no candidate is safe":          {api.ReasonNoSafeCandidate, nil, true},
+		"an acker is missing":           {api.ReasonWitnessesMissing, nil, true},
+		"an acker is awaited":           {api.ReasonWitnessesAwaited, nil, true},
+		"the failed primary is awaited": {api.ReasonPrimaryFailed, new(microAgo(time.Second)), true},
+		"it is of an earlier failure":   {api.ReasonPrimaryFailed, new(microAgo(time.Hour)), false},
+		"the lease is held":             {api.ReasonLeaseHeld, nil, false},
+	} {
+		in := healthy()
+		st := &in.Cluster.Status
+		st.PhaseReason, st.PrimaryFailingSince = "one wording", new(microAgo(time.Minute))
+		st.LastElection = &api.Election{Verdict: "another wording", WaitingSince: tc.waiting}
+		setCondition(&in, api.ConditionReady, metav1.ConditionFalse, tc.reason)
+		text := New(in).Text(Screen{Now: now})
+		if strings.Contains(text, "another wording") != tc.shown || !strings.Contains(text, "one wording") {
+			t.Errorf("%s:\n%s", name, text)
 		}
 	}
 }

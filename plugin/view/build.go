@@ -3,7 +3,6 @@ package view
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -52,7 +51,7 @@ func New(in Input) Status {
 		s.RecordedAt = &at.Time
 	}
 	if s.Phase == "" {
-		s.Phase, s.Reason = unknown, "the operator has not looked at this Cluster yet: "+operatorRuns
+		s.Phase, s.Reason = unknown, "the operator has not processed this Cluster yet: "+operatorRuns
 	}
 	pods := byInstance(in.Pods)
 	s.Lease = lease(c, pods, in.PodsProblem == "")
@@ -60,7 +59,7 @@ func New(in Input) Status {
 		s.Instances = append(s.Instances, instance(c, name, pods[name], in.PodsProblem == ""))
 	}
 	if in.PodsProblem != "" {
-		s.Notes = append(s.Notes, "the Pods cannot be read: "+in.PodsProblem)
+		s.Notes = append(s.Notes, "cannot read the Pods: "+in.PodsProblem)
 		return s
 	}
 	s.Ready = new(int32)
@@ -110,20 +109,29 @@ func primary(c *api.Cluster) Primary {
 	switch {
 	case p.Instance == "":
 	case p.Generation <= 1:
-		p.Why = "the first primary"
+		p.Why = "initial primary"
 	case byFailover(st):
 		p.Why = "promoted by a failover" + verdict(st)
 	case byFence(st):
-		p.Why = "promoted because the primary before was fenced" + verdict(st)
+		p.Why = "promoted because the previous primary was fenced" + verdict(st)
 	default:
-		p.Why = "moved here by a switchover"
+		p.Why = "promoted by a switchover"
 	}
 	return p
 }
 
-// election is the one that keeps the Cluster from having a primary: the state says what it came to. An earlier one is history.
+// undecided are the reasons of the Ready condition after an election without a winner.
+var undecided = []string{api.ReasonNoSafeCandidate, api.ReasonWitnessesMissing, api.ReasonWitnessesAwaited}
+
+// election returns the last election if it is why the Cluster has no primary now, and nil otherwise.
 func election(st *api.ClusterStatus) *api.Election {
-	if e := st.LastElection; e != nil && e.Winner == "" && e.Verdict != "" && strings.Contains(st.PhaseReason, e.Verdict) {
+	e, ready := st.LastElection, meta.FindStatusCondition(st.Conditions, api.ConditionReady)
+	if e == nil || e.Winner != "" || ready == nil {
+		return nil
+	}
+	// PrimaryFailed is also the reason during failoverDelay, when the last election belongs to an earlier failure.
+	waiting := e.WaitingSince != nil && st.PrimaryFailingSince != nil && !e.WaitingSince.Before(st.PrimaryFailingSince)
+	if slices.Contains(undecided, ready.Reason) || ready.Reason == api.ReasonPrimaryFailed && waiting {
 		return e
 	}
 	return nil
@@ -278,11 +286,12 @@ func behind(st *api.ClusterStatus, name string) *uint64 {
 	if !known || !primaryKnown {
 		return nil
 	}
-	a, err := gtid.Parse(ours)
+	var timeline gtid.Timeline
+	a, err := timeline.Parse(ours)
 	if err != nil {
 		return nil
 	}
-	b, err := gtid.Parse(theirs)
+	b, err := timeline.Parse(theirs)
 	if err != nil {
 		return nil
 	}
@@ -299,7 +308,7 @@ func trouble(c *api.Cluster, name string) []string {
 		}
 		text := p.Step
 		if p.Percent > 0 {
-			text += fmt.Sprintf(" (%d %%)", p.Percent)
+			text += fmt.Sprintf(" (%d%%)", p.Percent)
 		}
 		if p.LastError != "" {
 			text += fmt.Sprintf("; attempt %d failed: %s", p.Attempts, p.LastError)
@@ -311,27 +320,27 @@ func trouble(c *api.Cluster, name string) []string {
 	}
 	for _, d := range st.Divergence {
 		if d.Instance == name {
-			out = append(out, fmt.Sprintf("diverged: holds %d transactions that the primary does not (%s); kubectl cnmsql reinit %s %s discards them and makes it anew", d.Count, d.GTIDSet, c.Name, name))
+			out = append(out, fmt.Sprintf("diverged: it has %d errant transactions (%s); discard them and re-clone it with kubectl cnmsql reinit %s %s", d.Count, d.GTIDSet, c.Name, name))
 		}
 	}
 	if slices.Contains(st.FencedInstances, name) {
-		server := "is being stopped"
+		server := "is stopping"
 		if slices.Contains(st.StoppedInstances, name) {
 			server = "has stopped"
 		}
-		out = append(out, fmt.Sprintf("fenced: in no Service, its server %s; kubectl cnmsql fence off %s %s ends that", server, c.Name, name))
+		out = append(out, fmt.Sprintf("fenced: removed from all Services, mysqld %s; unfence it with kubectl cnmsql fence off %s %s", server, c.Name, name))
 	}
 	if slices.Contains(st.ReplicationBrokenInstances, name) {
-		out = append(out, fmt.Sprintf("does not replicate, and serves no reads until it does; where nothing else helps, kubectl cnmsql reinit %s %s makes it anew", c.Name, name))
+		out = append(out, fmt.Sprintf("replication is broken, so it serves no reads; if you cannot fix it, re-clone it with kubectl cnmsql reinit %s %s", c.Name, name))
 		if warning := core.AckWarning(c, name); warning != "" {
 			out = append(out, warning)
 		}
 		if text := st.ReplicationErrorByInstance[name]; text != "" {
-			out = append(out, "its server says: "+text)
+			out = append(out, "mysqld error: "+text)
 		}
 	}
 	if slices.Contains(st.FailedInstances, name) {
-		out = append(out, "its Pod or its server does not run (see State, and kubectl cnmsql logs "+c.Name+" "+name+")")
+		out = append(out, "its Pod or mysqld is not running (see State and kubectl cnmsql logs "+c.Name+" "+name+")")
 	}
 	return out
 }
@@ -340,9 +349,9 @@ func trouble(c *api.Cluster, name string) []string {
 func reinit(c *api.Cluster, name string) string {
 	switch {
 	case c.Status.Discarding(name) != nil:
-		return "is being re-initialised: its Pod and its volume claims are being deleted"
+		return "re-cloning: deleting its Pod and PVCs"
 	case slices.Contains(api.ParseReinit(c.Annotations[api.AnnotationReinit]), name):
-		return "is asked to be re-initialised, and waits"
+		return "re-clone requested; waiting to start"
 	}
 	return ""
 }

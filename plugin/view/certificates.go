@@ -18,6 +18,9 @@ type Certificate struct {
 	// For is what it is used for, in words.
 	For     string    `json:"for"`
 	Expires time.Time `json:"expires"`
+
+	// userProvided is true if spec.certificates names the Secret, so that cert-manager does not renew it.
+	userProvided bool
 }
 
 // Certificates are all that a Cluster uses, by what its status says; the next to expire first.
@@ -48,7 +51,7 @@ func certificates(c *api.Cluster) []Certificate {
 	for secret, end := range c.Status.Certificates.Expirations {
 		at, err := time.Parse(time.RFC3339, end)
 		if err == nil {
-			out = append(out, Certificate{Secret: secret, For: purpose(c, secret), Expires: at})
+			out = append(out, Certificate{Secret: secret, For: purpose(c, secret), Expires: at, userProvided: yours(c, secret) != ""})
 		}
 	}
 	slices.SortFunc(out, func(a, b Certificate) int {
@@ -60,33 +63,30 @@ func certificates(c *api.Cluster) []Certificate {
 func purpose(c *api.Cluster, secret string) string {
 	switch secret {
 	case c.CASecretName():
-		return "the authority that signs the others"
+		return "CA that signs the other certificates"
 	case c.ClientTLSSecretName():
-		return "the operator and people ask instances"
+		return "control API client (operator and plugin)"
 	case c.ReplicaTLSSecretName():
-		return "replicas log in to the primary"
+		return "replication client"
 	case c.ReplicationTLSSecretName():
-		return "replicas, while spec.certificates names no other"
+		return "replication client, unless spec.certificates overrides it"
 	}
 	for _, instance := range c.Status.InstanceNames {
 		server := c.MySQLTLSSecretName(instance)
 		switch {
 		case secret == server && secret == api.ServerTLSSecretName(instance):
-			return "the server and the manager of " + instance
+			return "mysqld and instance manager of " + instance
 		case secret == server && yours(c, secret) == "":
-			return "the server of " + instance
+			return "mysqld of " + instance
 		case secret == api.ServerTLSSecretName(instance):
-			return "the manager of " + instance
+			return "instance manager of " + instance
 		}
 	}
 	if field := yours(c, secret); field != "" {
-		return given + field
+		return "user-provided: spec.certificates." + field
 	}
-	return "an instance that is being made, or was removed"
+	return "a new or removed instance"
 }
-
-// given begins what a Secret of the user's is for.
-const given = "yours, as spec.certificates."
 
 // yours is the field by which a Secret is the user's; empty for one that is issued.
 func yours(c *api.Cluster, secret string) string {
@@ -111,10 +111,10 @@ func yours(c *api.Cluster, secret string) string {
 // Text is for a person.
 func (s Certificates) Text(on Screen) string {
 	if len(s.Certificates) == 0 {
-		return on.Fit(join("There is no certificate yet", s.Problem) + "\n")
+		return on.Fit(join("No certificates yet", s.Problem) + "\n")
 	}
 	var b strings.Builder
-	t := table{head: []string{"SECRET", "EXPIRES", "IN", "FOR"}, spare: []string{"EXPIRES"}, prose: 20}
+	t := table{head: []string{"SECRET", "EXPIRES", "IN", "PURPOSE"}, spare: []string{"EXPIRES"}, prose: 20}
 	for _, c := range s.Certificates {
 		t.row(c.Secret, c.Expires.UTC().Format("2006-01-02 15:04 MST"), left(c.Expires, on.Now), c.For)
 	}
@@ -125,19 +125,19 @@ func (s Certificates) Text(on Screen) string {
 
 // outlook is who sees to it that they do not expire, or what is wrong.
 func (s Certificates) outlook(now time.Time) string {
-	isYours := func(c Certificate) bool { return strings.HasPrefix(c.For, given) }
+	isYours := func(c Certificate) bool { return c.userProvided }
 	first := s.Certificates[0]
 	switch expired := !first.Expires.After(now); {
 	case s.Problem != "":
 		return s.Problem
 	case expired && isYours(first):
-		return first.Secret + " has expired. It is yours: put a new certificate into the Secret."
+		return first.Secret + " has expired. It is user-provided: put a new certificate into the Secret."
 	case expired:
-		return fmt.Sprintf("%s was not renewed: kubectl describe certificate %s tells why.", first.Secret, first.Secret)
+		return fmt.Sprintf("%s was not renewed: see kubectl describe certificate %s.", first.Secret, first.Secret)
 	case slices.ContainsFunc(s.Certificates, isYours):
-		return "cert-manager renews them in time; those that are yours you renew yourself."
+		return "You must renew the user-provided certificates; cert-manager renews the others."
 	}
-	return "cert-manager renews them in time."
+	return "cert-manager renews them before they expire."
 }
 
 // left is how long it is until an end.
@@ -151,13 +151,13 @@ func left(end, now time.Time) string {
 // certificatesText is one line of the status: the next end.
 func (s Status) certificatesText(row rowFunc, now time.Time) {
 	if len(s.Certificates) == 0 {
-		row("TLS", "no certificate yet")
+		row("TLS", "no certificates yet")
 		return
 	}
 	next := s.Certificates[0]
 	if !next.Expires.After(now) {
-		row("TLS", "the certificate %s has EXPIRED at %s", next.Secret, next.Expires.UTC().Format(time.RFC3339))
+		row("TLS", "the certificate %s EXPIRED at %s", next.Secret, next.Expires.UTC().Format(time.RFC3339))
 		return
 	}
-	row("TLS", "%d certificates; the next to expire is %s in %s, unless renewed", len(s.Certificates), next.Secret, left(next.Expires, now))
+	row("TLS", "%d certificates; %s expires first, in %s unless renewed", len(s.Certificates), next.Secret, left(next.Expires, now))
 }

@@ -28,18 +28,18 @@ func (e Explained) Text(on Screen) string {
 	e.outcomeText(&b, e.Decision, on)
 	prospectsText(&b, e.Instances, on)
 	for n, step := range e.WithoutPrimary {
-		then := "What if"
+		then := "If"
 		if n > 0 {
-			then = "And if"
+			then = "Then, if"
 		}
 		fmt.Fprintf(&b, "\n%s %s: %s\n", then, step.Assuming, ruleText(step.Outcome))
 		e.outcomeText(&b, step.Outcome, on)
 	}
 	if len(e.NotAsked) > 0 {
-		fmt.Fprintf(&b, "\nNobody can tell what would follow without %s: %s were not asked\n", e.Primary, strings.Join(e.NotAsked, ", "))
+		fmt.Fprintf(&b, "\nCannot simulate a failure of %s: %s could not be queried\n", e.Primary, strings.Join(e.NotAsked, ", "))
 	}
 	e.notesText(&b)
-	b.WriteString("\nNothing was changed. The rules are listed in docs/primary.md; docs/explain.md says how to read this.\n")
+	b.WriteString("\nNothing was changed. See docs/rules.md for the rules and how to read this output.\n")
 	return on.Fit(b.String())
 }
 
@@ -80,23 +80,23 @@ func (e Explained) outcomeText(b *strings.Builder, o core.Outcome, on Screen) {
 	if o.Phase != "" {
 		row("state", fmt.Sprintf("%s (%s)", o.Phase, o.Reason))
 	}
-	row("because", o.Message)
-	row("in general", o.Does)
-	rows(row, "writes", writes(o.Writes))
-	rows(row, "does", o.Actions)
-	rows(row, "tells", o.Events)
+	row("reason", o.Message)
+	row("rule", o.Does)
+	rows(row, "status", writes(o.Writes))
+	rows(row, "actions", o.Actions)
+	rows(row, "events", o.Events)
 	if o.Winner != "" {
 		row("primary", o.Winner)
 	} else if o.Blocked {
-		row("primary", "nobody: a failover is blocked")
+		row("primary", "none: the failover is blocked")
 	}
-	row("goes on", o.WaysOn)
+	row("next", o.WaysOn)
 	if o.Recheck != nil {
-		row("looks again", "in "+o.Recheck.Duration.Round(time.Millisecond).String()+", or when something changes")
+		row("recheck", "in "+o.Recheck.Duration.Round(time.Millisecond).String()+", or on any change")
 	}
 	_ = w.Flush()
 	if o.Election != nil {
-		fmt.Fprintf(b, "  the election: %s\n", o.Election.Verdict)
+		fmt.Fprintf(b, "  election: %s\n", o.Election.Verdict)
 		e.electionText(b, o.Election, on)
 	}
 }
@@ -104,7 +104,7 @@ func (e Explained) outcomeText(b *strings.Builder, o core.Outcome, on Screen) {
 // rows are a list under one label; an empty one is said to be empty.
 func rows(row func(label, text string), label string, list []string) {
 	if len(list) == 0 {
-		list = []string{"nothing"}
+		list = []string{"none"}
 	}
 	for _, text := range list {
 		row(label, text)
@@ -135,7 +135,7 @@ func (e Explained) electionText(b *strings.Builder, held *api.Election, on Scree
 	for _, c := range held.Candidates {
 		verdict := c.Reason
 		if c.Instance == held.Winner {
-			verdict = "is chosen"
+			verdict = "elected"
 		}
 		missing := "-" // of one that was not read nobody knows
 		if c.Missing != nil {
@@ -147,15 +147,15 @@ func (e Explained) electionText(b *strings.Builder, held *api.Election, on Scree
 }
 
 func prospectsText(b *strings.Builder, list []core.Prospect, on Screen) {
-	b.WriteString("\nInstances (counts of transactions)\n")
+	b.WriteString("\nInstances (transaction counts)\n")
 	if len(list) == 0 {
 		b.WriteString("  none\n")
 		return
 	}
 	t := table{
 		indent: "  ",
-		head:   []string{"NAME", "ROLE", "ANSWERS", "EXECUTED", "RECEIVED", "HELD", "UNAPPLIED", "MISSING", "ERRANT", "LAG", "HEARD", "PREFERRED", "AS TARGET OF A SWITCHOVER"},
-		spare:  []string{"PREFERRED", "RECEIVED", "EXECUTED", "HEARD", "UNAPPLIED", "LAG", "HELD", "ERRANT", "ROLE"},
+		head:   []string{"NAME", "ROLE", "STATE", "EXECUTED", "RECEIVED", "HELD", "UNAPPLIED", "MISSING", "ERRANT", "LAG", "CONTACT", "PREFERRED", "AS SWITCHOVER TARGET"},
+		spare:  []string{"PREFERRED", "RECEIVED", "EXECUTED", "CONTACT", "UNAPPLIED", "LAG", "HELD", "ERRANT", "ROLE"},
 		prose:  25,
 	}
 	for _, p := range list {
@@ -172,16 +172,16 @@ func prospectsText(b *strings.Builder, list []core.Prospect, on Screen) {
 	t.write(b, on.Width)
 	for _, p := range list {
 		if p.Errant != "" {
-			fmt.Fprintf(b, "  only %s holds %s\n", p.Instance, p.Errant)
+			fmt.Fprintf(b, "  errant transactions on %s: %s\n", p.Instance, p.Errant)
 		}
 		if p.Error != "" {
-			fmt.Fprintf(b, "  the error of %s: %s\n", p.Instance, p.Error)
+			fmt.Fprintf(b, "  replication error on %s: %s\n", p.Instance, p.Error)
 		}
 	}
 	if !slices.ContainsFunc(list, func(p core.Prospect) bool { return p.Missing != nil }) {
 		return
 	}
-	b.WriteString("  (missing: of what the primary is known to have executed; heard: its source, how long ago)\n")
+	b.WriteString("  (MISSING: the primary's transactions that it lacks; CONTACT: time since it last reached its source)\n")
 }
 
 func number(n *uint64) string {

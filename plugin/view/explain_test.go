@@ -30,7 +30,7 @@ func snapshot(t *testing.T, name string) core.Snapshot {
 
 func explained(t *testing.T, name string) Explained {
 	t.Helper()
-	return Explained{core.Explain(snapshot(t, name)), []string{"you may not read nodes"}}
+	return Explained{core.Explain(snapshot(t, name)), []string{"you are not allowed to read nodes"}}
 }
 
 func TestExplanationsReadAsTheyDid(t *testing.T) {
@@ -49,9 +49,9 @@ func TestExplanationsReadAsTheyDid(t *testing.T) {
 
 func TestWhereNobodyCanTellWhatWouldFollowNothingIsTold(t *testing.T) {
 	for want, e := range map[string]core.Explanation{
-		"shop/c1 has no primary":               {Cluster: "shop/c1"},
-		"c1-2 were not asked (no certificate)": {Cluster: "shop/c1", Primary: "c1-1", NotAsked: []string{"c1-2"}},
-		"shop/c1 is being deleted":             {Cluster: "shop/c1", Primary: "c1-1"},
+		"shop/c1 has no primary":                     {Cluster: "shop/c1"},
+		"c1-2 could not be queried (no certificate)": {Cluster: "shop/c1", Primary: "c1-1", NotAsked: []string{"c1-2"}},
+		"shop/c1 is being deleted":                   {Cluster: "shop/c1", Primary: "c1-1"},
 	} {
 		if _, err := NewFailover(Explained{e, []string{"no certificate"}}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -61,12 +61,12 @@ func TestWhereNobodyCanTellWhatWouldFollowNothingIsTold(t *testing.T) {
 
 func TestExplanationOfAClusterWithoutPrimaryInventsNone(t *testing.T) {
 	text := Explained{Explanation: core.Explanation{Cluster: "shop/c1", Decision: core.Outcome{Number: 2, Rule: "no primary yet"}}}.Text(Screen{})
-	for _, want := range []string{"Primary  none", "rule 2, no primary yet", "Instances (counts of transactions)\n  none"} {
+	for _, want := range []string{"Primary  none", "rule 2, no primary yet", "Instances (transaction counts)\n  none"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
 		}
 	}
-	if strings.Contains(text, "What if") {
+	if strings.Contains(text, "\nIf ") {
 		t.Errorf("it says what would be without a primary:\n%s", text)
 	}
 }

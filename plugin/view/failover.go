@@ -25,11 +25,11 @@ func NewFailover(e Explained) (Failover, error) {
 	f := Failover{Cluster: e.Cluster, Primary: e.Primary, Steps: e.Failover, Notes: e.Notes, whole: e}
 	switch {
 	case e.Primary == "":
-		return f, fmt.Errorf("%s has no primary that could die; kubectl cnmsql explain says what it waits for", e.Cluster)
+		return f, fmt.Errorf("%s has no primary to fail over from; see kubectl cnmsql explain", e.Cluster)
 	case len(e.NotAsked) > 0:
-		return f, fmt.Errorf("nobody can tell what would follow without %s: %s were not asked (%s)", e.Primary, strings.Join(e.NotAsked, ", "), strings.Join(e.Notes, "; "))
+		return f, fmt.Errorf("cannot simulate a failure of %s: %s could not be queried (%s)", e.Primary, strings.Join(e.NotAsked, ", "), strings.Join(e.Notes, "; "))
 	case len(f.Steps) == 0:
-		return f, fmt.Errorf("%s is being deleted: nobody would be promoted", e.Cluster)
+		return f, fmt.Errorf("%s is being deleted: no instance would be promoted", e.Cluster)
 	}
 	return f, nil
 }
@@ -40,15 +40,15 @@ func (f Failover) Text(on Screen) string {
 	f.whole.headText(&b)
 	for _, step := range f.Steps {
 		o := step.Outcome
-		fmt.Fprintf(&b, "\n%s would be promoted if %s\n", cmp.Or(o.Winner, "Nobody"), step.Assuming)
+		fmt.Fprintf(&b, "\n%s would be promoted if %s\n", cmp.Or(o.Winner, "No instance"), step.Assuming)
 		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		because := o.Message
 		if o.Election != nil {
 			because = verdictAlone(o.Election)
 		}
-		_, _ = fmt.Fprintf(w, "  because\t%s\n", because)
+		_, _ = fmt.Fprintf(w, "  reason\t%s\n", because)
 		if o.WaysOn != "" {
-			_, _ = fmt.Fprintf(w, "  goes on\t%s\n", o.WaysOn)
+			_, _ = fmt.Fprintf(w, "  next\t%s\n", o.WaysOn)
 		}
 		_ = w.Flush()
 		if o.Election != nil {

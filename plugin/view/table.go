@@ -42,7 +42,7 @@ func (t *table) write(b *strings.Builder, width int) {
 	}
 	_ = w.Flush()
 	if len(without) > 0 {
-		fmt.Fprintf(b, "%s(no room for: %s)\n", t.indent, strings.Join(without, ", "))
+		fmt.Fprintf(b, "%s(hidden columns: %s)\n", t.indent, strings.Join(without, ", "))
 	}
 }
 

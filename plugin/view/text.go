@@ -25,7 +25,7 @@ func (s Status) Text(on Screen) string {
 	s.primaryText(row, on.Now)
 	s.leaseText(row, on.Now)
 	s.semiSyncText(row)
-	if s.Brake != "" && !strings.Contains(s.Reason, s.Brake) {
+	if s.Brake != "" && !s.hasReason(api.ReasonFailoverBraked, api.ReasonHistoryUnreadable) {
 		row("Failover", "%s", s.Brake)
 	}
 	s.certificatesText(row, on.Now)
@@ -44,22 +44,22 @@ func (s Status) Text(on Screen) string {
 type rowFunc func(label, format string, args ...any)
 
 // operatorRuns is how to see whether there is anybody who looks after Clusters.
-const operatorRuns = "see whether an operator runs (kubectl get pods -A -l app.kubernetes.io/name=cnmsql) and looks after this namespace (its WATCH_NAMESPACE)"
+const operatorRuns = "check that the operator is running (kubectl get pods -A -l app.kubernetes.io/name=cnmsql) and watches this namespace (WATCH_NAMESPACE)"
 
 func (s Status) stateText(row rowFunc) {
 	reason := s.Reason
 	if s.Election != nil {
-		reason = strings.Replace(reason, s.Election.Verdict, "nobody is promoted: see Election", 1)
+		reason = without(reason, s.Election.Verdict) + "; no instance was promoted (see Election)"
 	}
 	row("State", "%s", join(s.Phase, reason))
 	switch {
 	case s.Phase == unknown: // which says it already
 	case !s.UpToDate:
-		row("", "the operator has not looked at the latest change of the specification yet")
+		row("", "the operator has not processed the latest spec change yet")
 	case s.Phase == string(api.PhaseReady) && s.Ready != nil && *s.Ready < s.Wanted:
-		row("", "but %d of %d instances are ready: if that lasts, %s", *s.Ready, s.Wanted, operatorRuns)
+		row("", "but only %d of %d instances are ready: if this persists, %s", *s.Ready, s.Wanted, operatorRuns)
 	case (s.Phase == string(api.PhaseDegraded) || s.Phase == string(api.PhaseProvisioning)) && s.writable():
-		row("", "writes go on, and so do reads from the instances that are ready")
+		row("", "the primary accepts writes, and ready instances serve reads")
 	}
 	if s.Next != "" {
 		row("Next", "%s", s.Next)
@@ -105,18 +105,18 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 	switch {
 	case p.FailingSince == nil || s.hibernated():
 	case opening:
-		row("", "is not writable yet, for %s", since(p.FailingSince, now))
+		row("", "is not writable yet (%s)", since(p.FailingSince, now))
 	default:
-		row("", "has FAILED, first seen %s ago", since(p.FailingSince, now))
+		row("", "FAILED, detected %s ago", since(p.FailingSince, now))
 	}
 	switch t := s.Transition; {
 	case t == nil && p.Asked != "":
-		row("Asked for", "%s as the primary; waiting for the switchover to start", p.Asked)
+		row("Requested", "switchover to %s; waiting for it to start", p.Asked)
 	case t == nil:
 	case t.From == "":
-		row("Moving", "%s becomes the first primary, under way for %s", t.To, age(now.Sub(t.Since)))
+		row("Promoting", "%s as the first primary (running for %s)", t.To, age(now.Sub(t.Since)))
 	default:
-		row("Moving", "%s → %s (%s, under way for %s: %s)", t.From, cmp.Or(t.To, "nobody yet"), t.Kind, age(now.Sub(t.Since)), t.Why)
+		row("Promoting", "%s → %s (%s, running for %s: %s)", t.From, cmp.Or(t.To, "undecided"), t.Kind, age(now.Sub(t.Since)), t.Why)
 	}
 }
 
@@ -128,11 +128,11 @@ func (s Status) leaseText(row rowFunc, now time.Time) {
 	case l.Holder == "":
 		row("Lease", "free: no instance may write")
 	case l.FormerPod:
-		row("Lease", "held by a former Pod of %s, for %s", l.Holder, since(l.Since, now))
+		row("Lease", "held by a previous Pod of %s for %s", l.Holder, since(l.Since, now))
 	case l.Holder != s.Primary.Instance:
 		row("Lease", "held by %s, which is not the primary, for %s", l.Holder, since(l.Since, now))
 	default:
-		row("Lease", "held by %s, for %s", l.Holder, since(l.Since, now))
+		row("Lease", "held by %s for %s", l.Holder, since(l.Since, now))
 	}
 }
 
@@ -140,19 +140,19 @@ func (s Status) semiSyncText(row rowFunc) {
 	y := s.SemiSync
 	switch {
 	case y == nil:
-		row("Semi-sync", "off: a failover may lose the last writes")
+		row("Semi-sync", "off: a failover may lose the latest writes")
 	case s.hibernated():
-		row("Semi-sync", "idle while the Cluster is hibernated (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+		row("Semi-sync", "idle while the Cluster is hibernated (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Known:
-		row("Semi-sync", "unknown (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+		row("Semi-sync", "unknown (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case s.Primary.FailingSince != nil || s.Transition != nil || s.hasReason(api.ReasonWaking):
-		row("Semi-sync", "idle until a primary accepts writes (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+		row("Semi-sync", "idle until a primary accepts writes (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case slices.ContainsFunc(s.Conditions, func(c Condition) bool {
 		return c.Type == api.ConditionSemiSyncReady && c.Reason == api.ReasonPrimaryUnreachable
 	}):
-		row("Semi-sync", "unknown: the primary does not answer (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+		row("Semi-sync", "unknown: the primary is unreachable (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Active:
-		row("Semi-sync", "NOT ACTIVE: commits do not wait (%s wanted)", api.Acknowledgements(int(y.Wanted)))
+		row("Semi-sync", "NOT ACTIVE: commits do not wait (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	default:
 		row("Semi-sync", "%s", s.activeSemiSync())
 	}
@@ -164,11 +164,11 @@ func (s Status) activeSemiSync() string {
 	needed, ackers := api.Acknowledgements(int(y.WaitFor)), strings.Join(y.Ackers, ", ")
 	switch {
 	case s.tooFewAckers() && len(y.Ackers) == 0:
-		return fmt.Sprintf("COMMITS WAIT: each needs %s, and no replica can acknowledge", needed)
+		return fmt.Sprintf("COMMITS BLOCKED: each needs %s, and no replica can acknowledge", needed)
 	case s.tooFewAckers():
-		return fmt.Sprintf("COMMITS WAIT: each needs %s, and only %s can acknowledge", needed, ackers)
+		return fmt.Sprintf("COMMITS BLOCKED: each needs %s, and only %s can acknowledge", needed, ackers)
 	case s.hasReason(api.ReasonSemiSyncStalled):
-		return fmt.Sprintf("COMMITS WAIT: each needs %s, and too few arrive from: %s", needed, ackers)
+		return fmt.Sprintf("COMMITS BLOCKED: each needs %s, and too few arrive from: %s", needed, ackers)
 	case s.hasReason(api.ReasonOutsidersAcknowledge):
 		ackers = strings.Join(append(slices.Clone(y.Ackers), "external replicas"), ", ")
 	}
@@ -184,20 +184,27 @@ func (s Status) electionText(b *strings.Builder, now time.Time) {
 	fmt.Fprintf(b, "\nElection, %s ago\n  %s\n", age(now.Sub(e.At.Time)), verdictAlone(e))
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	for _, c := range e.Candidates {
-		_, _ = fmt.Fprintf(w, "  %s\t%s\n", c.Instance, cmp.Or(c.Reason, "nothing else is wrong with it"))
+		_, _ = fmt.Fprintf(w, "  %s\t%s\n", c.Instance, cmp.Or(c.Reason, "no other problem"))
 	}
 	_ = w.Flush()
 }
 
-// verdictAlone is what an election came to without what is wrong with each candidate, which the verdict repeats when all are refused.
+// verdictAlone is an election's verdict without the candidates' reasons, which are printed below it.
 func verdictAlone(e *api.Election) string {
 	text := e.Verdict
 	for _, c := range e.Candidates {
-		if refusal := c.Instance + " " + c.Reason; c.Reason != "" {
-			text = strings.TrimSuffix(strings.Replace(text, refusal+"; ", "", 1), refusal)
+		if c.Reason != "" {
+			text = without(text, c.Instance+" "+c.Reason)
 		}
 	}
-	return strings.TrimRight(text, ":; ")
+	return text
+}
+
+// without removes a clause that is printed elsewhere. It only avoids repetition: the clause is another status field,
+// never a known wording, and a text that does not quote it is printed in full.
+func without(text, clause string) string {
+	text = strings.TrimSuffix(strings.Replace(text, clause+"; ", "", 1), clause)
+	return strings.TrimRight(text, ":;. ")
 }
 
 func (s Status) instancesText(b *strings.Builder, on Screen) {
@@ -220,10 +227,10 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 	}
 	t.write(b, on.Width)
 	if s.RecordedAt != nil {
-		fmt.Fprintf(b, "  (behind: transactions, lag: time; recorded when they change, last %s ago)\n", since(s.RecordedAt, on.Now))
+		fmt.Fprintf(b, "  (BEHIND counts transactions; BEHIND and LAG last changed %s ago)\n", since(s.RecordedAt, on.Now))
 	}
 	if slices.ContainsFunc(tree, func(i Instance) bool { return i.Stale }) {
-		fmt.Fprint(b, "  (stale: from when this instance and the primary both last reported)\n")
+		fmt.Fprint(b, "  (stale: this instance or the primary has stopped reporting)\n")
 	}
 }
 
@@ -236,7 +243,7 @@ func (s Status) troublesText(b *strings.Builder) {
 		}
 	}
 	if _ = w.Flush(); rows.Len() > 0 {
-		fmt.Fprintf(b, "\nTroubles\n%s", rows.String())
+		fmt.Fprintf(b, "\nProblems\n%s", rows.String())
 	}
 }
 

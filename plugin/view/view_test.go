@@ -21,7 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
@@ -146,7 +146,7 @@ func reinitialising() Input {
 	in.Cluster.Annotations = map[string]string{api.AnnotationReinit: "c1-2,c1-3"}
 	st.InstanceNames = append(st.InstanceNames, "c1-4")
 	st.Phase = api.PhaseDegraded
-	st.PhaseReason = "c1-2 is being re-initialised: waiting for its Pod to end; c1-4 is too far behind: the binary logs of c1-1 no longer have 5 transactions that it needs; kubectl cnmsql reinit c1 c1-4 makes it anew; c1-3 waits to be re-initialised: c1-2 does not follow the primary yet"
+	st.PhaseReason = "c1-2 is being re-cloned: waiting for its Pod to end; c1-4 is too far behind: the binary logs of c1-1 no longer have 5 transactions that it needs; re-clone it with kubectl cnmsql reinit c1 c1-4; c1-3 waits to be re-cloned: c1-2 does not follow the primary yet"
 	st.Reinit = []api.ReinitStatus{{Instance: "c1-2", PodUID: "uid-c1-2", Claims: []api.DiscardedClaim{{Name: "c1-2", UID: "claim"}}}}
 	st.ReplicationBrokenInstances = []string{"c1-4"}
 	st.SemiSync.Ackers = []string{"c1-3"}
@@ -156,7 +156,7 @@ func reinitialising() Input {
 	in.Pods[3].Status.Conditions[0].Status = corev1.ConditionFalse
 	st.Conditions = append(st.Conditions, metav1.Condition{
 		Type: api.ConditionReinitFollowed, Status: metav1.ConditionTrue, Reason: api.ReasonReinitialising,
-		Message: "c1-2 is being re-initialised; c1-3 waits to be re-initialised: c1-2 does not follow the primary yet", LastTransitionTime: at,
+		Message: "c1-2 is being re-cloned; c1-3 waits to be re-cloned: c1-2 does not follow the primary yet", LastTransitionTime: at,
 	})
 	st.Conditions[0].Status, st.Conditions[0].Reason, st.Conditions[0].Message = metav1.ConditionFalse, api.ReasonReinitialising, st.PhaseReason
 	st.Conditions[1].Status, st.Conditions[1].Reason, st.Conditions[1].Message = metav1.ConditionTrue, api.ReasonReinitialising, st.PhaseReason
@@ -167,7 +167,7 @@ func reinitialising() Input {
 func notReplicating() Input {
 	in := healthy()
 	st := &in.Cluster.Status
-	st.Phase, st.PhaseReason = api.PhaseDegraded, "c1-3 does not replicate: error 1032 on table shop.orders; if that does not pass, kubectl cnmsql reinit c1 c1-3 makes it anew"
+	st.Phase, st.PhaseReason = api.PhaseDegraded, "c1-3 does not replicate: error 1032 on table shop.orders; if this persists, re-clone it with kubectl cnmsql reinit c1 c1-3"
 	st.ReplicationBrokenInstances = []string{"c1-3"}
 	st.ReplicationErrorByInstance = map[string]string{"c1-3": "Could not execute Update_rows event on table shop.orders; Can't find record in 'orders', Error_code: 1032; handler error HA_ERR_KEY_NOT_FOUND"}
 	st.Conditions[0].Status, st.Conditions[0].Reason, st.Conditions[0].Message = metav1.ConditionFalse, api.ReasonReplicationBroken, st.PhaseReason
@@ -363,7 +363,7 @@ func TestWritesAreSaidToGoOnOnlyWhereTheyDo(t *testing.T) {
 	} {
 		in := notReplicating()
 		tc.change(&in)
-		if text := New(in).Text(Screen{Now: now}); strings.Contains(text, "writes go on") != tc.goOn {
+		if text := New(in).Text(Screen{Now: now}); strings.Contains(text, "the primary accepts writes") != tc.goOn {
 			t.Errorf("%s:\n%s", name, text)
 		}
 	}
