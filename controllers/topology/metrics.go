@@ -13,31 +13,31 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// The metrics of this package, by Cluster. docs/primary.md lists them.
+// The metrics of this package, by Cluster. docs/metrics.md lists them.
 var (
 	clusterReady      = perCluster("cnmsql_cluster_ready", "1 when the condition Ready is True.")
-	instancesAsked    = perCluster("cnmsql_cluster_instances", "How many instances the Cluster is to have; 0 while it is hibernated.")
+	instancesAsked    = perCluster("cnmsql_cluster_instances", "Desired number of instances; 0 while the Cluster is hibernated.")
 	instancesReady    = perCluster("cnmsql_cluster_ready_instances", "How many instances are Ready.")
-	generationReached = perCluster("cnmsql_cluster_generation", "The generation of the primary: one more with each promotion, 0 before the first.")
+	generationReached = perCluster("cnmsql_cluster_generation", "The primary's generation, which increases with each promotion; 0 before the first.")
 	promotions        = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cnmsql_promotions_total", Help: "Completed changes of primary, by what led to them.",
+		Name: "cnmsql_promotions_total", Help: "Completed promotions since the operator started, by cause.",
 	}, []string{"namespace", "cluster", "cause"})
 	failoverDuration = prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "cnmsql_failover_duration_seconds", Help: "Promotions of the cause failed: from when the primary was first seen to have failed to the claim of its successor.",
+		Name: "cnmsql_failover_duration_seconds", Help: "Histogram of the time from detecting a failed primary to recording its successor's promotion.",
 		Buckets: []float64{0.5, 1, 2, 3, 5, 10, 15, 20, 30, 60, 120, 300, 900, 3600},
 	}, []string{"namespace", "cluster"})
 	blocked = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "cnmsql_failover_blocked", Help: "1 while a failed primary may not be replaced, by the reason of the condition FailoverBlocked.",
 	}, []string{"namespace", "cluster", "reason"})
 	brake = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "cnmsql_failover_brake_remaining_seconds", Help: "How long failoverPolicy.minTimeBetweenFailovers would now hold a failover back.",
+		Name: "cnmsql_failover_brake_remaining_seconds", Help: "Time left in the failover cooldown, failoverPolicy.minTimeBetweenFailovers.",
 	}, []string{"namespace", "cluster"})
 	divergent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "cnmsql_divergent_transactions", Help: "Transactions that an instance holds and the primary does not.",
+		Name: "cnmsql_divergent_transactions", Help: "Errant transactions: those that an instance holds and the primary does not.",
 	}, []string{"namespace", "cluster", "instance"})
 	lastFailover   = perCluster("cnmsql_last_failover_timestamp_seconds", "When the last automatic failover was, in Unix time. Absent before the first.")
-	certificateEnd = perCluster("cnmsql_certificate_expiration_timestamp_seconds", "When the first of the certificates in use ends, in Unix time. Absent while there are none.")
-	unacknowledged = perCluster("cnmsql_commits_unacknowledged", "1 while clients were told of commits that replicas were to acknowledge and maybe none holds.")
+	certificateEnd = perCluster("cnmsql_certificate_expiration_timestamp_seconds", "The earliest expiry of the certificates in use, in Unix time. Absent while there are none.")
+	unacknowledged = perCluster("cnmsql_commits_unacknowledged", "1 while semi-sync is enabled but successful commits may exist on no replica.")
 )
 
 // measures are all of them: they are registered together, and forget a Cluster together.

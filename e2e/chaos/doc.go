@@ -1,6 +1,6 @@
 // Command chaos breaks a Cluster of three on a lab, in rounds, and holds it to
 // its promises after each. Run it with `make chaos`, from the root of the
-// checkout; docs/chaos.md tells a reader what it does and proves.
+// checkout; docs/testing.md describes its faults and checks.
 //
 // Package plan turns a seed into rounds of faults. The faults themselves, with
 // what begins and what repairs them, are here, in the files fault_*.go. While they go

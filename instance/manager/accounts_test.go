@@ -70,7 +70,7 @@ func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 	two = c.start(2)
 	two.await("a replica again", 120*time.Second, following("c-1"))
 
-	// A restart makes the dump's accounts take effect. docs/accounts.md restores root and app.
+	// A restart makes the dump's accounts take effect. docs/troubleshooting.md restores root and app.
 	one.supervisor.Kill()
 	one.await("down", 30*time.Second, func(r protocol.Report) bool { return r.MySQL == nil })
 	one.await("the primary again", 60*time.Second, writable)

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-var crashRuns = flag.Int("crashes", 0, "how often to run each combination of settings in the tables of docs/adr/0005-relay-log.md, which takes half an hour for five; 0 leaves them out")
+var crashRuns = flag.Int("crashes", 0, "how often to run each combination of settings for docs/benchmarks.md, which takes half an hour for five; 0 leaves them out")
 
-// TestEveryCombinationOfSettingsIsCrashed prints the table of docs/adr/0005-relay-log.md. It judges nothing but that it
+// TestEveryCombinationOfSettingsIsCrashed prints the crash results for docs/benchmarks.md. It judges nothing but that it
 // measured.
 func TestEveryCombinationOfSettingsIsCrashed(t *testing.T) {
 	if *crashRuns == 0 {

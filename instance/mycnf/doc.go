@@ -8,7 +8,7 @@
 //     super_read_only = OFF was persisted would come back writable after a crash.
 //   - Semi-synchronous replication can be switched on in a server that runs: its plugins are loaded in any case.
 //   - What a replica has acknowledged it still holds after mysqld, its container or its machine crashes, and applies without
-//     its source: docs/adr/0005-relay-log.md has the experiment, crash_test.go the part of it that every test run repeats.
+//     its source: docs/benchmarks.md has the experiment, crash_test.go the part of it that every test run repeats.
 //     relay_log_recovery is OFF, since ON throws away what was received and not yet applied. Against a crash of the
 //     machine the relay log must be on disk at the time of the acknowledgement, so with semi-sync sync_relay_log is 1
 //     unless the user chooses otherwise. That has its price: the server flushes after each event, six times (measured
