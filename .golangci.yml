@@ -158,7 +158,7 @@ linters:
       linters: [forbidigo]
       text: only the programs
     # Support for tests.
-    - path: (mysqltest|fakeapi|apitest)/
+    - path: (mysqltest|fakeapi|apitest|agenttest)/
       linters: [errcheck, forbidigo, noctx, thelper]
     # A program for the terminal, which mostly closes what it has read.
     - path: e2e/lab/

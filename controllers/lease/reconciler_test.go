@@ -325,7 +325,7 @@ func TestInstanceMayDoNoMoreThanItNeeds(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
 	role := get(t, b, "c1-2-instance", &rbacv1.Role{})
-	// Each verb has its call in instance/agent/kube.go; what is not there is not given.
+	// Each verb has its call in instance/internal/kube/client.go; what is not there is not given.
 	want := []rbacv1.PolicyRule{
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters"}, ResourceNames: []string{"c1"}, Verbs: []string{"get", "watch"}},
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters/status"}, ResourceNames: []string{"c1"}, Verbs: []string{"patch", "update"}},

@@ -49,7 +49,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	for range claimTries {
 		var cluster *api.Cluster
 		if cluster, err = l.o.Watcher.Live(ctx); err != nil {
-			return fmt.Errorf("claiming the role: %w", err)
+			return fmt.Errorf("recording the promotion: %w", err)
 		}
 		if why := role.Claimable(l.o.Name, m.intent, intentOf(cluster, l.o.Name), d, l.o.Keeper.Remaining()); why != "" {
 			return fmt.Errorf("%w: %s", loop.ErrStale, why)
@@ -66,7 +66,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	}
 	// Whether it was stored is seen in the object.
 	_, _ = l.o.Watcher.Live(ctx)
-	return fmt.Errorf("claiming the role: %w", err)
+	return fmt.Errorf("recording the promotion: %w", err)
 }
 
 func (l *Loop) writeClaim(ctx context.Context, cluster *api.Cluster, m *moment, d role.Decision) error {

@@ -102,10 +102,10 @@ type Heartbeat = heartbeat.Heartbeat
 // Deprecated: moved to instance/internal/heartbeat.
 type HeartbeatOptions = heartbeat.Options
 
-// Stamper is [heartbeat.Stamper].
+// Stamper is [heartbeat.Server].
 //
 // Deprecated: moved to instance/internal/heartbeat.
-type Stamper = heartbeat.Stamper
+type Stamper = heartbeat.Server
 
 // ScheduledEvents is [scheduler.Scheduler].
 //

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// intentOf is what a Cluster, with its defaults, means to an instance; nil is a Cluster that was not seen.
+// intentOf extracts what a Cluster with its defaults means for an instance. c is nil before the first read.
 func intentOf(c *api.Cluster, instance string) role.Intent {
 	if c == nil {
 		return role.Intent{}
@@ -47,7 +47,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	return i
 }
 
-// whom is which of them have to be asked: a replica compares itself with the primary alone.
+// whom returns the peers to query. A replica compares itself only with the primary.
 func whom(c *api.Cluster, i role.Intent, instance string) []string {
 	if t := i.Transition; i.CurrentPrimary == "" || i.CurrentPrimary == instance || (t != nil && t.To == instance) {
 		return kube.OtherInstances(c, instance)
@@ -55,7 +55,7 @@ func whom(c *api.Cluster, i role.Intent, instance string) []string {
 	return []string{i.CurrentPrimary}
 }
 
-// peersOf is what the reports of others say. Of one whose mark cannot be read all that it holds counts.
+// peersOf converts peer reports. If a peer's divergence record cannot be parsed, all its transactions count.
 func peersOf(reports []protocol.Report, marks []api.Divergence, timeline gtid.Timeline) []role.Peer {
 	errant := map[string]gtid.Set{}
 	for _, m := range marks {

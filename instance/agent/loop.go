@@ -25,12 +25,13 @@ import (
 )
 
 const (
-	// closeWait is the pause while clients wait for this very server, closeFor for how long it is so short.
+	// closeWait is the pause while clients are waiting for this server. closeFor is how long the pause stays that
+	// short.
 	closeWait = 20 * time.Millisecond
 	closeFor  = 10 * time.Second
 )
 
-// LoopOptions are what a Loop works with.
+// LoopOptions configure a Loop.
 type LoopOptions struct {
 	// Name is the instance's name.
 	Name     string
@@ -42,16 +43,17 @@ type LoopOptions struct {
 	API      kube.API
 	Clock    clock.Clock
 	Stopping *Stopping
-	// Source is how to follow an instance.
+	// Source returns the settings for replicating from an instance.
 	Source func(instance string) (mysql.Source, error)
-	// Publish is told each decision with the facts it was made from, and when they were read.
+	// Publish receives each decision, the server state it was based on, and when that was read.
 	Publish func(m *protocol.MySQL, readAt time.Duration, d role.Decision)
-	// NoRoom tells that the server's volume takes no more, so that a commit may keep it from closing; nil for never.
+	// NoRoom reports whether a volume takes no writes, in which case a commit may block the demotion; nil for never.
 	NoRoom func() bool
 	Log    logr.Logger
 }
 
-// Loop carries out the role of this instance, one step after the other.
+// Loop runs this instance's role under asynchronous and semi-sync replication. It supplies the decisions (package role)
+// and their steps; package loop paces and retries them.
 type Loop struct {
 	o      LoopOptions
 	runner *loop.Loop
@@ -60,24 +62,24 @@ type Loop struct {
 	asked     time.Duration
 	refusal   *role.Refusal
 	refusedAt time.Duration
-	retryAt   time.Duration // of a broken channel; 0 when it is not broken
+	retryAt   time.Duration // when to retry broken replication; 0 if it is not broken
 	retried   retried
 	primaryAt time.Duration // when this was last seen to be the primary
 	wasOne    bool          // whether it ever was
-	misledDue time.Duration // when clients that write to a former primary are looked for again
+	misledDue time.Duration // when to check for stale client sessions again
 	closing   closing
-	silent    clock.Since // the server runs and answers nothing
+	silent    clock.Since // mysqld runs but does not respond
 	unclosed  clock.Since // a fenced server is not read-only
-	killed    clock.Since // the server was killed and has not ended
-	handover  clock.Since // a fenced primary has given everything back but its server
+	killed    clock.Since // the server was killed and has not exited
+	handover  clock.Since // a fenced primary is read-only and has released the lease
 	leaving   clock.Since // scaling down takes this instance out
-	attempt   attempt     // of the change of primary that is under way
+	attempt   attempt     // of the current primary transition
 	acks      clock.Stall // commits wait for acknowledgements
 	applier   standstill
 	handing   handing // the step-down that is under way
 	reasserts atomic.Int64
-	letGo     atomic.Int64 // until when commits are to be let go that nobody can acknowledge
-	waitKey   string       // what is waited for, without its figures
+	letGo     atomic.Int64 // until when blocked commits should be released
+	waitKey   string       // the logged wait, without its digits
 	waitSince time.Duration
 	waitPause wait.Backoff
 }
@@ -92,13 +94,13 @@ func NewLoop(o LoopOptions) *Loop {
 // Run runs the role until ctx is done.
 func (l *Loop) Run(ctx context.Context) error { return l.runner.Run(ctx) }
 
-// Wake makes the loop look at once.
+// Wake makes the loop decide again now.
 func (l *Loop) Wake() {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	l.runner.Wake()
 }
 
-// moment is what one decision is made from.
+// moment is the input of one decision.
 type moment struct {
 	cluster *api.Cluster
 	facts   role.Facts
@@ -138,18 +140,18 @@ func (l *Loop) steps(ctx context.Context) iter.Seq2[loop.Step, error] {
 	}
 }
 
-// live is a reading of the Cluster and the Lease from the API server.
+// live is an uncached read of the Cluster and the Lease.
 type live struct {
 	cluster *api.Cluster
 	begun   time.Duration
 	err     error
 }
 
-// aheadLasts is how old such a reading may be: the server may have taken long to answer meanwhile.
+// aheadLasts is the maximum age of such a read. Reading mysqld in between may have been slow.
 const aheadLasts = time.Second
 
-// readAhead begins such a reading after the last step before writes are opened: it goes on while the server is read, since clients wait
-// for both. It is nil after any other step.
+// readAhead starts an uncached read after the last step before the server is made writable. It runs in parallel with
+// the read of mysqld, because clients wait for both. It returns nil after any other step.
 func (l *Loop) readAhead(ctx context.Context, m *moment, d role.Decision) <-chan live {
 	if d.Step.Kind != role.SourceSemiSync && (d.Step.Kind != role.Claim || m.facts.SemiSync) {
 		return nil
@@ -162,7 +164,7 @@ func (l *Loop) readAhead(ctx context.Context, m *moment, d role.Decision) <-chan
 	return read
 }
 
-// live is the Cluster from the API server: from a reading that has begun a moment ago, or a new one.
+// live returns the uncached Cluster, from a recent read-ahead if there is one.
 func (l *Loop) live(ctx context.Context, ahead <-chan live) (*api.Cluster, error) {
 	if ahead != nil {
 		if read := <-ahead; read.err == nil && l.o.Clock.Now()-read.begun <= aheadLasts {
@@ -172,8 +174,8 @@ func (l *Loop) live(ctx context.Context, ahead <-chan live) (*api.Cluster, error
 	return l.o.Watcher.Live(ctx)
 }
 
-// decide asks for the step. Peers are asked, and the API server is, without reading the own facts again:
-// what the others say then is later than what this instance compares it with. ahead is a reading that has begun already; nil for none.
+// decide returns the next step. It queries the peers and the API server without rereading the local state, so their
+// responses are newer than what they are compared with. ahead is a read-ahead, or nil.
 func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.Decision, error) {
 	for range 4 {
 		d := role.Decide(m.facts, m.intent)
@@ -183,7 +185,7 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 			l.peers = l.ask(ctx, m)
 			m.facts.Peers = l.answers(l.o.Clock.Now())
 			m.facts.Lease = l.o.Keeper.Facts()
-			l.o.Log.V(1).Info("asked the peers", "why", d.Why, "answers", len(l.peers.Answers))
+			l.o.Log.V(1).Info("queried the peers", "why", d.Why, "answers", len(l.peers.Answers))
 		case role.Confirm:
 			cluster, err := l.live(ctx, ahead)
 			if err != nil {
@@ -198,10 +200,10 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 			return d, nil
 		}
 	}
-	return role.Decision{}, errors.New("the decision asks the same thing again and again")
+	return role.Decision{}, errors.New("no decision after repeated queries to the peers or the API server")
 }
 
-// ask asks those that the next decision depends on.
+// ask queries the peers that the next decision depends on.
 func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
 	names := whom(m.cluster, m.intent, l.o.Name)
 	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
@@ -209,7 +211,7 @@ func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
 	return p
 }
 
-// idle says once what is waited for, and returns when to look again. After a wait the peers are asked anew.
+// idle logs once what the instance waits for, and returns when to decide again. Peer responses expire with a wait.
 func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 	now := l.o.Clock.Now()
 	if d.Step.Kind == role.Rest {
@@ -243,14 +245,15 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 	return pause
 }
 
-// clientsWait tells that nobody can write until this instance goes on: it takes the role, or is to acknowledge what the one that
-// has just taken it commits. What has long been over is still written while there is no operator.
+// clientsWait reports whether writes are blocked until this instance proceeds: it is being promoted, or it must
+// acknowledge the new primary's commits. The time limit covers a finished transition that stays in the status while the
+// operator is down.
 func clientsWait(m *moment, name string) bool {
 	t := m.intent.Transition
 	return t != nil && (t.To == name && m.facts.Lease.Mine || t.Generation == m.intent.Generation && m.facts.TransitionKnown < time.Minute)
 }
 
-// withoutDigits is a sentence without its figures.
+// withoutDigits removes the digits, so that a changing count does not make a wait look new.
 func withoutDigits(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' {

@@ -251,7 +251,7 @@ func TestAPromotionIsRefusedForTheAttemptWhenAnotherHoldsMore(t *testing.T) {
 		w.transition(api.TransitionFailover, "c-1", self)
 		w.settle()
 		r := w.reporter.Report().Role
-		if r.PromotionRefusedAttempt != "x1" || !strings.Contains(r.PromotionRefused, "c-3 holds 1 transaction") {
+		if r.PromotionRefusedAttempt != "x1" || !strings.Contains(r.PromotionRefused, "c-3 has 1 transaction") {
 			t.Fatalf("role %+v", r)
 		}
 		if w.api.Holder() != "" {
@@ -413,7 +413,7 @@ func TestAPrimaryThatLostItsTailDoesNotResume(t *testing.T) {
 		w.start()
 		w.wantSteps()
 		r := w.reporter.Report().Role
-		if !strings.Contains(r.ResumeRefused, "c-3 holds 2 transactions") || w.api.Holder() != "" {
+		if !strings.Contains(r.ResumeRefused, "c-3 has 2 transactions") || w.api.Holder() != "" {
 			t.Fatalf("role %+v, holder %q", r, w.api.Holder())
 		}
 		rounds := w.peers.rounds()

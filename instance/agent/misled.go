@@ -18,7 +18,7 @@ func (l *Loop) misled(ctx context.Context, f *role.Facts, i role.Intent, now tim
 	defer cancel()
 	sessions, err := l.o.Server.RefusedWriters(ctx)
 	if err != nil {
-		l.o.Log.V(1).Info("cannot see whose writes were refused", "error", err.Error())
+		l.o.Log.V(1).Info("cannot list the sessions with refused writes", "error", err.Error())
 	}
 	return len(sessions) > 0
 }

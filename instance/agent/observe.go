@@ -10,16 +10,16 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// observe reads everything anew.
+// observe reads the input of the next decision.
 func (l *Loop) observe(ctx context.Context) moment {
 	m := moment{readAt: l.o.Clock.Now(), cluster: l.o.Watcher.Cluster()}
 	m.intent = intentOf(m.cluster, l.o.Name)
-	// Who makes the data looks at the fence himself.
+	// Provisioning checks for fencing itself.
 	complete := l.o.Instance.Complete()
 	m.intent.Fenced = m.intent.Fenced && complete
 	f := role.Facts{Instance: l.o.Name, SemiSync: m.cluster != nil && m.cluster.SemiSyncEnabled()}
 	f.ShuttingDown, f.StepDownDue = l.o.Stopping.Facts()
-	// In this order: a server that went between the two looks is seen as neither running nor gone.
+	// The order matters: a server that exits between the two checks counts as neither running nor gone.
 	f.ServerGone = l.o.Instance.Gone()
 	st := l.o.Instance.State()
 	f.ServerHeld, f.ServerStarting = st.Held && complete, st.Server == protocol.ServerStarting
@@ -63,13 +63,13 @@ func (l *Loop) observe(ctx context.Context) moment {
 	return m
 }
 
-// attempt is a change of primary, and when this process first saw it.
+// attempt is a primary transition and when this process first saw it.
 type attempt struct {
 	id string
 	at time.Duration
 }
 
-// known takes the one that is under way, and returns for how long it has been known.
+// known records the current transition and returns how long it has been known.
 func (a *attempt) known(t *role.Transition, now time.Duration) time.Duration {
 	if t == nil {
 		*a = attempt{}
@@ -81,7 +81,7 @@ func (a *attempt) known(t *role.Transition, now time.Duration) time.Duration {
 	return now - a.at
 }
 
-// retryDue starts the timer of a channel that has broken, and tells whether it has passed.
+// retryDue starts the retry timer when replication breaks, and reports whether it has expired.
 func (l *Loop) retryDue(m *protocol.MySQL, now time.Duration) bool {
 	switch {
 	case m == nil || !m.Replication.Broken():
@@ -93,8 +93,8 @@ func (l *Loop) retryDue(m *protocol.MySQL, now time.Duration) bool {
 	return now >= l.retryAt
 }
 
-// answers is what the peers last said, unless that is too old. Whether it was said under the lease is
-// judged by the acquisition that holds now.
+// answers returns the last peer responses unless they are too old. SinceLease refers to the current acquisition of the
+// lease.
 func (l *Loop) answers(now time.Duration) *role.Peers {
 	if l.peers == nil || now-l.asked > pace.AnswersLast {
 		l.peers = nil

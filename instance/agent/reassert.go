@@ -26,7 +26,7 @@ func (l *Loop) closedByOther(cluster *api.Cluster, m *protocol.MySQL) *role.Clos
 	if c.opened != 0 && m != nil && !m.Writable() {
 		// The facts were read before: a fence that made them so has been counted by now.
 		if c.opened == pid && l.o.Keeper.Fences() == c.fences {
-			l.o.Log.Info("somebody else made the server read-only")
+			l.o.Log.Info("the server was made read-only outside the operator")
 			c.byOther, c.recorded = pid, false
 		}
 		c.opened = 0

@@ -20,7 +20,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.SourceSemiSync:
 		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
 			// SetSemiSync may have granted a number since this was decided.
-			return fmt.Errorf("%w: commits are to wait for acknowledgements again", loop.ErrStale)
+			return fmt.Errorf("%w: semi-sync was enabled again", loop.ErrStale)
 		}
 		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:
@@ -42,11 +42,11 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 		return fmt.Errorf("%w: waitFor must be at least 1", ErrRefused)
 	}
 	if err := l.runner.Lock(ctx); err != nil {
-		return fmt.Errorf("waiting for the present step to end: %w", err)
+		return fmt.Errorf("waiting for the running step to finish: %w", err)
 	}
 	defer l.runner.Unlock()
 	if !l.o.Instance.Running() {
-		return fmt.Errorf("%w: the server is not running", ErrRefused)
+		return fmt.Errorf("%w: mysqld is not running", ErrRefused)
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.StepTimeout)
 	defer cancel()
@@ -59,14 +59,14 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 	}
 	if !facts.SemiSync.SourceEnabled {
 		// The role switches that on, with a number that it may have decided on already.
-		return fmt.Errorf("%w: commits do not wait for acknowledgements yet", ErrRefused)
+		return fmt.Errorf("%w: semi-sync is not enabled on the server yet", ErrRefused)
 	}
 	m := l.o.Watcher.Cluster()
 	if m != nil && want.WaitFor < facts.SemiSync.WaitFor {
 		// A smaller number is written there first, and may not have been seen here yet; or the request is of an operator that has
 		// long been replaced.
 		if m, err = l.o.Watcher.Live(ctx); err != nil {
-			return fmt.Errorf("reading how many acknowledgements each commit is said to have: %w", err)
+			return fmt.Errorf("reading the semi-sync acknowledgement count from the Cluster: %w", err)
 		}
 	}
 	if why := role.AcksRefused(l.o.Name, m != nil && m.SemiSyncEnabled(), intentOf(m, l.o.Name), want); why != "" {

@@ -102,7 +102,7 @@ func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
 				return
 			}
 			if signalled {
-				s.o.Log.Info("asked again: waiting for nobody")
+				s.o.Log.Info("received a second signal; stopping without waiting for a switchover")
 				hurried()
 				return
 			}
@@ -131,7 +131,7 @@ func (s *Shutdown) orderedBefore(ctx context.Context, ordered chan<- struct{}) {
 			}
 			return
 		}
-		s.o.Log.V(1).Info("cannot ask whether the Pod is being stopped", "error", err.Error())
+		s.o.Log.V(1).Info("cannot check whether the Pod is being stopped", "error", err.Error())
 		wake.Sleep(ctx, pace.LastRepeat)
 	}
 }
@@ -162,7 +162,7 @@ func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, 
 	writable := s.primary(ctx)
 	hasPeers := cluster != nil && len(kube.OtherInstances(cluster, s.o.Name)) > 0 && !s.o.Watcher.Deleted()
 	if writable && hasPeers {
-		s.o.Log.Info("waiting for the role to be moved", "atMost", smart.String())
+		s.o.Log.Info("waiting for a switchover", "atMost", smart.String())
 		patience, impatient := s.patience(hurry)
 		defer impatient()
 		s.until(patience, smart, func() bool {
@@ -256,7 +256,7 @@ func (s *Shutdown) awaitReplica(ctx context.Context, cluster *api.Cluster) {
 		return least == 0 || time.Since(since) >= pace.HandoffBound
 	})
 	if least > 0 {
-		s.o.Log.Info("stopping although no replica was seen to hold everything")
+		s.o.Log.Info("stopping although no replica is known to have all transactions")
 	}
 }
 
@@ -274,7 +274,7 @@ func (s *Shutdown) missingElsewhere(ctx context.Context, cluster *api.Cluster, e
 // commits nobody has acknowledged. Otherwise it is killed.
 func (s *Shutdown) stopServer(ctx context.Context, readOnly bool) error {
 	if !readOnly && s.primary(ctx) {
-		s.o.Log.Info("killing the server: it was not confirmed to be read-only")
+		s.o.Log.Info("killing mysqld: it was not confirmed read-only")
 		s.o.Instance.Kill()
 	}
 	started := time.Now()
@@ -297,7 +297,7 @@ func (s *Shutdown) awaitStep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pace.StepTimeout)
 	defer cancel()
 	if err := s.o.AwaitStep(ctx); err != nil {
-		s.o.Log.Info("stopping the server while something is asked of it", "reason", err.Error())
+		s.o.Log.Info("stopping mysqld while a step is still running", "reason", err.Error())
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// acksOverdue tells that commits have waited for longer than they are to, and than the server itself lets them: it had another
-// timeout when they began, and others stand behind them, whose own time has not even begun.
+// acksOverdue reports whether commits have waited longer than the configured timeout. mysqld may not release them
+// itself: they can have started under another timeout, and the timeout of those queued behind them has not started.
 func acksOverdue(s *clock.Stall, m *protocol.MySQL, timeoutMillis int64, now time.Duration) bool {
 	if m == nil || !m.SemiSync.SourceEnabled || timeoutMillis == 0 {
 		s.Reset()
@@ -22,7 +22,7 @@ func acksOverdue(s *clock.Stall, m *protocol.MySQL, timeoutMillis int64, now tim
 	return waited >= time.Duration(timeoutMillis)*time.Millisecond+pace.AckMargin
 }
 
-// standstill is since when an applier has something to apply and applies nothing.
+// standstill measures how long the applier has made no progress on a backlog.
 type standstill struct {
 	since    clock.Since
 	executed gtid.Set
@@ -35,8 +35,8 @@ func (s *standstill) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
 	return s.since.Track(!m.Unapplied().IsEmpty(), now)
 }
 
-// applierLocked looks whether somebody holds up the applier of an instance that is to take the role, once it has applied nothing for
-// long. That may as well be a large transaction.
+// applierLocked checks whether a client's lock blocks the applier during a promotion. It checks only after a long
+// stall, which may also be a large transaction.
 func (l *Loop) applierLocked(ctx context.Context, f *role.Facts, t *role.Transition, now time.Duration) bool {
 	if f.MySQL == nil || t == nil || t.To != l.o.Name || !f.Lease.Mine {
 		l.applier = standstill{}
@@ -49,7 +49,7 @@ func (l *Loop) applierLocked(ctx context.Context, f *role.Facts, t *role.Transit
 	defer cancel()
 	locked, err := l.o.Server.ApplierLocked(ctx)
 	if err != nil {
-		l.o.Log.V(1).Info("cannot see what the applier waits for", "error", err.Error())
+		l.o.Log.V(1).Info("cannot check whether the applier waits for a lock", "error", err.Error())
 	}
 	return locked
 }

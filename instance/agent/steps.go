@@ -14,25 +14,25 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// stopPrepareTimeout is for ending the connections to a server that is about to be stopped.
+// stopPrepareTimeout bounds closing the connections to a server that is about to stop.
 const stopPrepareTimeout = 5 * time.Second
 
-// ErrRefused tells that this instance does not do what it was asked for; the message says why.
+// ErrRefused marks a request that this instance refuses. The message gives the reason.
 var ErrRefused = errors.New("refused")
 
-// AwaitStep waits for the end of the step that is under way.
+// AwaitStep waits for the running step to finish.
 func (l *Loop) AwaitStep(ctx context.Context) error {
 	if err := l.runner.Lock(ctx); err != nil {
-		return fmt.Errorf("waiting for the present step of the role to end: %w", err)
+		return fmt.Errorf("waiting for the running step to finish: %w", err)
 	}
 	l.runner.Unlock()
 	return nil
 }
 
-// carryOut does one step, within bounds, and says so in one line.
+// carryOut runs one step, unless mysqld has stopped since the decision.
 func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
 	if m.facts.ServerRunning && !l.o.Instance.Running() {
-		return fmt.Errorf("%w: the server has ended, or is about to be stopped", loop.ErrStale)
+		return fmt.Errorf("%w: mysqld has exited or is about to stop", loop.ErrStale)
 	}
 	l.waitKey = ""
 	if err := l.do(ctx, m, d); err != nil {
@@ -76,7 +76,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.TuneSemiSync, role.SourceSemiSync, role.EndWait, role.Acknowledge, role.ReplicaSemiSync:
 		return l.semiSync(ctx, m, d.Step.Kind)
 	case role.Claim:
-		// Before writes are opened; after a switchover nobody has been asked yet.
+		// The peers must be queried before the server is made writable. In a switchover that has not happened yet.
 		return l.asking(ctx, m, func() error { return l.claim(ctx, m, d) })
 	case role.OpenWrites:
 		return l.open(ctx)
@@ -94,10 +94,10 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 		return nil
 	case role.Rest, role.Wait, role.AskPeers, role.Confirm:
 	}
-	return fmt.Errorf("there is no way to carry out %q", d.Step.Kind)
+	return fmt.Errorf("unknown step %q", d.Step.Kind)
 }
 
-// handing is a step-down for a change of primary. The zero value is none.
+// handing is a running step-down for a primary transition. The zero value is none.
 type handing struct {
 	mu  sync.Mutex
 	end context.CancelFunc
@@ -109,7 +109,7 @@ func (h *handing) set(end context.CancelFunc) {
 	h.end = end
 }
 
-// endIfWithdrawn ends it when the role stays where it is.
+// endIfWithdrawn aborts the step-down if the transition was cancelled.
 func (h *handing) endIfWithdrawn(c *api.Cluster, name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -118,8 +118,8 @@ func (h *handing) endIfWithdrawn(c *api.Cluster, name string) {
 	}
 }
 
-// stepDown makes the server read-only; where a change of primary is why, only for as long as there is one: clients are refused
-// until then, and a large statement may take an hour to be rolled back.
+// stepDown makes the server read-only. A step-down for a transition is aborted when the transition is cancelled,
+// because clients are refused meanwhile and rolling back a large statement can take an hour.
 func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 	if s.Attempt == "" {
 		return l.demote(ctx, s.Reads)
@@ -131,12 +131,12 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	err := l.demote(asked, s.Reads)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
-		return fmt.Errorf("%w: the change of primary was withdrawn", loop.ErrStale)
+		return fmt.Errorf("%w: the primary transition was cancelled", loop.ErrStale)
 	}
 	return err
 }
 
-// demote makes the server read-only. One that stays writable was closed by nobody.
+// demote makes the server read-only. If the server stays writable, external changes are still detected afterwards.
 func (l *Loop) demote(ctx context.Context, reads bool) error {
 	l.letGo.Store(0)
 	opened := l.closing.opened
@@ -157,7 +157,7 @@ func (l *Loop) demote(ctx context.Context, reads bool) error {
 	return err
 }
 
-// keepStopped begins to end the server, cleanly or not, and keeps it stopped; or it ends that.
+// keepStopped stops or kills mysqld and keeps it stopped, or lets it start again.
 func (l *Loop) keepStopped(ctx context.Context, m *moment, how role.StepKind) {
 	switch {
 	case how == role.StartServer:
@@ -170,7 +170,7 @@ func (l *Loop) keepStopped(ctx context.Context, m *moment, how role.StepKind) {
 		ctx, cancel := context.WithTimeout(ctx, stopPrepareTimeout)
 		defer cancel()
 		if err := l.o.Server.PrepareStop(ctx); err != nil {
-			l.o.Log.Info("the stop may take longer: not all connections could be ended", "reason", err.Error())
+			l.o.Log.Info("shutdown may be slow: not all connections could be closed", "reason", err.Error())
 		}
 	}
 	l.o.Instance.Hold(time.Duration(m.cluster.Spec.MaxStopDelay) * time.Second)
@@ -188,19 +188,18 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 	return err
 }
 
-// open opens the server for writes while the lease has time to spare: the deadline of the fence does not
-// pass before the statement has ended.
+// open makes the server writable, but only if the statement will finish before the self-fencing deadline.
 func (l *Loop) open(ctx context.Context) error {
 	left := l.o.Keeper.Remaining()
 	if left <= pace.OpenTimeout {
-		return fmt.Errorf("%w: the primary lease is in force for %s only", loop.ErrStale, left.Round(time.Millisecond))
+		return fmt.Errorf("%w: the primary lease is valid for only %s", loop.ErrStale, left.Round(time.Millisecond))
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.OpenTimeout)
 	defer cancel()
 	return l.o.Server.OpenWrites(ctx)
 }
 
-// remember keeps what the next decisions need to know of this one.
+// remember records what later decisions need to know about this step.
 func (l *Loop) remember(m *moment, d role.Decision) {
 	now := l.o.Clock.Now()
 	l.rememberOpening(d.Step.Kind)

@@ -57,11 +57,11 @@ func (c *Client) Do(ctx context.Context, instance, method, path string, body []b
 	// The host is what TLS verifies; where it is, the Dialer knows.
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+instance+path, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("asking %s: %w", instance, err)
+		return nil, fmt.Errorf("querying %s: %w", instance, err)
 	}
 	response, err := c.http.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("asking %s: %w", instance, err)
+		return nil, fmt.Errorf("querying %s: %w", instance, err)
 	}
 	if response.StatusCode == http.StatusOK {
 		return response, nil
@@ -93,10 +93,10 @@ type Pod struct{ Instance, UID, ClusterUID string }
 func (p Pod) Parse(raw []byte) (*protocol.Report, error) {
 	r, err := protocol.ParseReport(raw)
 	if err != nil {
-		return nil, fmt.Errorf("%w of %s: %w", errBadReport, p.Instance, err)
+		return nil, fmt.Errorf("%w from %s: %w", errBadReport, p.Instance, err)
 	}
 	if (Pod{r.Instance, r.PodUID, r.ClusterUID}) != p {
-		return nil, fmt.Errorf("%w of another Pod than that of %s: instance %s, Pod %s, Cluster %s", errBadReport, p.Instance, r.Instance, r.PodUID, r.ClusterUID)
+		return nil, fmt.Errorf("%w: expected the current Pod of %s, got instance %s, Pod %s, Cluster %s", errBadReport, p.Instance, r.Instance, r.PodUID, r.ClusterUID)
 	}
 	return r, nil
 }

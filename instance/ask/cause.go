@@ -15,7 +15,7 @@ const maxCause = 200
 // statusError is an answer that is not a success.
 type statusError struct{ instance, status, words string }
 
-func (e *statusError) Error() string { return e.instance + " answered " + e.answer() }
+func (e *statusError) Error() string { return e.instance + " returned " + e.answer() }
 
 func (e *statusError) answer() string { return strings.TrimSuffix(e.status+": "+e.words, ": ") }
 
@@ -29,20 +29,20 @@ func Cause(err error) string {
 		return ""
 	}
 	if e, ok := errors.AsType[*statusError](err); ok {
-		return fmt.Sprintf("its manager answers %.*s", maxCause, e.answer())
+		return fmt.Sprintf("its instance manager returns %.*s", maxCause, e.answer())
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "its certificate is not trusted, has expired, or is of another instance"
+		return "its certificate is not trusted, has expired, or belongs to another instance"
 	}
 	// So crypto/tls reports an alert of the other side.
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "remote error" {
-		return "its manager refuses the TLS connection (" + e.Err.Error() + ")"
+		return "its instance manager refuses the TLS connection (" + e.Err.Error() + ")"
 	}
 	switch {
 	case errors.Is(err, errBadReport):
-		return "what answers at its address sends no report of this Pod"
+		return "the response from its address is not a report of this Pod"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connections to its control port are refused"
 	}
-	return "its control port does not answer (a lost node, a network policy, or a manager that hangs)"
+	return "its control port does not respond (node failure, NetworkPolicy, or a hung instance manager)"
 }

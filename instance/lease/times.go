@@ -63,7 +63,7 @@ func (t Times) Check() error {
 		{t.RenewRetry > 0 && t.VouchRetry > 0 && t.LostKill > 0, "a pause is longer than nothing"},
 	} {
 		if !r.holds {
-			errs = append(errs, errors.New("the times of the lease do not hold: "+r.what))
+			errs = append(errs, errors.New("invalid lease timing, this rule is violated: "+r.what))
 		}
 	}
 	return errors.Join(errs...)

@@ -72,9 +72,9 @@ func (s State) refusal(q Question, v View) string {
 	case slices.Contains(v.Fenced, q.Instance):
 		return q.Instance + " is fenced"
 	case pending && v.Target == "":
-		return "the primary is to stop, so that another can be elected"
+		return "the primary must stop so that a replica can be elected"
 	case pending && v.Target != q.Instance:
-		return "the role is going to " + v.Target
+		return v.Target + " is being promoted"
 	case v.Generation == q.Generation && v.Primary != q.Instance && !pending:
 		return fmt.Sprintf("the primary in generation %d is %q", v.Generation, v.Primary)
 	}
@@ -131,21 +131,21 @@ func Tally(self string, known, attached []string, answers []Answer) Verdict {
 	peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == self })
 	v := Verdict{Peers: peers}
 	if !slices.Contains(known, self) {
-		v.Why = "the holder is not in its own list of instances"
+		v.Why = "the lease holder is not in status.instanceNames"
 	}
 	for _, name := range peers {
 		i := slices.IndexFunc(answers, func(a Answer) bool { return a.From == name })
 		switch {
 		case i < 0:
 			v.Ask = append(v.Ask, name)
-			v.Why = name + " has not answered"
+			v.Why = name + " is unreachable"
 		case answers[i].Newer:
 			v.Newer, v.Why = true, name+": "+answers[i].Why
 			return v
 		case !answers[i].Vouches:
 			v.Why = name + ": " + answers[i].Why
 		case !slices.Contains(listed, name):
-			v.Why = name + " replicates from here and is in nobody's list of instances"
+			v.Why = name + " replicates from this server but no instance lists it as a member"
 		}
 	}
 	v.Unanimous = v.Why == ""

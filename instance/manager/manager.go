@@ -82,7 +82,7 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 	defer m.server.Close()
 	words, err := leaveWords(terminationLog, os.Getpid(), m.boot)
 	if err != nil {
-		log.Info("if this container is killed while it holds the primary lease, that has to expire", "reason", err.Error())
+		log.Info("cannot write the termination message; if this container is killed as primary, failover waits for the lease to expire", "reason", err.Error())
 	}
 	log.Info("starting", "version", c.Version, "cluster", c.Cluster, "podUID", c.PodUID)
 	err = m.run(signals)
@@ -160,7 +160,7 @@ func (m *manager) disconnect() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if err := m.server.PrepareStop(ctx); err != nil {
-		m.log.Info("the stop may take longer: not all connections could be ended", "reason", err.Error())
+		m.log.Info("shutdown may be slow: not all connections could be closed", "reason", err.Error())
 	}
 }
 
@@ -217,7 +217,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	if err != nil {
 		return err
 	}
-	m.log.Info("ended")
+	m.log.Info("exiting")
 	return nil
 }
 
@@ -245,7 +245,7 @@ func (m *manager) provision(ctx context.Context) {
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
 	})
 	if err != nil {
-		m.log.Info("provisioning has ended", "why", err.Error())
+		m.log.Info("provisioning stopped", "why", err.Error())
 		return
 	}
 	m.volume = volume

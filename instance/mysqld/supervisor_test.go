@@ -66,7 +66,7 @@ func TestADeadServerIsReportedAtOnceAndStartedAgain(t *testing.T) {
 	s.Kill()
 	down := await(t, s, func(st mysqld.State) bool { return st.Pid == 0 })
 	t.Logf("reported after %v", time.Since(began))
-	if down.Server != protocol.ServerDown || down.LastExit != "signal 9 (killed)" || down.Restarts != 1 {
+	if down.Server != protocol.ServerDown || down.LastExit != "signal 9 (killed)" || down.LastSignal != 9 || down.Restarts != 1 {
 		t.Errorf("the state of a dead server is %+v", down)
 	}
 	if down.Since.Before(began) {

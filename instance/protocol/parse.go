@@ -6,7 +6,7 @@ import (
 )
 
 // errUnsaid is of a report that leaves out by what a server is taken for writable.
-var errUnsaid = errors.New("it does not say whether the server is read-only")
+var errUnsaid = errors.New("the report does not state whether the server is read-only")
 
 // ParseReport reads a report as an instance sent it. One that leaves out readOnly or superReadOnly is an error: absent, they
 // would read as those of a server that takes writes.

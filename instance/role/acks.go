@@ -14,9 +14,9 @@ func AcksRefused(instance string, semiSync bool, i Intent, want protocol.SemiSyn
 	case i.CurrentPrimary != instance:
 		return instance + " is not the primary"
 	case i.Generation != want.Generation:
-		return fmt.Sprintf("this is generation %d, not %d", i.Generation, want.Generation)
+		return fmt.Sprintf("the current generation is %d, not %d", i.Generation, want.Generation)
 	case i.AckCount > want.WaitFor:
-		return fmt.Sprintf("each commit is to be held by %d replicas, and an election would count on that", i.AckCount)
+		return fmt.Sprintf("failover relies on each commit reaching %d replicas, as the Cluster status states", i.AckCount)
 	case !semiSync:
 		return "semi-synchronous replication is not configured"
 	}

@@ -11,7 +11,7 @@ func Claimable(instance string, decided, now Intent, d Decision, left time.Durat
 	t := now.Transition
 	switch {
 	case t == nil || t.Attempt != d.Step.Attempt || t.To != instance:
-		return "the transition is not the same any more"
+		return "the primary transition has changed"
 	case now.CurrentPrimary != decided.CurrentPrimary || now.Generation != decided.Generation:
 		return "the primary has changed"
 	case now.Diverged:
@@ -21,7 +21,7 @@ func Claimable(instance string, decided, now Intent, d Decision, left time.Durat
 	case now.pending() == nil:
 		return "the transition is not for the next generation"
 	case left < claimNeeds:
-		return "the primary lease is not in force"
+		return "the primary lease is not valid long enough"
 	}
 	return ""
 }

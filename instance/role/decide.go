@@ -18,11 +18,11 @@ func Decide(f Facts, i Intent) Decision {
 	case i.Fenced:
 		return fenced(f, i)
 	case f.ServerHeld && i.FenceAsked:
-		return wait(None, "a fence is asked for; the server stays stopped")
+		return wait(None, "fencing is requested; mysqld stays stopped")
 	case f.ServerHeld && !f.ShuttingDown:
-		return do(None, StartServer, "not fenced any more")
+		return do(None, StartServer, "no longer fenced; starting mysqld")
 	case !f.ServerRunning || f.MySQL == nil:
-		return wait(None, "the server is not running")
+		return wait(None, "mysqld is not running")
 	}
 	t := i.pending()
 	switch {
@@ -31,7 +31,7 @@ func Decide(f Facts, i Intent) Decision {
 	case t != nil && i.CurrentPrimary == f.Instance:
 		return stepDown(f, i, t)
 	case t != nil:
-		return standBy(f, fmt.Sprintf("the primary is being changed from %q to %s", t.From, t.successor()))
+		return standBy(f, fmt.Sprintf("the primary is changing from %q to %s", t.From, t.successor()))
 	case i.CurrentPrimary == f.Instance:
 		return resume(f, i)
 	case i.CurrentPrimary == "":
@@ -44,9 +44,9 @@ func Decide(f Facts, i Intent) Decision {
 // unaware is an instance that has not seen the Cluster or the Lease since its manager started.
 func unaware(f Facts) Decision {
 	if f.MySQL.Writable() {
-		return do(None, Demote, "writable without knowing the Cluster")
+		return do(None, Demote, "writable before the Cluster was read")
 	}
-	return wait(None, "the Cluster and its Lease were not read yet")
+	return wait(None, "the Cluster and its Lease have not been read yet")
 }
 
 // guard holds what goes before every role: nobody writes who may not, and nobody keeps a lease it has no use for.
@@ -59,7 +59,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 		case f.StepDownDue:
 			return do(Replica, Demote, "the Pod is being stopped"), true
 		case !current:
-			return do(Replica, Demote, "writable without being the primary"), true
+			return do(Replica, Demote, "writable but not the primary"), true
 		case !f.Lease.held():
 			d := do(Replica, Demote, "writable without holding the primary lease")
 			d.Step.Reads = t == nil
@@ -75,7 +75,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	switch {
 	case f.ServerGone, f.ServerStarting, f.ServerKilled:
 		// It may take long to recover, and starts read-only.
-		return do(None, ReleaseLease, "the server does not accept connections, so nobody writes here"), true
+		return do(None, ReleaseLease, "releasing the primary lease because mysqld does not accept connections"), true
 	case !f.MySQL.Closed():
 		return Decision{}, false
 	case f.StepDownDue:
@@ -83,13 +83,13 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	case current || target:
 		return Decision{}, false
 	}
-	return do(Replica, ReleaseLease, "the lease is held by an instance that is not to be primary"), true
+	return do(Replica, ReleaseLease, "releasing the primary lease because this instance is neither the primary nor being promoted"), true
 }
 
 // standBy keeps a server as it is, read-only, with its relay log untouched.
 func standBy(f Facts, why string) Decision {
 	if !f.MySQL.Closed() {
-		return do(Replica, Demote, "not strictly read-only without being the primary")
+		return do(Replica, Demote, "setting super_read_only because this instance is not the primary")
 	}
 	// What was received must be applied whoever becomes the primary.
 	if r := f.MySQL.Replication; r != nil && (r.SQLErrno == 0 || f.RetryDue) && !f.MySQL.Unapplied().IsEmpty() {
@@ -97,7 +97,7 @@ func standBy(f Facts, why string) Decision {
 			return d
 		}
 		if !r.SQLRunning {
-			return do(Replica, StartApplier, "applying what was received")
+			return do(Replica, StartApplier, "applying the relay log")
 		}
 	}
 	return wait(Replica, why)
@@ -122,9 +122,9 @@ func takeLease(f Facts, role string) (Decision, bool) {
 	case l.held():
 		return Decision{}, false
 	case l.PromisedTo != "":
-		return wait(role, "it has vouched for "+l.PromisedTo+" and takes the primary lease only when that promise has ended"), true
+		return wait(role, "waiting to acquire the primary lease until its lease confirmation for "+l.PromisedTo+" expires"), true
 	case l.Holder == "" || l.Mine || l.Expired:
-		return do(role, AcquireLease, "taking the primary lease"), true
+		return do(role, AcquireLease, "acquiring the primary lease"), true
 	}
 	return wait(role, fmt.Sprintf("the primary lease is held by %s until it is released or expires", l.Holder)), true
 }

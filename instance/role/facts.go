@@ -252,7 +252,7 @@ type Transition struct {
 // successor is who is to take the role, in words.
 func (t *Transition) successor() string {
 	if t.To == "" {
-		return "whoever is elected next"
+		return "the next elected replica"
 	}
 	return t.To
 }

@@ -11,32 +11,32 @@ import "cnmsql.co/operator/instance/gtid"
 func fenced(f Facts, i Intent) Decision {
 	switch {
 	case f.ServerGone && f.ServerHeld:
-		return rest(None, "fenced: the server is stopped")
+		return rest(None, "fenced: mysqld is stopped")
 	case f.ServerGone:
 		return do(None, StopServer, "fenced")
 	case f.ServerHeld:
-		return wait(None, "fenced: the server is being stopped")
+		return wait(None, "fenced: mysqld is stopping")
 	case f.ServerStarting && f.Lease.Mine:
 		// Recovery may take long, and until the lease is given back nobody can take the role.
-		return do(None, KillServer, "fenced, and the lease has still to be given back")
+		return do(None, KillServer, "fenced: killing the starting mysqld so that the primary lease can be released")
 	case f.ServerStarting:
 		// It takes no writes before it is opened.
 		return do(None, StopServer, "fenced")
 	case f.ServerStuck:
 		// Asked to end, it would answer clients whose commits nobody has acknowledged.
-		return do(None, KillServer, "fenced, and the server neither answers nor becomes read-only")
+		return do(None, KillServer, "fenced: killing mysqld because it hangs or does not become read-only")
 	case !f.ServerRunning || f.MySQL == nil:
-		return wait(None, "fenced: waiting for the server's answer")
+		return wait(None, "fenced: waiting for mysqld to respond")
 	case !f.MySQL.Closed():
 		return do(Replica, Demote, "fenced")
 	case f.Lease.Mine:
 		return handOver(f, i, "fenced")
 	case i.CurrentPrimary == f.Instance && !f.HandoverOverdue:
 		if f.Peers == nil {
-			return do(Replica, AskPeers, "looking for a replica that holds everything")
+			return do(Replica, AskPeers, "checking whether a replica has all transactions")
 		}
 		if !somebodyHolds(f.Peers, f.MySQL.Executed) {
-			return wait(Replica, "fenced: waiting until a replica holds everything")
+			return wait(Replica, "fenced: waiting until a replica has all transactions")
 		}
 	}
 	return do(Replica, StopServer, "fenced")

@@ -10,7 +10,7 @@ import (
 func follow(f Facts, i Intent) Decision {
 	m := f.MySQL
 	if !m.Closed() {
-		return do(Replica, Demote, "not strictly read-only without being the primary")
+		return do(Replica, Demote, "setting super_read_only because this instance is not the primary")
 	}
 	r := m.Replication
 	attached := r != nil && protocol.HostInstance(r.SourceHost) == i.CurrentPrimary && !r.RelayLogLost()
@@ -25,10 +25,10 @@ func follow(f Facts, i Intent) Decision {
 	}
 	if attached && r.SourcePurged() && r.SQLRunning {
 		// To start the receiver again would be in vain. Another primary may have what it needs.
-		return wait(Replica, i.CurrentPrimary+" has purged binary logs that it needs: it stays out until it is re-initialised")
+		return wait(Replica, i.CurrentPrimary+" has purged binary logs that this replica needs; re-clone the replica with kubectl cnmsql reinit")
 	}
 	if attached && r.Broken() && !f.RetryDue {
-		return wait(Replica, "replication stopped with an error and is tried again from time to time")
+		return wait(Replica, "replication stopped with an error and is retried periodically")
 	}
 	if r != nil && !attached {
 		if d, due := leaveSource(f); due {
@@ -48,16 +48,16 @@ func keepReplica(f Facts, i Intent) Decision {
 	}
 	switch {
 	case f.MySQL.Offline && f.LatelyPrimary:
-		return wait(Replica, "following "+i.CurrentPrimary+"; clients are let in once none is led here to write")
+		return wait(Replica, "replicating from "+i.CurrentPrimary+"; clients are admitted once the -rw Service no longer routes here")
 	case f.MySQL.Offline:
-		return do(Replica, AdmitClients, "letting clients in")
+		return do(Replica, AdmitClients, "admitting clients")
 	case f.Misled && MayMislead(f, i):
-		return do(Replica, EndMisled, "ending the sessions of clients that write here and not to "+i.CurrentPrimary)
+		return do(Replica, EndMisled, "disconnecting stale client sessions that write here instead of to "+i.CurrentPrimary)
 	}
 	if f.SemiSync && f.MySQL.SemiSync.ReplicaMissing {
-		return rest(Replica, fmt.Sprintf("following %s without acknowledging commits: %s", i.CurrentPrimary, notLoaded("replica")))
+		return rest(Replica, fmt.Sprintf("replicating from %s without acknowledging commits: %s", i.CurrentPrimary, notLoaded("replica")))
 	}
-	return rest(Replica, "following "+i.CurrentPrimary)
+	return rest(Replica, "replicating from "+i.CurrentPrimary)
 }
 
 // MayMislead reports whether a stale route may have led clients of the primary to this replica, where a pooled connection would stay for
@@ -74,7 +74,7 @@ func MayMislead(f Facts, i Intent) bool {
 
 // notLoaded says why a side of semi-synchronous replication cannot be switched on, and what helps.
 func notLoaded(side string) string {
-	return fmt.Sprintf("the plugin semisync_%s is not loaded until the server starts anew: delete its Pod", side)
+	return fmt.Sprintf("the plugin semisync_%s is not loaded; delete the Pod to restart mysqld with it", side)
 }
 
 // tuning brings into a server that runs what semi-synchronous replication goes by, before a side of it is switched on: what was
@@ -83,7 +83,7 @@ func tuning(f Facts, i Intent, name string) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	timeout := i.AckTimeoutMillis != 0 && s.TimeoutMillis != i.AckTimeoutMillis && !s.SourceMissing
 	if f.SemiSync && (timeout || s.CommitsUnsynced || s.RelayLogUnsynced && !i.RelayLogChosen) {
-		return do(name, TuneSemiSync, fmt.Sprintf("commits are on disk, and wait for acknowledgements for up to %d ms", i.AckTimeoutMillis)), true
+		return do(name, TuneSemiSync, fmt.Sprintf("configuring semi-sync: durable commits and a timeout of %d ms", i.AckTimeoutMillis)), true
 	}
 	return Decision{}, false
 }
@@ -95,7 +95,7 @@ func acknowledging(f Facts, i Intent) (Decision, bool) {
 		return d, true
 	}
 	if s := f.MySQL.SemiSync; f.SemiSync && !s.ReplicaEnabled && !s.ReplicaMissing {
-		return do(Replica, Acknowledge, "acknowledging commits"), true
+		return do(Replica, Acknowledge, "enabling semi-sync acknowledgements"), true
 	}
 	return Decision{}, false
 }
@@ -104,7 +104,7 @@ func acknowledging(f Facts, i Intent) (Decision, bool) {
 // of its own. That takes a second in the server, and the receiver acknowledges before it.
 func committing(f Facts) (Decision, bool) {
 	if f.MySQL.SemiSync.SourceEnabled {
-		return do(Replica, ReplicaSemiSync, "a replica's commits wait for nobody"), true
+		return do(Replica, ReplicaSemiSync, "disabling the semi-sync source on this replica"), true
 	}
 	return Decision{}, false
 }
@@ -119,14 +119,14 @@ func leaveSource(f Facts) (Decision, bool) {
 	case r.SQLRunning && r.SQLErrno == 0:
 		return committing(f)
 	case r.IORunning:
-		return do(Replica, StopReceiver, "leaving "+protocol.HostInstance(r.SourceHost)), true
+		return do(Replica, StopReceiver, "stopping replication from "+protocol.HostInstance(r.SourceHost)), true
 	case r.SQLErrno != 0 && !f.RetryDue:
-		return wait(Replica, fmt.Sprintf("the applier stopped with error %d while transactions of the former primary are not applied: %s", r.SQLErrno, r.SQLError)), true
+		return wait(Replica, fmt.Sprintf("the applier stopped with error %d before it applied all transactions of the former primary: %s", r.SQLErrno, r.SQLError)), true
 	}
 	if d, due := committing(f); due {
 		return d, true
 	}
-	return do(Replica, StartApplier, "applying what "+protocol.HostInstance(r.SourceHost)+" sent"), true
+	return do(Replica, StartApplier, "applying the relay log from "+protocol.HostInstance(r.SourceHost)), true
 }
 
 // attach starts replication from the current primary once this instance is known to hold nothing that the
@@ -136,33 +136,33 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	p, answered := f.Peers.find(i.CurrentPrimary)
 	switch {
 	case f.Peers == nil:
-		return do(Replica, AskPeers, "comparing with "+i.CurrentPrimary)
+		return do(Replica, AskPeers, "comparing GTID sets with "+i.CurrentPrimary)
 	case (!answered || p.Generation != i.Generation) && !attached && m.Replication != nil && m.Replication.IORunning:
 		// A former primary that comes back may send what nobody else has.
-		return do(Replica, StopReceiver, "leaving "+protocol.HostInstance(m.Replication.SourceHost))
+		return do(Replica, StopReceiver, "stopping replication from "+protocol.HostInstance(m.Replication.SourceHost))
 	case !answered && m.Replication != nil && !m.Replication.SQLRunning && (m.Replication.SQLErrno == 0 || f.RetryDue) && !m.Unapplied().IsEmpty():
 		if d, due := committing(f); due {
 			return d
 		}
-		return do(Replica, StartApplier, "applying what was received while the primary is not reachable")
+		return do(Replica, StartApplier, "applying the relay log while the primary is unreachable")
 	case !answered:
-		return wait(Replica, i.CurrentPrimary+" does not answer")
+		return wait(Replica, i.CurrentPrimary+" is unreachable")
 	case p.Generation != i.Generation:
-		return wait(Replica, i.CurrentPrimary+" speaks of another generation")
+		return wait(Replica, i.CurrentPrimary+" reports a different generation")
 	}
 	if errant := m.ErrantIn(i.Timeline, p.Executed, p.ServerUUID); !errant.IsEmpty() {
-		d := wait(Replica, fmt.Sprintf("holds %s that %s does not, and stays out until it is re-initialised: %s", transactions(errant), i.CurrentPrimary, errant))
+		d := wait(Replica, fmt.Sprintf("diverged: has %s that %s does not (%s); re-clone this replica with kubectl cnmsql reinit", transactions(errant), i.CurrentPrimary, errant))
 		d.Errant = errant
 		return d
 	}
 	if attached {
-		return do(Replica, StartReplica, "following "+i.CurrentPrimary)
+		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
 	}
 	// Before the receiver starts, which it would otherwise have to do twice.
 	if d, due := acknowledging(f, i); due {
 		return d
 	}
-	d := do(Replica, Follow, "following "+i.CurrentPrimary)
+	d := do(Replica, Follow, "replicating from "+i.CurrentPrimary)
 	held := m.Held()
 	d.Step.Source, d.Step.Executed = i.CurrentPrimary, &held
 	return d
@@ -174,10 +174,10 @@ func stayOut(f Facts, i Intent) Decision {
 		return do(Replica, StopReplica, "diverged from the primary")
 	}
 	if f.Peers == nil {
-		return do(Replica, AskPeers, "comparing with "+i.CurrentPrimary)
+		return do(Replica, AskPeers, "comparing GTID sets with "+i.CurrentPrimary)
 	}
 	p, answered := f.Peers.find(i.CurrentPrimary)
-	d := wait(Replica, "diverged from the primary: it stays out until it is re-initialised")
+	d := wait(Replica, "diverged from the primary; re-clone this replica with kubectl cnmsql reinit")
 	if answered {
 		d.Errant = f.MySQL.ErrantIn(i.Timeline, p.Executed, p.ServerUUID)
 	}
@@ -188,7 +188,7 @@ func stayOut(f Facts, i Intent) Decision {
 // the role the operator knows that it will not start again. What is not applied by then stays as it is: an instance that takes the
 // role all the same applies it first.
 func leave(f Facts) Decision {
-	d := wait(Replica, "being removed: it receives nothing more")
+	d := wait(Replica, "being removed: replication is stopped")
 	switch r := f.MySQL.Replication; {
 	case r == nil || !r.IORunning:
 	case r.Connected && r.SQLRunning && !f.LeavingOverdue:

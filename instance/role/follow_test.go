@@ -179,7 +179,7 @@ func TestAReceiverWhoseSourceHasPurgedWhatItNeedsIsNotStartedInVain(t *testing.T
 	}
 	runCases(t, []ruleCase{
 		{"it waits to be re-initialised", healthyReplica, purged, role.Wait, func(t *testing.T, _ *scenario, d role.Decision) {
-			if !strings.Contains(d.Why, "stays out until it is re-initialised") {
+			if !strings.Contains(d.Why, "kubectl cnmsql reinit") {
 				t.Error(d.Why)
 			}
 		}},

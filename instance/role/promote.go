@@ -1,8 +1,6 @@
 package role
 
-import (
-	"fmt"
-)
+import "fmt"
 
 // promote takes the role that the transition gives to this instance. The order is the safety argument:
 // the handoff of a switchover, lease, then everything received is applied, then in a failover the others are compared, then
@@ -10,22 +8,22 @@ import (
 func promote(f Facts, i Intent, t *Transition) Decision {
 	m := f.MySQL
 	if !m.Closed() {
-		return do(Replica, Demote, "not strictly read-only before the promotion")
+		return do(Replica, Demote, "setting super_read_only before the promotion")
 	}
 	if f.ShuttingDown {
 		return refuse(f, t, "its Pod is being stopped")
 	}
 	if f.Lease.Unwatched {
-		return refuse(f, t, "its watchdog process does not run")
+		return refuse(f, t, "its watchdog process is not running")
 	}
 	if i.Diverged {
-		return refuse(f, t, "it holds transactions that the primary did not have")
+		return refuse(f, t, "it has errant transactions")
 	}
 	if m.Replication != nil && m.Replication.SQLErrno != 0 {
 		return refuse(f, t, fmt.Sprintf("its applier stopped with error %d: %s", m.Replication.SQLErrno, m.Replication.SQLError))
 	}
 	if f.SemiSync && m.SemiSync.SourceMissing {
-		return refuse(f, t, "its commits would wait for no acknowledgement: "+notLoaded("source"))
+		return refuse(f, t, "its commits would not wait for semi-sync acknowledgements: "+notLoaded("source"))
 	}
 	if f.Refusal.ofAttempt(t.Attempt) {
 		return refuse(f, t, f.Refusal.Why)
@@ -49,7 +47,7 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 	}
 	// An applier that still runs has nothing more to apply. To stop it could take a minute: where the dead primary had
 	// sent a part of a transaction, it waits that long for the rest.
-	d := do(Replica, Claim, fmt.Sprintf("claiming generation %d", t.Generation))
+	d := do(Replica, Claim, fmt.Sprintf("recording the promotion to generation %d", t.Generation))
 	d.Step.Executed, d.Step.Attempt = &m.Executed, t.Attempt
 	return d
 }
@@ -58,12 +56,12 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 // had, and what another holds beyond that was never the primary's.
 func compare(f Facts, t *Transition) (Decision, bool) {
 	if f.Peers == nil || !f.Peers.SinceLease {
-		return do(Replica, AskPeers, "comparing with what the other instances hold"), true
+		return do(Replica, AskPeers, "comparing GTID sets with the other instances"), true
 	}
 	for _, p := range f.Peers.Answers {
 		// One that may not be promoted itself may be the only one that holds what was acknowledged last.
 		if missing := p.Held.Minus(p.Errant).Minus(f.MySQL.Executed); !missing.IsEmpty() {
-			return refuse(f, t, fmt.Sprintf("%s holds %s that it does not: %s", p.Instance, transactions(missing), missing)), true
+			return refuse(f, t, fmt.Sprintf("%s has %s that this instance lacks: %s", p.Instance, transactions(missing), missing)), true
 		}
 	}
 	return Decision{}, false
@@ -75,14 +73,14 @@ func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 	if f.Lease.Holder != "" && !f.Lease.Mine && !f.Lease.Expired {
 		if f.TransitionKnown == 0 && !i.Live {
 			// For hours it may have asked the API server for nothing. Once the old primary has closed, clients wait for each answer.
-			return do(Replica, Confirm, "reading the Cluster and the Lease, to be connected when "+t.From+" hands over")
+			return do(Replica, Confirm, "connecting to the API server before the handoff from "+t.From)
 		}
-		return wait(Replica, t.From+" has not handed over yet")
+		return wait(Replica, "waiting for the handoff from "+t.From)
 	}
 	if !i.Live {
-		return do(Replica, Confirm, "reading the Lease once more")
+		return do(Replica, Confirm, "rereading the Lease")
 	}
-	return refuse(f, t, fmt.Sprintf("%s gave up its lease without a handoff for this switchover", t.From))
+	return refuse(f, t, fmt.Sprintf("%s released or lost its lease without a handoff for this switchover", t.From))
 }
 
 // receiveHandoff waits, in a switchover, for everything that the old primary had executed when it had
@@ -94,11 +92,11 @@ func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
 			return receive(f, fmt.Sprintf("receiving the last %s of %s", transactions(missing), t.From)), true
 		}
 		if errant := m.Held().Minus(*f.Lease.Handoff); !errant.IsEmpty() {
-			return refuse(f, t, fmt.Sprintf("it holds %s that %s did not have: %s", transactions(errant), t.From, errant)), true
+			return refuse(f, t, fmt.Sprintf("it has %s that %s did not have: %s", transactions(errant), t.From, errant)), true
 		}
 	}
 	if m.Replication != nil && m.Replication.IORunning {
-		return do(Replica, StopReceiver, "nothing more is to be received"), true
+		return do(Replica, StopReceiver, "stopping the receiver before the promotion"), true
 	}
 	return Decision{}, false
 }
@@ -121,14 +119,14 @@ func applyAll(f Facts) (Decision, bool) {
 		return d, true
 	}
 	if late := f.MySQL.Replication.DelaySeconds; late > 0 {
-		return do(Replica, ApplyAtOnce, fmt.Sprintf("applying at once what was to be applied %d s late", late)), true
+		return do(Replica, ApplyAtOnce, fmt.Sprintf("removing the replication delay of %d s", late)), true
 	}
 	why := fmt.Sprintf("applying the last %s", transactions(rest))
 	if !f.MySQL.Replication.SQLRunning {
 		return do(Replica, StartApplier, why), true
 	}
 	if f.ApplierLocked {
-		return do(Replica, EndSessions, why+": clients hold that up, and their sessions are ended"), true
+		return do(Replica, EndSessions, why+": disconnecting clients whose locks block the applier"), true
 	}
 	return wait(Replica, why), true
 }

@@ -17,7 +17,7 @@ func resume(f Facts, i Intent) Decision {
 		return keepPrimary(f, i)
 	}
 	if !m.Closed() {
-		return do(Replica, Demote, "neither writable nor strictly read-only")
+		return do(Replica, Demote, "setting super_read_only because the server is only partly read-only")
 	}
 	if f.ShuttingDown {
 		return wait(Replica, "its Pod is being stopped")
@@ -29,13 +29,13 @@ func resume(f Facts, i Intent) Decision {
 		return d
 	}
 	if f.Peers == nil || !f.Peers.SinceLease {
-		return do(Replica, AskPeers, "comparing with what the replicas hold")
+		return do(Replica, AskPeers, "comparing GTID sets with the replicas")
 	}
 	for _, p := range f.Peers.Answers {
 		// Its own numbers would be given out a second time, and whoever has the first ones would skip the second. What else it
 		// sent, and lost, would be errant from now on where it is, and nobody would see that: see protocol.MySQL.Errant.
 		if lost := i.Timeline.BySource(p.Held, m.ServerUUID).Union(p.sentBy(m.ServerUUID)).Minus(m.Executed); !lost.IsEmpty() {
-			return refuseResume(f, fmt.Sprintf("%s holds %s that this server had and lost: %s", p.Instance, transactions(lost), lost))
+			return refuseResume(f, fmt.Sprintf("%s has %s that this server has lost: %s", p.Instance, transactions(lost), lost))
 		}
 	}
 	if d, due := reassert(f); due {
@@ -48,14 +48,14 @@ func resume(f Facts, i Intent) Decision {
 		return d
 	}
 	if s := m.SemiSync; f.SemiSync && (!s.SourceEnabled || s.ReplicaEnabled || s.WaitFor != i.AckCount) {
-		return do(Replica, SourceSemiSync, "commits wait for acknowledgements")
+		return do(Replica, SourceSemiSync, "enabling the semi-sync source")
 	} else if !f.SemiSync && s.SourceEnabled {
-		return do(Replica, SourceSemiSync, "commits do not wait for acknowledgements any more")
+		return do(Replica, SourceSemiSync, "disabling the semi-sync source")
 	}
 	if !i.Live {
-		return do(Replica, Confirm, "reading the Cluster and the Lease once more")
+		return do(Replica, Confirm, "rereading the Cluster and the Lease")
 	}
-	return do(Replica, OpenWrites, "opening for writes")
+	return do(Replica, OpenWrites, "making the server writable")
 }
 
 // followsNobody ends the replication of a primary that opens.
@@ -67,10 +67,10 @@ func followsNobody(f Facts) (Decision, bool) {
 	// What a person replicates from elsewhere is applied once that person starts it again.
 	ours := siblings(f.Instance, protocol.HostInstance(r.SourceHost))
 	if rest := f.MySQL.Unapplied(); ours && !rest.IsEmpty() {
-		return refuseResume(f, fmt.Sprintf("its relay log holds %s that are not applied: %s", transactions(rest), rest)), true
+		return refuseResume(f, fmt.Sprintf("its relay log has %s left to apply: %s", transactions(rest), rest)), true
 	}
 	if r.IORunning {
-		return do(Replica, StopReceiver, "a primary follows nobody"), true
+		return do(Replica, StopReceiver, "stopping the receiver on the primary"), true
 	}
 	return Decision{}, false
 }
@@ -81,13 +81,13 @@ func unresumable(f Facts, i Intent) string {
 	case i.Diverged:
 		return "it is marked as diverged"
 	case f.Lease.Unwatched:
-		return "its watchdog process does not run"
+		return "its watchdog process is not running"
 	}
 	if why := lostHistory(f.MySQL.Executed, i); why != "" {
 		return why
 	}
 	if f.SemiSync && f.MySQL.SemiSync.SourceMissing {
-		return "its commits would wait for no acknowledgement: " + notLoaded("source")
+		return "its commits would not wait for semi-sync acknowledgements: " + notLoaded("source")
 	}
 	if f.Refusal.ofResume(i.Generation) {
 		return f.Refusal.Why
@@ -103,25 +103,25 @@ func reassert(f Facts) (Decision, bool) {
 	if c == nil {
 		return Decision{}, false
 	}
-	const why = "somebody else made the server read-only; it is not opened: "
+	const why = "the server was made read-only outside the operator and stays read-only: "
 	if silent := f.Peers.Silent; len(silent) > 0 {
-		return wait(Replica, why+strings.Join(silent, ", ")+" has not answered"), true
+		return wait(Replica, why+"no response from "+strings.Join(silent, ", ")), true
 	}
 	for _, p := range f.Peers.Answers {
 		switch more := p.Held.Minus(f.MySQL.Executed); {
 		case !p.ReadOnly:
-			return wait(Replica, why+p.Instance+" takes writes"), true
+			return wait(Replica, why+p.Instance+" is writable"), true
 		case !more.IsEmpty():
-			return wait(Replica, fmt.Sprintf("%s%s holds %s that it does not: %s", why, p.Instance, transactions(more), more)), true
+			return wait(Replica, fmt.Sprintf("%s%s has %s that this instance lacks: %s", why, p.Instance, transactions(more), more)), true
 		}
 	}
 	switch {
 	case c.Recorded:
 		return Decision{}, false
 	case c.Wait > 0:
-		return wait(Replica, fmt.Sprintf("%sthe same was done less than the minimum time ago, %s are left", why, c.Wait.Round(time.Second))), true
+		return wait(Replica, fmt.Sprintf("%sit was last made writable again too recently, %s left", why, c.Wait.Round(time.Second))), true
 	}
-	return do(Replica, RecordReassert, "recording that the server, which somebody else made read-only, is opened again"), true
+	return do(Replica, RecordReassert, "recording that the server is made writable again after an external change to read-only"), true
 }
 
 // keepPrimary is the steady state of a writable primary.
@@ -135,23 +135,23 @@ func keepPrimary(f Facts, i Intent) Decision {
 	s := f.MySQL.SemiSync
 	switch {
 	case f.AcksOverdue && s.SourceEnabled && s.Waiting > 0:
-		return do(Primary, EndWait, fmt.Sprintf("commits have waited for acknowledgements for more than %d ms, and go on without", i.AckTimeoutMillis))
+		return do(Primary, EndWait, fmt.Sprintf("releasing commits that have waited more than %d ms for a semi-sync acknowledgement", i.AckTimeoutMillis))
 	case f.LetGo && s.SourceEnabled && s.Waiting > 0:
 		// It is opened again as after any other step-down.
-		return do(Primary, Demote, fmt.Sprintf("letting go %d commits that wait for acknowledgements: while they wait no replica can be cloned", s.Waiting))
+		return do(Primary, Demote, fmt.Sprintf("disconnecting clients to release %d commits that are waiting for a semi-sync acknowledgement and block cloning", s.Waiting))
 	}
 	if f.MySQL.Offline {
-		return do(Primary, AdmitClients, "letting clients in")
+		return do(Primary, AdmitClients, "admitting clients")
 	}
 	if !f.SemiSync && s.SourceEnabled {
 		return stopWaiting(i) // after all else that clients wait for, since it needs the API server
 	}
 	if replicationLeftOver(f) && s.CanAcknowledge() {
 		// It can take a minute, in which the operator's request to wait for fewer replicas would not be taken.
-		return do(Primary, ResetReplica, "removing what is left of replication")
+		return do(Primary, ResetReplica, "removing the old replication configuration")
 	}
 	if f.SemiSync && s.SourceMissing {
-		return rest(Primary, fmt.Sprintf("primary in generation %d; commits wait for no acknowledgement: %s", i.Generation, notLoaded("source")))
+		return rest(Primary, fmt.Sprintf("primary in generation %d; commits do not wait for semi-sync acknowledgements: %s", i.Generation, notLoaded("source")))
 	}
 	return rest(Primary, fmt.Sprintf("primary in generation %d", i.Generation))
 }
@@ -172,21 +172,21 @@ func beginToWait(f Facts, i Intent) (Decision, bool) {
 	case !f.SemiSync || s.SourceEnabled || s.SourceMissing || s.Clients < i.AcksBeginWith:
 		return Decision{}, false
 	case i.AcksBeginWith > 0 && f.Peers == nil:
-		return do(Primary, AskPeers, "looking whether replicas have received everything, to wait for their acknowledgements"), true
+		return do(Primary, AskPeers, "checking that the replicas have caught up before enabling semi-sync"), true
 	case i.AcksBeginWith > 0 && f.Peers.holding(f.MySQL.Executed) < i.AcksBeginWith:
 		return Decision{}, false
 	case i.AcksBeginWith > 0 && s.WaitFor > i.AckCount && !i.Live:
-		return do(Primary, Confirm, "reading the Cluster once more before commits wait for fewer acknowledgements than they last did"), true
+		return do(Primary, Confirm, "rereading the Cluster before lowering the number of semi-sync acknowledgements"), true
 	}
-	return do(Primary, SourceSemiSync, "commits wait for acknowledgements"), true
+	return do(Primary, SourceSemiSync, "enabling the semi-sync source"), true
 }
 
 // stopWaiting switches acknowledgements off, but not on the word of a watch: they may have been asked for again since.
 func stopWaiting(i Intent) Decision {
 	if !i.Live {
-		return do(Primary, Confirm, "reading the Cluster once more before commits stop waiting for acknowledgements")
+		return do(Primary, Confirm, "rereading the Cluster before disabling semi-sync")
 	}
-	return do(Primary, SourceSemiSync, "commits do not wait for acknowledgements any more")
+	return do(Primary, SourceSemiSync, "disabling the semi-sync source")
 }
 
 // siblings tells that two instances are of one Cluster: their names differ in the number only. From any other
@@ -200,9 +200,9 @@ func siblings(a, b string) bool {
 func lostHistory(executed gtid.Set, i Intent) string {
 	switch {
 	case i.PromotionUnreadable:
-		return "the set recorded at its promotion (status.promotionGTIDExecuted) cannot be read"
+		return "status.promotionGTIDExecuted is not a valid GTID set"
 	case i.PromotionExecuted == nil && i.Generation > 1:
-		return "no set is recorded for its promotion (status.promotionGTIDExecuted)"
+		return "status.promotionGTIDExecuted is missing"
 	case i.PromotionExecuted == nil:
 		return ""
 	}
@@ -215,7 +215,7 @@ func lostHistory(executed gtid.Set, i Intent) string {
 // refuseResume says why the role is not taken up again, and gives the lease back: the operator may promote
 // another instance.
 func refuseResume(f Facts, why string) Decision {
-	d := wait(Replica, "does not open for writes: "+why)
+	d := wait(Replica, "stays read-only: "+why)
 	if f.Lease.Mine {
 		d.Step.Kind = ReleaseLease
 	}

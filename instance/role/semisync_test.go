@@ -12,7 +12,7 @@ import (
 func says(plugin string) func(*testing.T, *scenario, role.Decision) {
 	return func(t *testing.T, _ *scenario, d role.Decision) {
 		t.Helper()
-		if !strings.Contains(d.Why, plugin+" is not loaded") || !strings.Contains(d.Why, "delete its Pod") {
+		if !strings.Contains(d.Why, plugin+" is not loaded") || !strings.Contains(d.Why, "delete the Pod") {
 			t.Errorf("said %q", d.Why)
 		}
 	}

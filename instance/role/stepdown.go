@@ -10,7 +10,7 @@ import (
 // stepDown gives the role up to the target of a transition: read-only first, then the handoff.
 func stepDown(f Facts, i Intent, t *Transition) Decision {
 	if left := servesOn(f, i, t); left > 0 {
-		d := wait(Primary, "going on for the clients it has while new ones are led away, then stepping down for "+t.successor())
+		d := wait(Primary, "serving existing clients while new connections are routed away, then stepping down for "+t.successor())
 		d.Again = left
 		return d
 	}
@@ -24,7 +24,7 @@ func stepDown(f Facts, i Intent, t *Transition) Decision {
 		d.Step.Executed, d.Step.Attempt = &f.MySQL.Executed, t.Attempt
 		return d
 	}
-	return standBy(f, fmt.Sprintf("stepped down; %s is to take the role", t.successor()))
+	return standBy(f, fmt.Sprintf("stepped down; waiting for %s to become the primary", t.successor()))
 }
 
 // servesOn is for how long a primary whose role is to be moved still serves the clients that it has: pace.ServeOn says what

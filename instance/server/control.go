@@ -60,7 +60,7 @@ func (c *Control) Handler() http.Handler {
 		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		problem(w, http.StatusNotFound, "there is no such path, or not with this method")
+		problem(w, http.StatusNotFound, "unknown path or method")
 	})
 	return mux
 }
@@ -76,7 +76,7 @@ func subject(r *http.Request) string {
 func (c *Control) operator(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if subject(r) != api.SubjectControl {
-			problem(w, http.StatusForbidden, "only the operator may do this")
+			problem(w, http.StatusForbidden, "only the operator may call this endpoint")
 			return
 		}
 		next(w, r)
@@ -87,7 +87,7 @@ func (c *Control) reader(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		name := subject(r)
 		if _, instance := api.InstanceOrdinal(c.Cluster, name); name != api.SubjectControl && !instance {
-			problem(w, http.StatusForbidden, "only the operator and the instances of this Cluster may read")
+			problem(w, http.StatusForbidden, "only the operator and the instances of this Cluster may read the status")
 			return
 		}
 		next(w, r)
@@ -132,12 +132,12 @@ func (c *Control) watch(w http.ResponseWriter, r *http.Request) {
 func (c *Control) vouch(w http.ResponseWriter, r *http.Request) {
 	var q protocol.VouchQuestion
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestBody)).Decode(&q); err != nil {
-		problem(w, http.StatusBadRequest, "reading the question: "+err.Error())
+		problem(w, http.StatusBadRequest, "reading the request: "+err.Error())
 		return
 	}
 	name := subject(r)
 	if _, instance := api.InstanceOrdinal(c.Cluster, name); !instance || name != q.Instance || !strings.HasPrefix(q.Holder, name+"/") {
-		problem(w, http.StatusForbidden, "an instance asks for itself only")
+		problem(w, http.StatusForbidden, "an instance may request a lease confirmation only for itself")
 		return
 	}
 	answer(w, http.StatusOK, c.Voter.Vouch(q))

@@ -33,27 +33,27 @@ func Metrics(present Present, further ...prometheus.Collector) http.Handler {
 func Reported(present Present) prometheus.Collector { return instance{present} }
 
 var (
-	up         = description("up", "1 when the server answers.")
-	writable   = description("writable", "1 when clients may write.")
-	roleInfo   = description("role", "1 for the role that this instance has.", "role")
-	generation = description("generation", "The generation of the primary role that this instance acts in.")
+	up         = description("up", "1 when mysqld responds.")
+	writable   = description("writable", "1 when the server is writable.")
+	roleInfo   = description("role", "1 for the current role of this instance.", "role")
+	generation = description("generation", "The primary generation that this instance last saw.")
 	leaseHeld  = description("lease_held", "1 when this instance holds the primary lease and renews it in time.")
 	selfFenced = description("self_fenced", "1 when the manager made the server read-only because it could not renew the lease.")
-	fenced     = description("fenced", "1 while the server is kept stopped because a person fenced the instance.")
-	making     = description("provisioning", "1 while the data of the instance are being made, by a clone for example.")
-	restarts   = description("server_restarts_total", "Unintended ends of the server since the manager started.")
+	fenced     = description("fenced", "1 while mysqld is kept stopped because the instance is fenced.")
+	making     = description("provisioning", "1 while the data directory is being initialized, cloned or restored.")
+	restarts   = description("server_restarts_total", "Unexpected exits of mysqld since the instance manager started.")
 	ioRunning  = description("replica_io_running", "1 when the receiver runs and is connected. Absent without replication.")
 	sqlRunning = description("replica_sql_running", "1 when the applier runs. Absent without replication.")
 	unapplied  = description("replica_unapplied_transactions", "Transactions received and not applied. Absent without replication.")
-	lag        = ofCluster("replication_lag_seconds", "How far this replica is behind the primary, by the heartbeat. Absent on the primary, and while it is not known.")
-	stampWait  = description("heartbeat_waiting_seconds", "How long the primary's stamp that is being written has waited, as every other commit does then. Absent on replicas.")
-	stampFails = description("heartbeat_failing", "1 when the primary could not write its last stamp. Absent on replicas.")
-	available  = description("volume_available_bytes", "What the server may still use of the volume that holds its data, or its binary logs.", "volume")
-	size       = description("volume_size_bytes", "The size of that volume.", "volume")
-	configOld  = description("config_outdated", "1 when the server runs with another configuration than the present one.")
+	lag        = ofCluster("replication_lag_seconds", "Replication lag, measured by the heartbeat. Absent on the primary and while it is unknown.")
+	stampWait  = description("heartbeat_waiting_seconds", "How long the current heartbeat write has been waiting. Other commits wait as well. Absent on replicas.")
+	stampFails = description("heartbeat_failing", "1 when the primary could not write its last heartbeat. Absent on replicas.")
+	available  = description("volume_available_bytes", "Free space on the data or binary log volume.", "volume")
+	size       = description("volume_size_bytes", "Size of the data or binary log volume.", "volume")
+	configOld  = description("config_outdated", "1 when mysqld runs with an outdated configuration.")
 )
 
-var reasserts = ofCluster("primary_reasserts_total", "How often a running primary was opened again that somebody else had made read-only, since the manager started.")
+var reasserts = ofCluster("primary_reasserts_total", "Times the primary was made writable again after an external change to read-only, since the instance manager started.")
 
 // ofCluster is a metric that is named as the operator's are: it is about the Cluster's replication, whichever instance tells.
 func ofCluster(name, help string) *prometheus.Desc {

@@ -56,7 +56,7 @@ func (p *Probes) ready() string {
 // Alive says why the container is to be restarted; empty when it is not.
 func (p *Probes) Alive() string {
 	if d := p.Fenced(); d > fencedTooLong {
-		return fmt.Sprintf("the primary lease could not be renewed; the server is fenced for %s", d.Round(time.Second))
+		return fmt.Sprintf("the primary lease could not be renewed; the server has been self-fenced for %s", d.Round(time.Second))
 	}
 	return ""
 }
@@ -79,12 +79,12 @@ func (p *Probes) Started() string {
 
 // state says what the server does instead of running.
 func state(r protocol.Report) string {
-	text := "the server is " + string(r.Server.State)
+	text := "mysqld is " + string(r.Server.State)
 	if r.Server.State == protocol.ServerFenced {
-		return "the server is stopped: a person fenced the instance"
+		return "mysqld is stopped because the instance is fenced"
 	}
 	if r.Server.State == protocol.ServerRunning {
-		text = "the server does not answer"
+		text = "mysqld does not respond"
 	}
 	if p := r.Provision; p != nil {
 		text += ": " + p.Step

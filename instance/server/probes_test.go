@@ -43,14 +43,14 @@ func TestReadinessSaysWhyNot(t *testing.T) {
 		{"a primary that is writable", primary, func(*protocol.Report) {}, ""},
 		{"a receiver that does not run", replica, func(r *protocol.Report) {
 			r.MySQL.Replication.IORunning, r.MySQL.Replication.IOError = false, "connection refused"
-		}, "receiver does not run: connection refused"},
+		}, "receiver (I/O thread) is not running: connection refused"},
 		{"an applier that does not run", replica, func(r *protocol.Report) { r.MySQL.Replication.SQLRunning = false }, "applier"},
 		{"a replica of a former primary", replica, func(r *protocol.Report) { r.MySQL.Replication.SourceHost = "c-3.ns.svc" }, `"c-3"`},
 		{"a replica that refuses clients", replica, func(r *protocol.Report) {
 			r.MySQL.Offline, r.Role.Doing = true, "following c-1"
-		}, "clients are not let in yet: following c-1"},
+		}, "clients are not admitted yet (offline_mode): following c-1"},
 		{"a replica that follows nobody", replica, func(r *protocol.Report) { r.MySQL.Replication = nil }, "not replicating"},
-		{"a writable server that is not the primary", replica, func(r *protocol.Report) { r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = false, false }, "without being the primary"},
+		{"a writable server that is not the primary", replica, func(r *protocol.Report) { r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = false, false }, "but not the primary"},
 		{"a primary that is not writable", primary, func(r *protocol.Report) {
 			r.MySQL.ReadOnly, r.Role.Doing = true, "taking the primary lease"
 		}, "taking the primary lease"},
@@ -67,8 +67,8 @@ func TestReadinessSaysWhyNot(t *testing.T) {
 			r.Server.State, r.MySQL = protocol.ServerProvisioning, nil
 			r.Provision = &protocol.Provision{Step: "cloning", LastError: "refused"}
 		}, "cloning: refused"},
-		{"a server that does not answer", replica, func(r *protocol.Report) { r.MySQL = nil }, "does not answer"},
-		{"facts of long ago", replica, func(r *protocol.Report) { r.ReadAt = time.Now().Add(-time.Minute) }, "has not answered"},
+		{"a server that does not answer", replica, func(r *protocol.Report) { r.MySQL = nil }, "does not respond"},
+		{"facts of long ago", replica, func(r *protocol.Report) { r.ReadAt = time.Now().Add(-time.Minute) }, "has not responded"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -98,8 +98,8 @@ func TestABoundOfTheLagHoldsReplicasBack(t *testing.T) {
 		{"within the bound", replica, behind(bound), bound, ""},
 		{"beyond it", replica, behind(8 * time.Hour), bound, "replication lag 8h0m0s exceeds maxReadyLag 30s"},
 		{"far behind without a bound", replica, behind(8 * time.Hour), 0, ""},
-		{"no reading yet", replica, func(r *protocol.Report) { r.Heartbeat = &protocol.Heartbeat{} }, bound, "is not known"},
-		{"no heartbeat", replica, func(*protocol.Report) {}, bound, "is not known"},
+		{"no reading yet", replica, func(r *protocol.Report) { r.Heartbeat = &protocol.Heartbeat{} }, bound, "is unknown"},
+		{"no heartbeat", replica, func(*protocol.Report) {}, bound, "is unknown"},
 		{"no reading without a bound", replica, func(*protocol.Report) {}, 0, ""},
 		{"a primary", primary, func(*protocol.Report) {}, bound, ""},
 		{"an applier that stopped is told first", replica, func(r *protocol.Report) {
@@ -182,7 +182,7 @@ func TestAFencedInstanceHasStartedIsAliveAndNotReady(t *testing.T) {
 	ask := probing(&present{report: protocol.Report{Server: protocol.Server{State: protocol.ServerFenced}}}, &notFenced)
 	for path, want := range map[string]int{"/startupz": http.StatusOK, "/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
 		code, body := ask(path)
-		if code != want || want != http.StatusOK && body != "the server is stopped: a person fenced the instance\n" {
+		if code != want || want != http.StatusOK && body != "mysqld is stopped because the instance is fenced\n" {
 			t.Errorf("%s: %d %s", path, code, body)
 		}
 	}

@@ -18,14 +18,14 @@ func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Tim
 	case r.Server.State != protocol.ServerRunning || m == nil:
 		return state(r)
 	case now.Sub(r.ReadAt) > factsTooOld:
-		return "the server has not answered for " + now.Sub(r.ReadAt).Round(time.Second).String()
+		return "mysqld has not responded for " + now.Sub(r.ReadAt).Round(time.Second).String()
 	case r.Role.Name == role.Primary || r.Instance == primary:
 		if !m.Writable() {
 			return "the primary is not writable: " + r.Role.Doing
 		}
 		return admits(r)
 	case m.Writable():
-		return "writable without being the primary"
+		return "writable but not the primary"
 	}
 	if why := replicaReady(m.Replication, primary); why != "" {
 		return why
@@ -42,7 +42,7 @@ func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
 	case maxLag <= 0:
 		return ""
 	case !known:
-		return fmt.Sprintf("the replication lag is not known: no heartbeat of the primary was read yet, and maxReadyLag is %s", maxLag)
+		return fmt.Sprintf("replication lag is unknown: no heartbeat from the primary has been read yet, and maxReadyLag is %s", maxLag)
 	case lag > maxLag:
 		return fmt.Sprintf("replication lag %s exceeds maxReadyLag %s", lag.Round(time.Second), maxLag)
 	}
@@ -52,7 +52,7 @@ func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
 // admits says why clients cannot connect to a server that is as it should be otherwise.
 func admits(r protocol.Report) string {
 	if r.MySQL.Offline {
-		return "clients are not let in yet: " + r.Role.Doing
+		return "clients are not admitted yet (offline_mode): " + r.Role.Doing
 	}
 	return ""
 }
@@ -64,9 +64,9 @@ func replicaReady(r *protocol.Replication, primary string) string {
 	case protocol.HostInstance(r.SourceHost) != primary:
 		return fmt.Sprintf("replicates from %q, not from the primary %q", protocol.HostInstance(r.SourceHost), primary)
 	case !r.SQLRunning:
-		return "the applier does not run: " + r.SQLError
+		return "the applier (SQL thread) is not running: " + r.SQLError
 	case !r.IORunning:
-		return "the receiver does not run: " + r.IOError
+		return "the receiver (I/O thread) is not running: " + r.IOError
 	}
 	return ""
 }

@@ -9,7 +9,7 @@ type formerNames struct{ present Present }
 var (
 	formerIO     = formerName("slave_io_running", "1 when the receiver runs and is connected.")
 	formerSQL    = formerName("slave_sql_running", "1 when the applier runs.")
-	formerBehind = formerName("seconds_behind_master", "The server's own figure. Absent while it has none.")
+	formerBehind = formerName("seconds_behind_master", "Seconds_Behind_Source as reported by MySQL. Absent while it is NULL.")
 )
 
 func formerName(name, help string) *prometheus.Desc {

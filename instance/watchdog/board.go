@@ -31,12 +31,12 @@ type Board struct {
 func NewBoard() (*Board, error) {
 	fd, err := unix.MemfdCreate("cnmsql-watchdog", unix.MFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("making the watchdog's memory: %w", err)
+		return nil, fmt.Errorf("creating the watchdog's shared memory: %w", err)
 	}
 	f := os.NewFile(uintptr(fd), "watchdog")
 	if err := f.Truncate(boardSize); err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("making the watchdog's memory: %w", err)
+		return nil, fmt.Errorf("creating the watchdog's shared memory: %w", err)
 	}
 	return OpenBoard(f)
 }
@@ -46,7 +46,7 @@ func NewBoard() (*Board, error) {
 func OpenBoard(f *os.File) (*Board, error) {
 	memory, err := unix.Mmap(int(f.Fd()), 0, boardSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
-		return nil, fmt.Errorf("mapping the watchdog's memory: %w", err)
+		return nil, fmt.Errorf("mapping the watchdog's shared memory: %w", err)
 	}
 	return &Board{file: f, w: (*words)(unsafe.Pointer(&memory[0]))}, nil
 }

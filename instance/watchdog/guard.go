@@ -52,7 +52,7 @@ func NewGuard(o Options) (*Guard, error) {
 }
 
 // ErrUnwatched tells that the server must not be opened for writes now.
-var ErrUnwatched = errors.New("the watchdog process does not run, or does not know the server yet")
+var ErrUnwatched = errors.New("the watchdog process is not running or does not monitor mysqld yet")
 
 // Ready says why a server with this process id must not be opened for writes.
 func (g *Guard) Ready(pid int) error {
@@ -74,7 +74,7 @@ func (g *Guard) Run(ctx context.Context) error {
 		err := g.once(ctx)
 		g.alive.Store(false)
 		if err != nil && !failing && ctx.Err() == nil {
-			g.o.Log.Error(err, "the watchdog does not run")
+			g.o.Log.Error(err, "the watchdog is not running")
 		}
 		failing = err != nil
 		g.pause(ctx, restartPause)
@@ -96,7 +96,7 @@ func (g *Guard) once(ctx context.Context) error {
 	g.o.Log.V(1).Info("watchdog started", "pid", p.Pid())
 	defer func() {
 		if err := p.Kill(); err != nil {
-			g.o.Log.Error(err, "ending the watchdog")
+			g.o.Log.Error(err, "stopping the watchdog")
 		}
 	}()
 	for deaf := 0; deaf < deafAfter; {
@@ -105,7 +105,7 @@ func (g *Guard) once(ctx context.Context) error {
 			return nil
 		case <-p.Gone():
 			exit, _ := p.Wait(ctx)
-			return fmt.Errorf("it has ended: %s", exit)
+			return fmt.Errorf("it exited: %s", exit)
 		case <-time.After(beatCheck):
 		}
 		if now := g.beats(); now != before {
@@ -119,7 +119,7 @@ func (g *Guard) once(ctx context.Context) error {
 			g.missing.Add(1)
 		}
 	}
-	return errors.New("it stands still")
+	return errors.New("it hangs")
 }
 
 func (g *Guard) pause(ctx context.Context, d time.Duration) {

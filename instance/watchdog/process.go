@@ -53,9 +53,9 @@ func Run(b *Board, out io.Writer) error {
 }
 
 func say(out io.Writer, late time.Duration, err error) {
-	text := "killed the server: its manager did not move the deadline, which passed " + late.String() + " ago"
+	text := "killed mysqld: the instance manager did not extend the self-fencing deadline, which passed " + late.String() + " ago"
 	if err != nil {
-		text = "the server is to be killed and cannot be: " + err.Error()
+		text = "cannot kill mysqld: " + err.Error()
 	}
 	_, _ = fmt.Fprintln(out, text)
 }

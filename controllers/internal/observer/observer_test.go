@@ -192,10 +192,10 @@ func TestAManagerThatAnswersWithAnErrorIsSilentAndSaysWhy(t *testing.T) {
 			b.silent(m)
 			b.heard(other)
 			_, err := b.observer.watcher(shop, m.target.Instance).ask(t.Context())
-			if err == nil || !strings.Contains(err.Error(), "c1-1 answered 500") || text != "" && !strings.Contains(err.Error(), "the disk is on fire") {
+			if err == nil || !strings.Contains(err.Error(), "c1-1 returned 500") || text != "" && !strings.Contains(err.Error(), "the disk is on fire") {
 				t.Errorf("error %v", err)
 			}
-			b.silentBecause(m, strings.Replace(err.Error(), "c1-1 answered", "its manager answers", 1))
+			b.silentBecause(m, strings.Replace(err.Error(), "c1-1 returned", "its instance manager returns", 1))
 			m.mu.Lock()
 			m.broken = nil
 			m.mu.Unlock()
@@ -214,7 +214,7 @@ func TestWrongCertificatesOnEitherSideAreSilence(t *testing.T) {
 	good, foreign := issued(t, b.authority, "cnmsql-control"), issued(t, other, "cnmsql-control")
 	foreign.CA = good.CA
 	b.followWith(foreign, m)
-	b.silentBecause(m, "its manager refuses the TLS connection")
+	b.silentBecause(m, "its instance manager refuses the TLS connection")
 	b.followWith(good, m)
 	b.heard(m)
 	// The other instance's address: its certificate is not this one's.

@@ -1,3 +1,4 @@
+// Package agenttest provides the fakes that the tests of package agent and its parts share.
 package agenttest
 
 import (
@@ -20,6 +21,7 @@ import (
 	"cnmsql.co/operator/instance/internal/wake"
 )
 
+// ErrDown is the error of every request during an outage.
 var ErrDown = errors.New("the API server is down")
 
 // API is an API server with one Cluster and one Lease. Updates are conditional, and watches are told.
@@ -43,6 +45,7 @@ type API struct {
 	OnLease     func() // before the answer to an update of the Lease
 }
 
+// NewAPI returns an API with a Cluster of three instances and a free Lease.
 func NewAPI(c clock.Clock) *API {
 	a := &API{clock: c, version: 100, watches: map[*watch.RaceFreeFakeWatcher]string{}}
 	a.StoredLease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "c-primary", Namespace: "ns", ResourceVersion: "99"}}
@@ -72,23 +75,27 @@ func (a *API) call(ctx context.Context) error {
 	return nil
 }
 
+// Outage makes requests fail or hang.
 func (a *API) Outage(down, hanging bool) {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
 	a.down, a.hanging = down, hanging
 }
 
+// SetPodStopping marks the Pod as being deleted.
 func (a *API) SetPodStopping() {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
 	a.podStopping = true
 }
 
+// Next returns a new resourceVersion. The caller holds Mu.
 func (a *API) Next() string {
 	a.version++
 	return strconv.Itoa(a.version)
 }
 
+// Lease implements kube.API.
 func (a *API) Lease(ctx context.Context) (*coordinationv1.Lease, error) {
 	if err := a.call(ctx); err != nil {
 		return nil, err
@@ -98,6 +105,7 @@ func (a *API) Lease(ctx context.Context) (*coordinationv1.Lease, error) {
 	return a.StoredLease.DeepCopy(), nil
 }
 
+// UpdateLease implements kube.API.
 func (a *API) UpdateLease(ctx context.Context, l *coordinationv1.Lease) (*coordinationv1.Lease, error) {
 	if err := a.call(ctx); err != nil {
 		return nil, err
@@ -118,6 +126,7 @@ func (a *API) UpdateLease(ctx context.Context, l *coordinationv1.Lease) (*coordi
 	return a.StoredLease.DeepCopy(), nil
 }
 
+// StoreLease stores a Lease and notifies the watches. The caller holds Mu.
 func (a *API) StoreLease(l *coordinationv1.Lease) {
 	a.StoredLease = l.DeepCopy()
 	a.StoredLease.ResourceVersion = a.Next()
@@ -135,18 +144,21 @@ func (a *API) Hold(holder string) *coordinationv1.Lease {
 	return a.StoredLease.DeepCopy()
 }
 
+// Holder returns the holder of the stored Lease.
 func (a *API) Holder() string {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
 	return ptr.Deref(a.StoredLease.Spec.HolderIdentity, "")
 }
 
+// Annotations returns the annotations of the stored Lease.
 func (a *API) Annotations() map[string]string {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
 	return a.StoredLease.DeepCopy().Annotations
 }
 
+// Cluster implements kube.API.
 func (a *API) Cluster(ctx context.Context) (*api.Cluster, error) {
 	if err := a.call(ctx); err != nil {
 		return nil, err
@@ -156,6 +168,7 @@ func (a *API) Cluster(ctx context.Context) (*api.Cluster, error) {
 	return a.StoredCluster.DeepCopy(), nil
 }
 
+// PodStopping implements kube.API.
 func (a *API) PodStopping(ctx context.Context, _, _ string) (bool, error) {
 	err := a.call(ctx)
 	a.Mu.Lock()
@@ -170,6 +183,7 @@ func (a *API) Present() *api.Cluster {
 	return a.StoredCluster
 }
 
+// WritePromotion implements kube.API.
 func (a *API) WritePromotion(ctx context.Context, c *api.Cluster) (*api.Cluster, error) {
 	if err := a.call(ctx); err != nil {
 		return nil, err
@@ -218,16 +232,19 @@ func (a *API) Specify(f func(*api.ClusterSpec)) {
 	a.storeCluster(a.StoredCluster.Status.DeepCopy())
 }
 
+// Status returns a copy of the stored status.
 func (a *API) Status() *api.ClusterStatus {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
 	return a.StoredCluster.Status.DeepCopy()
 }
 
+// WatchCluster implements kube.API.
 func (a *API) WatchCluster(ctx context.Context) (watch.Interface, error) {
 	return a.open(ctx, "Cluster", func() runtime.Object { return a.StoredCluster.DeepCopy() })
 }
 
+// WatchLease implements kube.API.
 func (a *API) WatchLease(ctx context.Context) (watch.Interface, error) {
 	return a.open(ctx, "Lease", func() runtime.Object { return a.StoredLease.DeepCopy() })
 }

@@ -14,8 +14,10 @@ type Clock struct {
 	slept atomic.Int64
 }
 
+// NewClock returns a Clock that started an hour ago.
 func NewClock() *Clock { return &Clock{start: time.Now().Add(-time.Hour)} }
 
+// Now implements clock.Clock.
 func (c *Clock) Now() time.Duration {
 	return time.Since(c.start) + time.Duration(c.slept.Load())
 }

@@ -26,6 +26,7 @@ type Voters struct {
 	Live    func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool)
 }
 
+// Vouch implements holder.Voters.
 func (v *Voters) Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error) {
 	v.Mu.Lock()
 	v.Asked = append(v.Asked, v.Clock.Now())
@@ -59,12 +60,14 @@ func (v *Voters) Say(a protocol.VouchAnswer) {
 	v.Answers[a.From] = a
 }
 
+// View returns a Cluster whose primary is b.
 func (v *Voters) View() lease.View {
 	v.Mu.Lock()
 	defer v.Mu.Unlock()
 	return lease.View{Known: true, Generation: 4, Primary: "b", Instances: append([]string{"b", "a", "c"}, v.Known...)}
 }
 
+// Replicas returns Attached.
 func (v *Voters) Replicas(context.Context) ([]string, error) {
 	v.Mu.Lock()
 	defer v.Mu.Unlock()
@@ -78,20 +81,24 @@ type Switch struct {
 	Broken bool
 }
 
+// Arm implements holder.Switch.
 func (s *Switch) Arm(at time.Duration) {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
 	s.at = at
 }
 
+// Disarm implements holder.Switch.
 func (s *Switch) Disarm() { s.Arm(0) }
 
+// Trusted implements holder.Switch.
 func (s *Switch) Trusted() bool {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
 	return !s.Broken
 }
 
+// Deadline returns the armed deadline, or 0.
 func (s *Switch) Deadline() time.Duration {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()

@@ -16,6 +16,7 @@ type Mount struct {
 	version int
 }
 
+// NewMount returns an empty Mount.
 func NewMount(t *testing.T) *Mount { return &Mount{t: t, Dir: t.TempDir()} }
 
 // Write makes a new version with the content of these files, by their names in the mount.
@@ -42,10 +43,12 @@ func (m *Mount) Write(files map[string]string) {
 	must(os.Rename(filepath.Join(m.Dir, "..new"), filepath.Join(m.Dir, "..data")))
 }
 
+// PairFiles returns the files of a TLS Secret.
 func PairFiles(p mysqltest.Pair) map[string]string {
 	return map[string]string{"tls.crt": p.Cert, "tls.key": p.Key}
 }
 
+// ManagerFiles returns the files of the manager's TLS Secret.
 func ManagerFiles(p mysqltest.Pair, ca string) map[string]string {
 	return map[string]string{"tls.crt": p.Cert, "tls.key": p.Key, "ca.crt": ca}
 }

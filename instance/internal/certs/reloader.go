@@ -1,3 +1,4 @@
+// Package certs reloads an instance's mounted certificates when they change.
 package certs
 
 import (
@@ -24,74 +25,74 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// certificatePoll is how often the mounted files are looked at. Polling a few small files is simpler than
-// watching directories whose links the kubelet swaps, and cannot miss a change.
+// certificatePoll is how often the mounted files are read. Polling a few small files is simpler than watching
+// directories whose links the kubelet swaps, and it cannot miss a change.
 const certificatePoll = 5 * time.Second
 
-// Names of the files with the authorities that the server and its replication trust, in Options.Trusted.
+// The CA bundles in Options.Trusted that mysqld uses to verify clients and replication sources.
 const (
 	TrustedClients = "clients.pem"
 	TrustedServers = "servers.pem"
 )
 
-// Options are what Reloader works with.
+// Options configure a Reloader.
 type Options struct {
-	// Manager is the directory with this instance's tls.crt and tls.key and the ca.crt of the Cluster's own authority.
+	// Manager is the directory with this instance's tls.crt and tls.key, and the ca.crt of the Cluster's CA.
 	Manager string
-	// Server and Replication are those with tls.crt and tls.key that the server shows, and by which it logs in as a replica.
+	// Server and Replication are the directories with mysqld's server key pair and its replication client key pair.
 	Server, Replication string
-	// Trust is the one with further authorities, by the keys api.TrustControl and so on; any of it may be absent.
+	// Trust is the directory with additional CAs, named api.TrustControl and so on. Every file is optional.
 	Trust string
-	// Trusted is the directory in which the files are written that the server reads.
+	// Trusted is the directory where the CA bundles for mysqld are written.
 	Trusted string
-	// Reload tells the server to read its files anew; an error is tried again at the next look.
+	// Reload makes mysqld reload its files. A failure is retried at the next poll.
 	Reload func(context.Context) error
-	// Changed is called when InUse has changed; nil for nobody.
+	// Changed, if set, is called when InUse has changed.
 	Changed func()
 	Log     logr.Logger
 }
 
-// Reloader is the key pair of this instance and the authorities that its Cluster trusts, as mounted. It serves the
-// control API and asks peers; the server reads its files by itself and is told to when they change.
+// Reloader tracks the mounted key pairs and CAs. It provides TLS for the control API and for peer requests, and makes
+// mysqld reload its own files when they change.
 //
-// The two are apart: what is wrong with the server's certificate, which may be the user's, keeps nobody from the control API.
+// The two are independent: a broken server certificate, which may be user-provided, does not affect the control API.
 type Reloader struct {
 	o       Options
 	ready   chan struct{}
 	control atomic.Pointer[controlPair]
-	server  atomic.Pointer[serverFiles] // as last read, whole
+	server  atomic.Pointer[serverFiles] // the last complete set
 	inUse   atomic.Pointer[protocol.Certificates]
 }
 
-// controlPair is for the control API.
+// controlPair is the key pair and the CAs of the control API.
 type controlPair struct {
-	cert, key, authority, trusted []byte
-	tls                           tls.Certificate
-	pool                          *x509.CertPool
+	cert, key, ca, trusted []byte
+	tls                    tls.Certificate
+	pool                   *x509.CertPool
 }
 
 func (p *controlPair) equal(q *controlPair) bool {
-	return bytes.Equal(p.cert, q.cert) && bytes.Equal(p.key, q.key) && bytes.Equal(p.authority, q.authority) && bytes.Equal(p.trusted, q.trusted)
+	return bytes.Equal(p.cert, q.cert) && bytes.Equal(p.key, q.key) && bytes.Equal(p.ca, q.ca) && bytes.Equal(p.trusted, q.trusted)
 }
 
-// serverFiles are what the server reads.
-type serverFiles struct{ authority, cert, key, replication, replicationKey, clients, servers []byte }
+// serverFiles are the contents of the files that mysqld reads.
+type serverFiles struct{ ca, cert, key, replication, replicationKey, clients, servers []byte }
 
 func (f *serverFiles) equal(g *serverFiles) bool {
-	return bytes.Equal(f.authority, g.authority) && bytes.Equal(f.cert, g.cert) && bytes.Equal(f.key, g.key) &&
+	return bytes.Equal(f.ca, g.ca) && bytes.Equal(f.cert, g.cert) && bytes.Equal(f.key, g.key) &&
 		bytes.Equal(f.replication, g.replication) && bytes.Equal(f.replicationKey, g.replicationKey) &&
 		bytes.Equal(f.clients, g.clients) && bytes.Equal(f.servers, g.servers)
 }
 
-// New reads nothing yet.
+// New returns a Reloader. It reads no file before Run.
 func New(o Options) *Reloader {
 	return &Reloader{o: o, ready: make(chan struct{})}
 }
 
-// Ready is closed once there is a certificate for the control API and what the server trusts is written.
+// Ready is closed once the control API has a certificate and the CA bundles for mysqld are written.
 func (c *Reloader) Ready() <-chan struct{} { return c.ready }
 
-// load reads the files, and of each side keeps what it had when its files are not a valid whole.
+// load reads the files. The control API and mysqld each keep their previous state if their files are invalid.
 func (c *Reloader) load() (changed bool, err error) {
 	trust, err := readTrust(c.o.Trust)
 	if err != nil {
@@ -105,7 +106,7 @@ func (c *Reloader) load() (changed bool, err error) {
 		c.control.Store(control)
 		changed = true
 	}
-	files, err := c.readServer(control.authority, trust)
+	files, err := c.readServer(control.ca, trust)
 	if err != nil {
 		return changed, err
 	}
@@ -116,36 +117,36 @@ func (c *Reloader) load() (changed bool, err error) {
 	return changed, nil
 }
 
-// readServer reads what the server shows, and writes what it trusts.
-func (c *Reloader) readServer(authority []byte, trust map[string][]byte) (*serverFiles, error) {
-	f := &serverFiles{authority: authority, clients: trust[api.TrustClients], servers: trust[api.TrustServers]}
+// readServer reads mysqld's key pairs and writes its CA bundles.
+func (c *Reloader) readServer(ca []byte, trust map[string][]byte) (*serverFiles, error) {
+	f := &serverFiles{ca: ca, clients: trust[api.TrustClients], servers: trust[api.TrustServers]}
 	if err := os.MkdirAll(c.o.Trusted, 0o755); err != nil {
-		return nil, fmt.Errorf("making the directory of trusted authorities: %w", err)
+		return nil, fmt.Errorf("creating the directory of trusted CAs: %w", err)
 	}
 	for name, text := range map[string][]byte{TrustedClients: f.clients, TrustedServers: f.servers} {
-		if err := keepFile(filepath.Join(c.o.Trusted, name), slices.Concat(authority, []byte("\n"), text)); err != nil {
+		if err := ensureFile(filepath.Join(c.o.Trusted, name), slices.Concat(ca, []byte("\n"), text)); err != nil {
 			return nil, err
 		}
 	}
 	var err error
-	if f.cert, f.key, _, err = readPair(present(c.o.Server)); err != nil {
+	if f.cert, f.key, _, err = readPair(currentVersion(c.o.Server)); err != nil {
 		return nil, err
 	}
-	f.replication, f.replicationKey, _, err = readPair(present(c.o.Replication))
+	f.replication, f.replicationKey, _, err = readPair(currentVersion(c.o.Replication))
 	return f, err
 }
 
 // await waits for a certificate for the control API.
 func (c *Reloader) await(ctx context.Context) error {
-	said := false
+	logged := false
 	for {
 		_, err := c.load()
-		if err != nil && !said {
+		if err != nil && !logged {
 			c.o.Log.Info("waiting for the certificate", "error", err.Error())
-			said = true
+			logged = true
 		}
 		if c.control.Load() != nil {
-			// A server that is not started yet reads its files when it is.
+			// mysqld reads its files itself when it starts.
 			c.use(c.server.Load())
 			close(c.ready)
 			return nil
@@ -156,13 +157,13 @@ func (c *Reloader) await(ctx context.Context) error {
 	}
 }
 
-// Run waits for the certificate and then reloads it, until ctx ends.
+// Run waits for the first certificate and then polls for changes until ctx is done.
 func (c *Reloader) Run(ctx context.Context) error {
 	if err := c.await(ctx); err != nil {
 		return nil //nolint:nilerr // the end of ctx is how Run ends
 	}
-	told, failing := c.server.Load(), ""
-	say := func(text string, err error) {
+	reloaded, failing := c.server.Load(), ""
+	logOnce := func(text string, err error) {
 		if err != nil && failing != err.Error() {
 			c.o.Log.Info(text, "error", err.Error())
 			failing = err.Error()
@@ -176,23 +177,23 @@ func (c *Reloader) Run(ctx context.Context) error {
 		if changed {
 			c.o.Log.Info("the certificates have changed")
 		}
-		say("keeping the present certificate", err)
+		logOnce("cannot load the new certificate; keeping the current one", err)
 		current := c.server.Load()
 		var reloadErr error
-		if current != nil && current != told {
+		if current != nil && current != reloaded {
 			if reloadErr = c.o.Reload(ctx); reloadErr == nil {
-				told = current
+				reloaded = current
 			}
 		}
-		say("the server does not use the new certificate yet", reloadErr)
+		logOnce("the server does not use the new certificate yet", reloadErr)
 		if err == nil && reloadErr == nil {
 			failing = ""
 		}
-		c.use(told) // what the control API uses, too, whatever is with the server
+		c.use(reloaded) // also publishes the control API's certificate if mysqld's reload failed
 	}
 }
 
-// use makes known what is used from now on.
+// use publishes the fingerprints of the certificates in use.
 func (c *Reloader) use(server *serverFiles) {
 	control := c.control.Load()
 	if control == nil {
@@ -208,29 +209,29 @@ func (c *Reloader) use(server *serverFiles) {
 	}
 }
 
-// InUse is what the manager and its server use; nil while there is nothing.
+// InUse returns the fingerprints of the certificates that the manager and mysqld use, or nil before the first load.
 func (c *Reloader) InUse() *protocol.Certificates { return c.inUse.Load() }
 
 func readControl(dir string, trust map[string][]byte) (*controlPair, error) {
-	dir = present(dir)
+	dir = currentVersion(dir)
 	p := &controlPair{pool: x509.NewCertPool(), trusted: trust[api.TrustControl]}
 	var err error
 	if p.cert, p.key, p.tls, err = readPair(dir); err != nil {
 		return nil, err
 	}
-	if p.authority, err = readFile(dir, api.SecretKeyCA); err != nil {
+	if p.ca, err = readFile(dir, api.SecretKeyCA); err != nil {
 		return nil, err
 	}
-	if !p.pool.AppendCertsFromPEM(p.authority) {
-		return nil, fmt.Errorf("%s holds no certificate", filepath.Join(dir, api.SecretKeyCA))
+	if !p.pool.AppendCertsFromPEM(p.ca) {
+		return nil, fmt.Errorf("%s contains no certificate", filepath.Join(dir, api.SecretKeyCA))
 	}
 	p.pool.AppendCertsFromPEM(p.trusted)
 	return p, nil
 }
 
-// readTrust reads what there is of the trusted authorities.
+// readTrust reads the additional CAs that exist.
 func readTrust(dir string) (map[string][]byte, error) {
-	dir = present(dir)
+	dir = currentVersion(dir)
 	trust := map[string][]byte{}
 	for _, name := range []string{api.TrustControl, api.TrustServers, api.TrustClients} {
 		text, err := readFile(dir, name)
@@ -250,13 +251,13 @@ func readPair(dir string) (cert, key []byte, pair tls.Certificate, err error) {
 		return nil, nil, pair, err
 	}
 	if pair, err = tls.X509KeyPair(cert, key); err != nil {
-		return nil, nil, pair, fmt.Errorf("the certificate and its key in %s do not belong together: %w", dir, err)
+		return nil, nil, pair, fmt.Errorf("the certificate and its key in %s do not match: %w", dir, err)
 	}
 	return cert, key, pair, nil
 }
 
-// present is the directory of the version that a mount shows: the kubelet swaps the link "..data" to a new one.
-func present(dir string) string {
+// currentVersion resolves the link "..data", which the kubelet swaps when it updates a mount.
+func currentVersion(dir string) string {
 	if data, err := filepath.EvalSymlinks(filepath.Join(dir, "..data")); err == nil {
 		return data
 	}
@@ -271,20 +272,20 @@ func readFile(dir, name string) ([]byte, error) {
 	return text, nil
 }
 
-// keepFile makes a file have this text; one that does is left alone.
-func keepFile(path string, text []byte) error {
+// ensureFile writes the file unless it already has this content.
+func ensureFile(path string, text []byte) error {
 	if now, err := os.ReadFile(path); err == nil && bytes.Equal(now, text) {
 		return nil
 	}
 	if err := file.Replace(path, text, 0o644); err != nil {
-		return fmt.Errorf("writing the trusted authorities: %w", err)
+		return fmt.Errorf("writing the trusted CAs: %w", err)
 	}
 	return nil
 }
 
 var errNoCertificate = errors.New("there is no certificate yet")
 
-// ServerTLS is for the control API: every client shows a certificate of the Cluster's authority.
+// ServerTLS returns the control API's TLS configuration. It requires a client certificate from a trusted CA.
 func (c *Reloader) ServerTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -305,7 +306,7 @@ func (c *Reloader) ServerTLS() *tls.Config {
 	}
 }
 
-// Dial connects to another instance with the certificates of this moment.
+// Dial connects to another instance with the current certificates.
 func (c *Reloader) Dial(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
 	p := c.control.Load()
 	if p == nil {

@@ -1,3 +1,4 @@
+// Package clock provides the monotonic clock that lease deadlines use, and stopwatches on it.
 package clock
 
 import (
@@ -6,19 +7,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Clock tells how much time has passed since a moment of its own choice. It never goes back.
+// Clock is a monotonic clock with an arbitrary origin.
 type Clock interface {
 	Now() time.Duration
 }
 
-// Boot is CLOCK_BOOTTIME: it goes on while the machine is suspended, and no setting of the date moves it.
+// Boot is CLOCK_BOOTTIME. It advances while the node is suspended and ignores changes to the wall clock.
 type Boot struct{}
 
-// Now is the time since the machine was started.
+// Now returns the time since the node booted.
 func (Boot) Now() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		// The call fails for an unknown clock only, which every supported kernel has.
+		// The call fails only for an unknown clock, and every supported kernel has this one.
 		panic("reading CLOCK_BOOTTIME: " + err.Error())
 	}
 	return time.Duration(t.Nano())

@@ -1,3 +1,4 @@
+// Package heartbeat writes the heartbeat on the primary and measures replication lag on replicas.
 package heartbeat
 
 import (
@@ -18,51 +19,51 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Stamper is the server's heartbeat, see mysql.Server.
-type Stamper interface {
+// Server reads and writes the heartbeat table; see mysql.Server.
+type Server interface {
 	Stamp(ctx context.Context, generation int64) error
 	FillStamps(ctx context.Context) (int, error)
 	Stamps(ctx context.Context) ([]mysql.Stamp, error)
 }
 
-// Options are what a Heartbeat works with.
+// Options configure a Heartbeat.
 type Options struct {
-	Server Stamper
-	// Cluster is the Cluster with its defaults as last seen; nil before.
+	Server Server
+	// Cluster returns the last seen Cluster with its defaults, or nil.
 	Cluster func() *api.Cluster
-	// Report is the present report.
+	// Report returns the current report.
 	Report func() protocol.Report
 	Clock  clock.Clock
 	Log    logr.Logger
 }
 
-// Heartbeat stamps while this instance is the writable primary, and else reads how old the newest stamp of the latest
-// primary is that it has applied.
+// Heartbeat writes heartbeats while this instance is the writable primary. Otherwise it measures replication lag as the
+// age of the newest applied heartbeat.
 type Heartbeat struct {
 	o    Options
 	wake wake.Signal
-	// running are the stamp that is being written and the filling of gaps, which may wait for acknowledgements.
+	// running tracks the heartbeat write and the gap filling. Both may block on semi-sync acknowledgements.
 	running sync.WaitGroup
 
 	mu      sync.Mutex
 	state   protocol.Heartbeat
 	enabled bool
 	readAt  time.Duration // of the lag in the state
-	since   time.Duration // since when a stamp is due or being written; 0 for none
+	since   time.Duration // since when a write is due or running; 0 for none
 	writing bool
-	begun   time.Duration // of the last stamp or reading
-	stamped int64         // the generation of the last stamp that was begun; 0 when the last thing was a reading
+	begun   time.Duration // of the last write or read
+	written int64         // the generation of the last write; 0 after a read
 	filled  int64         // the generation whose primary has filled the gaps before it
 	filling bool
 }
 
-// New makes a Heartbeat.
+// New returns a Heartbeat that is not running yet.
 func New(o Options) *Heartbeat { return &Heartbeat{o: o, wake: wake.NewSignal()} }
 
-// Wake makes it look at once whether the role has changed.
+// Wake makes the Heartbeat check for a role change now.
 func (h *Heartbeat) Wake() { h.wake.Set() }
 
-// State is what is known by the heartbeat; nil while it is disabled.
+// State returns the lag or the state of the last write, or nil while the heartbeat is disabled.
 func (h *Heartbeat) State() *protocol.Heartbeat {
 	now := h.o.Clock.Now()
 	h.mu.Lock()
@@ -72,7 +73,7 @@ func (h *Heartbeat) State() *protocol.Heartbeat {
 	}
 	out := h.state
 	if out.LagMillis != nil {
-		// It grows until it is read again.
+		// The lag grows until the next read.
 		out.LagMillis = new(*out.LagMillis + (now - h.readAt).Milliseconds())
 	}
 	if h.since != 0 {
@@ -81,7 +82,7 @@ func (h *Heartbeat) State() *protocol.Heartbeat {
 	return &out
 }
 
-// Run goes on until ctx ends.
+// Run writes or reads heartbeats until ctx is done.
 func (h *Heartbeat) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		h.wake.Wait(ctx, h.beat(ctx))
@@ -90,11 +91,11 @@ func (h *Heartbeat) Run(ctx context.Context) error {
 	return nil
 }
 
-// readAtLeast is how often a replica reads the stamps, however far these are apart.
+// readAtLeast is the longest interval between two reads on a replica.
 const readAtLeast = 5 * time.Second
 
-// beat does what is due, and returns when to look again. The first stamp of a primary is due at once: until it arrives, its
-// replicas are measured by what its predecessor wrote.
+// beat does what is due and returns when to check again. A new primary writes its first heartbeat immediately, because
+// its replicas measure lag by the former primary's heartbeats until then.
 func (h *Heartbeat) beat(ctx context.Context) time.Duration {
 	c := h.o.Cluster()
 	if c == nil || !c.HeartbeatEnabled() {
@@ -114,20 +115,20 @@ func (h *Heartbeat) beat(ctx context.Context) time.Duration {
 	}
 	every := c.HeartbeatInterval()
 	if generation == 0 {
-		// Two rhythms of a minute would show the same age each time, and not how it falls in between.
+		// Reading at the same long interval as the writes would show the same age every time.
 		every = min(every, readAtLeast)
 	}
 	left := every - (now - h.begun)
-	due := left <= 0 || h.begun == 0 || generation != h.stamped
+	due := left <= 0 || h.begun == 0 || generation != h.written
 	if due {
-		h.begun, h.stamped = now, generation
+		h.begun, h.written = now, generation
 	}
 	h.mu.Unlock()
 	switch {
 	case !due:
 		return left
 	case generation != 0:
-		h.stamp(ctx, generation)
+		h.write(ctx, generation)
 	case r.MySQL != nil:
 		h.read(ctx, c.Status.CurrentPrimaryGeneration)
 	}
@@ -140,8 +141,8 @@ func (h *Heartbeat) set(change func()) {
 	change()
 }
 
-// stamp begins to write one, unless the last one is still being written.
-func (h *Heartbeat) stamp(ctx context.Context, generation int64) {
+// write starts a heartbeat write, unless the previous one is still running.
+func (h *Heartbeat) write(ctx context.Context, generation int64) {
 	h.mu.Lock()
 	busy := h.writing
 	if h.since == 0 {
@@ -158,7 +159,7 @@ func (h *Heartbeat) stamp(ctx context.Context, generation int64) {
 		if err == nil {
 			h.fill(ctx, generation)
 		} else if ctx.Err() != nil || errors.Is(err, mysql.ErrReadOnly) || !report.WritablePrimary(h.o.Report()) {
-			// It ends, or its role does.
+			// The manager is exiting, or the instance is stepping down.
 			err = nil
 		}
 		h.mu.Lock()
@@ -166,21 +167,21 @@ func (h *Heartbeat) stamp(ctx context.Context, generation int64) {
 		h.writing = false
 		h.state.Unacknowledged = errors.Is(err, mysql.ErrUnacknowledged)
 		if h.state.Unacknowledged {
-			return // it goes on waiting, here and not in the server
+			return // the write keeps waiting in the manager, not in mysqld
 		}
 		h.since = 0
 		text := ""
 		if err != nil {
 			text = err.Error()
 			if h.state.StampError == "" {
-				h.o.Log.Error(err, "the heartbeat cannot be written")
+				h.o.Log.Error(err, "cannot write the heartbeat")
 			}
 		}
 		h.state.StampError = text
 	})
 }
 
-// fill begins to write the stamps that the primaries before this one have left out, once in a generation.
+// fill starts to fill the gaps that earlier primaries left in the heartbeat GTIDs, once per generation.
 func (h *Heartbeat) fill(ctx context.Context, generation int64) {
 	h.mu.Lock()
 	due := h.filled != generation && !h.filling
@@ -196,16 +197,16 @@ func (h *Heartbeat) fill(ctx context.Context, generation int64) {
 		case err == nil:
 			h.set(func() { h.filled = generation })
 			if n > 0 {
-				h.o.Log.V(1).Info("filled the gaps in the numbers of the heartbeat", "numbers", n)
+				h.o.Log.V(1).Info("filled the gaps in the heartbeat GTIDs", "numbers", n)
 			}
 		case ctx.Err() == nil:
-			h.o.Log.V(1).Info("the gaps in the numbers of the heartbeat are filled later", "reason", err.Error())
+			h.o.Log.V(1).Info("cannot fill the gaps in the heartbeat GTIDs; will retry", "reason", err.Error())
 		}
 	})
 }
 
-// read takes the age of the newest stamp of the latest primary that this server has applied. Until a new primary's first
-// stamp arrives that is its predecessor's. Generations begin again after the status was lost: stamps of later ones are of before.
+// read measures the age of the newest applied heartbeat of the latest primary. Until a new primary's first heartbeat
+// arrives, that is the former primary's. Generations restart after the status is lost, so higher ones are ignored.
 func (h *Heartbeat) read(ctx context.Context, generation int64) {
 	at := h.o.Clock.Now()
 	all, err := h.o.Server.Stamps(ctx)

@@ -18,30 +18,30 @@ import (
 )
 
 var (
-	// errNotFree tells that the lease is somebody else's, or promised to be.
-	errNotFree = errors.New("the primary lease is not to be taken now")
-	// errNotMine tells that there is nothing to renew or to give back.
+	// errNotFree means that another instance holds the lease, or that this one has confirmed another's lease.
+	errNotFree = errors.New("the primary lease cannot be acquired yet")
+	// errNotMine means that there is nothing to renew or release.
 	errNotMine = errors.New("the primary lease is not held by this Pod")
 )
 
-// leaseChange is one write of the Lease. The state that the change is made from comes with it, under one lock, so that what was
-// decided about one version is never written over another.
+// leaseChange is one write of the Lease. The state and the object are read under one lock, so a decision about one
+// version is never written over another.
 type leaseChange struct {
-	// make changes the Lease, or says why it must not be.
-	make func(s lease.State, now time.Duration, l *coordinationv1.Lease) error
-	// done is the state after the call that was started then got through.
+	// apply modifies the Lease, or returns why it must not be written.
+	apply func(s lease.State, now time.Duration, l *coordinationv1.Lease) error
+	// done returns the state after the write has succeeded. started is when the write began.
 	done func(s lease.State, started, now time.Duration) lease.State
 }
 
-// Acquire takes the lease, or renews it when this Pod is already the holder.
-func (k *Holder) Acquire(ctx context.Context) error {
-	if err := k.call.Acquire(ctx, 1); err != nil {
+// Acquire acquires the lease, or renews it if this Pod already holds it.
+func (h *Holder) Acquire(ctx context.Context) error {
+	if err := h.call.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("acquiring the primary lease: %w", err)
 	}
-	defer k.call.Release(1)
-	kept := k.view().Kept
-	err := k.write(ctx, leaseChange{
-		make: func(s lease.State, now time.Duration, l *coordinationv1.Lease) error {
+	defer h.call.Release(1)
+	kept := h.view().Kept
+	err := h.write(ctx, leaseChange{
+		apply: func(s lease.State, now time.Duration, l *coordinationv1.Lease) error {
 			if !s.MayAcquire(now) {
 				return errNotFree
 			}
@@ -50,11 +50,11 @@ func (k *Holder) Acquire(ctx context.Context) error {
 				l.Spec.AcquireTime = &wall
 				l.Spec.LeaseTransitions = new(ptr.Deref(l.Spec.LeaseTransitions, 0) + 1)
 			}
-			l.Spec.HolderIdentity = new(k.o.Holder)
+			l.Spec.HolderIdentity = new(h.o.Holder)
 			l.Spec.LeaseDurationSeconds = new(int32(leaseTimes.TTL / time.Second))
 			l.Spec.RenewTime = &wall
-			metav1.SetMetaDataAnnotation(&l.ObjectMeta, api.AnnotationLeaseBoot, k.o.Boot)
-			keep(l, kept)
+			metav1.SetMetaDataAnnotation(&l.ObjectMeta, api.AnnotationLeaseBoot, h.o.Boot)
+			markKept(l, kept)
 			return nil
 		},
 		done: lease.State.Acquired,
@@ -62,29 +62,29 @@ func (k *Holder) Acquire(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("acquiring the primary lease: %w", err)
 	}
-	k.mu.Lock()
-	k.failing, k.doubt = false, ""
-	k.mu.Unlock()
-	k.urgent.Set()
-	k.due.Set()
-	k.asking.Set()
-	k.o.Changed()
+	h.mu.Lock()
+	h.failing, h.dissent = false, ""
+	h.mu.Unlock()
+	h.urgent.Set()
+	h.due.Set()
+	h.asking.Set()
+	h.o.Changed()
 	return nil
 }
 
-// Release gives the lease back, with what the server had executed for the attempt of a switchover. The
-// caller knows that the server is not writable. A lease that is somebody else's is left alone.
-func (k *Holder) Release(ctx context.Context, executed *gtid.Set, attempt string) error {
-	if err := k.call.Acquire(ctx, 1); err != nil {
+// Release releases the lease and records the executed GTID set as the handoff for a switchover attempt. The caller has
+// made sure that the server is not writable. Another instance's lease is left alone.
+func (h *Holder) Release(ctx context.Context, executed *gtid.Set, attempt string) error {
+	if err := h.call.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("releasing the primary lease: %w", err)
 	}
-	defer k.call.Release(1)
-	// The watch may tell of the release before the answer does, and that is no loss. A release that fails
-	// leaves a lease that can be acquired again.
-	k.with(func(s lease.State, _ time.Duration) lease.State { return s.Releasing() })
+	defer h.call.Release(1)
+	// The watch may deliver the release before the response does, which must not count as losing the lease. After a
+	// failed release the lease can be acquired again.
+	h.update(func(s lease.State, _ time.Duration) lease.State { return s.Releasing() })
 	for {
-		err := k.write(ctx, leaseChange{
-			make: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
+		err := h.write(ctx, leaseChange{
+			apply: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
 				if !s.Mine() {
 					return errNotMine
 				}
@@ -97,19 +97,20 @@ func (k *Holder) Release(ctx context.Context, executed *gtid.Set, attempt string
 		case errors.Is(err, errNotMine):
 			return nil
 		case err == nil:
-			k.o.Changed()
+			h.o.Changed()
 			return nil
 		case !apierrors.IsConflict(err) || ctx.Err() != nil:
 			return fmt.Errorf("releasing the primary lease: %w", err)
 		}
-		// A renewal whose answer was lost moves the version under our own name; anybody else's ends this.
+		// A renewal whose response was lost changes the version but not the holder, so retry. A new holder ends the
+		// loop.
 	}
 }
 
 func handOver(l *coordinationv1.Lease, executed *gtid.Set, attempt string) {
 	l.Spec.HolderIdentity = nil
 	l.Spec.RenewTime = new(metav1.NowMicro())
-	keep(l, false)
+	markKept(l, false)
 	if executed == nil {
 		return
 	}
@@ -120,14 +121,14 @@ func handOver(l *coordinationv1.Lease, executed *gtid.Set, attempt string) {
 	l.Annotations[api.AnnotationHandoffAttempt] = attempt
 }
 
-// Record writes an annotation on the Lease that this Pod holds, and so renews it.
-func (k *Holder) Record(ctx context.Context, annotation, text string) error {
-	if err := k.call.Acquire(ctx, 1); err != nil {
+// Record sets an annotation on the Lease that this Pod holds, which also renews it.
+func (h *Holder) Record(ctx context.Context, annotation, text string) error {
+	if err := h.call.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("recording %s on the primary lease: %w", annotation, err)
 	}
-	defer k.call.Release(1)
-	err := k.write(ctx, leaseChange{
-		make: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
+	defer h.call.Release(1)
+	err := h.write(ctx, leaseChange{
+		apply: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
 			if !s.Holding() || !s.Mine() {
 				return errNotMine
 			}
@@ -146,9 +147,9 @@ func (k *Holder) Record(ctx context.Context, annotation, text string) error {
 	return nil
 }
 
-// keep writes on the Lease whether it is renewed. As long as it says that it is not, it does not expire, whatever
-// the Cluster says by then.
-func keep(l *coordinationv1.Lease, kept bool) {
+// markKept records whether the Lease is kept without renewals. While it is marked so it does not expire, even if the
+// Cluster has changed.
+func markKept(l *coordinationv1.Lease, kept bool) {
 	if !kept {
 		delete(l.Annotations, api.AnnotationLeaseKept)
 		return
@@ -156,26 +157,26 @@ func keep(l *coordinationv1.Lease, kept bool) {
 	metav1.SetMetaDataAnnotation(&l.ObjectMeta, api.AnnotationLeaseKept, "true")
 }
 
-// renew is one try. The call before may have got through without our knowing, so a conflict is looked into
-// at once; a second in a row is a failure like any other. A lease that is kept needs no call.
-func (k *Holder) renew(ctx context.Context) (err error) {
-	if err = k.call.Acquire(ctx, 1); err != nil {
+// renew makes one attempt. The previous write may have succeeded unnoticed, so one conflict is retried at once. A
+// second conflict is a failure. A kept lease needs no request.
+func (h *Holder) renew(ctx context.Context) (err error) {
+	if err = h.call.Acquire(ctx, 1); err != nil {
 		return err
 	}
-	defer k.call.Release(1)
-	kept := k.view().Kept
-	if s, now := k.look(); kept && s.Kept() {
-		k.with(func(s lease.State, _ time.Duration) lease.State { return s.Renewed(now) })
+	defer h.call.Release(1)
+	kept := h.view().Kept
+	if s, now := h.current(); kept && s.Kept() {
+		h.update(func(s lease.State, _ time.Duration) lease.State { return s.Renewed(now) })
 		return nil
 	}
 	for range 2 {
-		err = k.write(ctx, leaseChange{
-			make: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
+		err = h.write(ctx, leaseChange{
+			apply: func(s lease.State, _ time.Duration, l *coordinationv1.Lease) error {
 				if !s.Holding() || !s.Mine() {
 					return errNotMine
 				}
 				l.Spec.RenewTime = new(metav1.NowMicro())
-				keep(l, kept)
+				markKept(l, kept)
 				return nil
 			},
 			done: func(s lease.State, started, _ time.Duration) lease.State { return s.Renewed(started) },
@@ -187,49 +188,49 @@ func (k *Holder) renew(ctx context.Context) (err error) {
 	return err
 }
 
-// write changes the Lease as last seen with one conditional update. After a conflict the Lease is read anew
-// and the conflict returned.
-func (k *Holder) write(ctx context.Context, c leaseChange) error {
+// write applies a change to the last seen Lease in one conditional update. After a conflict it rereads the Lease and
+// returns the conflict.
+func (h *Holder) write(ctx context.Context, c leaseChange) error {
 	ctx, cancel := context.WithTimeout(ctx, kube.CallTimeout)
 	defer cancel()
-	k.mu.Lock()
-	started := k.o.Clock.Now()
-	if k.seen == nil {
-		k.mu.Unlock()
+	h.mu.Lock()
+	started := h.o.Clock.Now()
+	if h.seen == nil {
+		h.mu.Unlock()
 		return errNotFree
 	}
-	changed := k.seen.DeepCopy()
-	err := c.make(k.state, started, changed)
-	k.mu.Unlock()
+	changed := h.seen.DeepCopy()
+	err := c.apply(h.state, started, changed)
+	h.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	stored, err := k.o.API.UpdateLease(ctx, changed)
+	stored, err := h.o.API.UpdateLease(ctx, changed)
 	if err == nil {
-		k.stored(stored, started, c)
+		h.stored(stored, started, c)
 		return nil
 	}
 	if apierrors.IsConflict(err) {
-		asked := k.o.Clock.Now()
-		present, readErr := k.o.API.Lease(ctx)
+		requested := h.o.Clock.Now()
+		present, readErr := h.o.API.Lease(ctx)
 		if readErr != nil {
 			return errors.Join(readErr, errors.New("after a conflict"))
 		}
-		k.Observe(present, asked)
+		h.Observe(present, requested)
 	}
 	return err
 }
 
-// stored takes the answer to our own update: it is the present state unless something newer was seen already.
-func (k *Holder) stored(l *coordinationv1.Lease, started time.Duration, c leaseChange) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	now, s := k.o.Clock.Now(), k.state
-	if kube.Supersedes(l, k.seen) {
-		k.seen, k.gotAt = l, now
+// stored takes the response to our own update, unless a newer version was already seen.
+func (h *Holder) stored(l *coordinationv1.Lease, started time.Duration, c leaseChange) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now, s := h.o.Clock.Now(), h.state
+	if kube.Supersedes(l, h.seen) {
+		h.seen, h.seenAt = l, now
 		s = s.Observe(now, RecordOf(l))
-	} else if holderOf(k.seen) != holderOf(l) {
+	} else if holderOf(h.seen) != holderOf(l) {
 		return
 	}
-	k.change(c.done(s, started, now))
+	h.setState(c.done(s, started, now))
 }

@@ -24,62 +24,61 @@ import (
 // leaseTimes are the deadlines and intervals of the primary lease.
 var leaseTimes = lease.DefaultTimes()
 
-// Options are what a Holder works with.
+// Options configure a Holder.
 type Options struct {
 	API   kube.LeaseAPI
 	Clock clock.Clock
-	// Instance is this instance's name, Holder the identity of its Pod, see api.LeaseHolder.
+	// Instance is the name of this instance. Holder identifies its Pod; see api.LeaseHolder.
 	Instance, Holder string
-	// Boot identifies this process of it, as in its report.
+	// Boot identifies this manager process, as in its report.
 	Boot   string
 	Fencer Fencer
-	// Voters are the other instances; nil when nobody is asked to vouch.
+	// Voters reach the other instances. Nil disables peer lease confirmation.
 	Voters Voters
-	// View is the Cluster as last seen. Attached are the instances that the server sends its binary log to.
+	// View returns the last seen Cluster. Attached lists the instances that replicate from this server.
 	View     func() lease.View
 	Attached func(ctx context.Context) ([]string, error)
-	// Switch is told until when the server may be writable; nil when nobody is to be told.
+	// Switch receives the deadline by which the server must be read-only. It may be nil.
 	Switch Switch
 	// Timeline interprets the GTID set of a handoff.
 	Timeline gtid.Timeline
-	// Changed is called after each change of the state, without locks.
+	// Changed is called after each state change, with no lock held.
 	Changed func()
 	Log     logr.Logger
 }
 
-// Switch is the dead man's switch: it kills the server when the moment that it was told last passes without
-// another word. Its methods never wait.
+// Switch is the watchdog: it kills the server if the last deadline passes without being moved. Its methods never block.
 type Switch interface {
-	// Arm takes the moment by the Holder's clock, Disarm ends it.
+	// Arm sets the deadline, on the Holder's clock. Disarm clears it.
 	Arm(at time.Duration)
 	Disarm()
-	// Trusted tells that it works, or did a moment ago.
+	// Trusted reports whether the watchdog is running, or was a moment ago.
 	Trusted() bool
 }
 
-// Holder is the one that holds the primary lease for this Pod. What is due when is package lease's.
+// Holder holds the primary lease for this Pod. Package lease decides what is due and when.
 type Holder struct {
 	o   Options
 	log logr.Logger
-	// call lets one call through that writes, so that a renewal never follows a release.
+	// call serializes writes of the Lease, so that a renewal never follows a release.
 	call *semaphore.Weighted
-	// urgent wakes the part that fences, due the one that renews and asking the one that asks the others.
+	// urgent wakes the self-fencing goroutine, due the renewals and asking the peer confirmations.
 	urgent, due, asking wake.Signal
 
-	// started is when this process began to hold or to vouch for the lease.
+	// started is when this process began to hold or confirm leases.
 	started time.Duration
 
 	mu      sync.Mutex
 	state   lease.State
 	seen    *coordinationv1.Lease
-	gotAt   time.Duration // when it was accepted
-	peers   []string      // who had to be asked in the last round
-	fences  uint64        // how many have begun
+	seenAt  time.Duration // when it was accepted
+	peers   []string      // the instances queried in the last round
+	fences  uint64        // how often self-fencing has started
 	failing bool          // for the log: the last renewal failed
-	doubt   string        // for the log: why the last round was not unanimous
+	dissent string        // for the log: why the last round was not unanimous
 }
 
-// New makes a Holder.
+// New returns a Holder that is not running yet.
 func New(o Options) *Holder {
 	return &Holder{
 		o: o, log: o.Log, started: o.Clock.Now(), state: lease.New(o.Holder, leaseTimes),
@@ -87,159 +86,159 @@ func New(o Options) *Holder {
 	}
 }
 
-// change puts another state in the place of the present one, and tells the switch. The caller holds the lock.
-func (k *Holder) change(s lease.State) {
-	k.state = s
-	if k.o.Switch == nil {
+// setState replaces the state and updates the watchdog's deadline. The caller holds the lock.
+func (h *Holder) setState(s lease.State) {
+	h.state = s
+	if h.o.Switch == nil {
 		return
 	}
 	if at, armed := s.KillBy(); armed {
-		k.o.Switch.Arm(at)
+		h.o.Switch.Arm(at)
 	} else {
-		k.o.Switch.Disarm()
+		h.o.Switch.Disarm()
 	}
 }
 
-// with changes the state.
-func (k *Holder) with(change func(s lease.State, now time.Duration) lease.State) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.change(change(k.state, k.o.Clock.Now()))
+// update changes the state under the lock.
+func (h *Holder) update(change func(s lease.State, now time.Duration) lease.State) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.setState(change(h.state, h.o.Clock.Now()))
 }
 
-// look is the present state and moment.
-func (k *Holder) look() (lease.State, time.Duration) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.state, k.o.Clock.Now()
+// current returns the state and the time.
+func (h *Holder) current() (lease.State, time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.state, h.o.Clock.Now()
 }
 
-// Facts is the lease as last seen and what it means to this instance now.
-func (k *Holder) Facts() role.LeaseFacts {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	record, known := k.state.Record()
+// Facts returns the last seen lease and what it means for this instance now.
+func (h *Holder) Facts() role.LeaseFacts {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	record, known := h.state.Record()
 	if !known {
 		return role.LeaseFacts{}
 	}
-	now := k.o.Clock.Now()
+	now := h.o.Clock.Now()
 	f := role.LeaseFacts{
-		Known: true, Holder: record.Holder, Mine: k.state.Mine(), InForce: k.state.InForce(now),
-		Left: k.state.Remaining(now), Expired: k.state.UntilExpiry(now) == 0,
-		HandoffAttempt: k.seen.Annotations[api.AnnotationHandoffAttempt],
+		Known: true, Holder: record.Holder, Mine: h.state.Mine(), InForce: h.state.InForce(now),
+		Left: h.state.Remaining(now), Expired: h.state.UntilExpiry(now) == 0,
+		HandoffAttempt: h.seen.Annotations[api.AnnotationHandoffAttempt],
 	}
-	f.PromisedTo, _ = k.state.Promised(now)
-	f.Unwatched = k.o.Switch != nil && !k.o.Switch.Trusted()
-	if text, ok := k.seen.Annotations[api.AnnotationHandoffGTID]; ok {
-		if set, err := k.o.Timeline.Parse(text); err == nil {
+	f.PromisedTo, _ = h.state.Promised(now)
+	f.Unwatched = h.o.Switch != nil && !h.o.Switch.Trusted()
+	if text, ok := h.seen.Annotations[api.AnnotationHandoffGTID]; ok {
+		if set, err := h.o.Timeline.Parse(text); err == nil {
 			f.Handoff = &set
 		}
 	}
 	return f
 }
 
-// Remaining is how long the lease stays in force without another confirmation, 0 when it is not.
-func (k *Holder) Remaining() time.Duration {
-	s, now := k.look()
+// Remaining returns how long the lease stays valid without another renewal or confirmation, or 0 if it is not valid.
+func (h *Holder) Remaining() time.Duration {
+	s, now := h.current()
 	return s.Remaining(now)
 }
 
-// UntilAcquirable is how long it takes until this instance may take the lease, if nothing happens meanwhile; 0
-// when it may now, or when no passing of time leads there.
-func (k *Holder) UntilAcquirable() time.Duration {
-	s, now := k.look()
+// UntilAcquirable returns how long it takes until this instance may acquire the lease, if nothing changes. It is 0 if
+// it may now, or if waiting does not help.
+func (h *Holder) UntilAcquirable() time.Duration {
+	s, now := h.current()
 	if d := s.UntilAcquirable(now); d != lease.Never {
 		return d
 	}
 	return 0
 }
 
-// AcquiredAt is when this process took the lease that it holds; false when it holds none.
-func (k *Holder) AcquiredAt() (time.Duration, bool) {
-	s, _ := k.look()
+// AcquiredAt returns when this process acquired the lease, or false if it does not hold it.
+func (h *Holder) AcquiredAt() (time.Duration, bool) {
+	s, _ := h.current()
 	return s.AcquiredAt()
 }
 
-// Fences is how many fences have begun.
-func (k *Holder) Fences() uint64 {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.fences
+// Fences returns how often self-fencing has started.
+func (h *Holder) Fences() uint64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.fences
 }
 
-// Recorded is what an annotation of the Lease, as last seen, says.
-func (k *Holder) Recorded(annotation string) string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.seen == nil {
+// Recorded returns an annotation of the last seen Lease.
+func (h *Holder) Recorded(annotation string) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.seen == nil {
 		return ""
 	}
-	return k.seen.Annotations[annotation]
+	return h.seen.Annotations[annotation]
 }
 
-// State is what the report says of the lease.
+// State describes the lease for the instance's report.
 type State struct {
-	// Held tells that it is in force, Vouched that this is so by the other instances' word alone.
+	// Held reports that the lease is valid, and Vouched that only peer confirmations keep it valid.
 	Held, Vouched bool
-	// RenewedAgo is how long ago it was renewed, -1 ms when never.
+	// RenewedAgo is the time since the last renewal, or -1 ms if there was none.
 	RenewedAgo time.Duration
-	// FencedFor is for how long the server has been fenced, negative when it is not.
+	// FencedFor is how long the server has been self-fenced, or negative if it is not.
 	FencedFor time.Duration
-	// Peers are the instances that are asked before it goes on without a renewal.
+	// Peers are the instances that must confirm the lease when it cannot be renewed.
 	Peers []string
-	// Vouching tells that another may go on by this instance's word.
+	// Vouching reports that another instance may be writable because this one confirmed its lease.
 	Vouching bool
 }
 
-// State is what the report says.
-func (k *Holder) State() State {
-	view := k.view()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	now := k.o.Clock.Now()
+// State returns the current state of the lease.
+func (h *Holder) State() State {
+	view := h.view()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := h.o.Clock.Now()
 	out := State{
-		Held: k.state.InForce(now), Vouched: k.state.Vouched(now),
-		RenewedAgo: -time.Millisecond, FencedFor: -time.Millisecond, Vouching: k.state.Vouching(k.started, now),
+		Held: h.state.InForce(now), Vouched: h.state.Vouched(now),
+		RenewedAgo: -time.Millisecond, FencedFor: -time.Millisecond, Vouching: h.state.Vouching(h.started, now),
 	}
-	if at, holding := k.state.RenewedAt(); holding {
+	if at, holding := h.state.RenewedAt(); holding {
 		out.RenewedAgo = now - at
-		out.Peers = lease.Tally(k.o.Instance, append(view.Instances, k.peers...), nil, nil).Peers
+		out.Peers = lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil).Peers
 	}
-	if d, fenced := k.state.Fenced(now); fenced {
+	if d, fenced := h.state.Fenced(now); fenced {
 		out.FencedFor = d
 	}
 	return out
 }
 
-func (k *Holder) view() lease.View {
-	if k.o.View == nil {
+func (h *Holder) view() lease.View {
+	if h.o.View == nil {
 		return lease.View{}
 	}
-	v := k.o.View()
+	v := h.o.View()
 	v.Instances = slices.Clone(v.Instances)
 	return v
 }
 
-// Observe takes a Lease that was read; asked is when it was asked for, 0 for an event of a watch.
-func (k *Holder) Observe(l *coordinationv1.Lease, asked time.Duration) {
-	k.mu.Lock()
-	now := k.o.Clock.Now()
-	fresh := k.seen == nil || kube.Supersedes(l, k.seen) || asked > k.gotAt
-	news := fresh && (k.seen == nil || l.ResourceVersion != k.seen.ResourceVersion)
-	// A holder's renewals change nothing for anybody's role.
-	silent := k.seen != nil && holderOf(k.seen) == holderOf(l) &&
-		k.seen.Annotations[api.AnnotationHandoffAttempt] == l.Annotations[api.AnnotationHandoffAttempt]
+// Observe implements kube.LeaseObserver. It ignores a Lease that is older than the last one seen.
+func (h *Holder) Observe(l *coordinationv1.Lease, requested time.Duration) {
+	h.mu.Lock()
+	now := h.o.Clock.Now()
+	fresh := h.seen == nil || kube.Supersedes(l, h.seen) || requested > h.seenAt
+	changed := fresh && (h.seen == nil || l.ResourceVersion != h.seen.ResourceVersion)
+	// A plain renewal changes no instance's role.
+	renewal := h.seen != nil && holderOf(h.seen) == holderOf(l) &&
+		h.seen.Annotations[api.AnnotationHandoffAttempt] == l.Annotations[api.AnnotationHandoffAttempt]
 	if fresh {
-		k.gotAt = now
+		h.seenAt = now
 	}
-	if news {
-		k.seen = l
-		k.change(k.state.Observe(now, RecordOf(l)))
+	if changed {
+		h.seen = l
+		h.setState(h.state.Observe(now, RecordOf(l)))
 	}
-	k.mu.Unlock()
-	if news && !silent {
-		k.urgent.Set()
-		k.o.Changed()
+	h.mu.Unlock()
+	if changed && !renewal {
+		h.urgent.Set()
+		h.o.Changed()
 	}
 }
 
@@ -255,8 +254,8 @@ func RecordOf(l *coordinationv1.Lease) lease.Record {
 func holderOf(l *coordinationv1.Lease) string { return ptr.Deref(l.Spec.HolderIdentity, "") }
 
 // Report returns State in the form of the control API.
-func (k *Holder) Report() protocol.Lease {
-	s := k.State()
+func (h *Holder) Report() protocol.Lease {
+	s := h.State()
 	return protocol.Lease{
 		Held: s.Held, RenewedAgoMillis: s.RenewedAgo.Milliseconds(), Fenced: s.FencedFor >= 0,
 		Vouched: s.Vouched, Peers: s.Peers, Vouching: s.Vouching,

@@ -21,23 +21,23 @@ import (
 
 const me = "b/1"
 
-// keeping is a Holder on an API server, which has seen the Lease.
-type keeping struct {
+// fixture is a Holder on an API server, which has seen the Lease.
+type fixture struct {
 	t      *testing.T
 	clock  *agenttest.Clock
 	api    *agenttest.API
 	fencer *testFencer
 	voters *agenttest.Voters
-	keeper *Holder
+	holder *Holder
 }
 
-func newKeeping(t *testing.T) *keeping {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	k := &keeping{t: t, clock: agenttest.NewClock()}
+	k := &fixture{t: t, clock: agenttest.NewClock()}
 	k.api = agenttest.NewAPI(k.clock)
 	k.fencer = &testFencer{clock: k.clock}
 	k.voters = &agenttest.Voters{Clock: k.clock}
-	k.keeper = New(Options{
+	k.holder = New(Options{
 		API: k.api, Clock: k.clock, Instance: "b", Holder: me, Boot: "boot-1", Fencer: k.fencer, Changed: func() {}, Log: logr.Discard(),
 		Voters: k.voters, Attached: k.voters.Replicas, View: k.voters.View,
 	})
@@ -45,31 +45,31 @@ func newKeeping(t *testing.T) *keeping {
 	return k
 }
 
-// see tells the keeper of the Lease as it is.
-func (k *keeping) see() {
+// see tells the holder of the Lease as it is.
+func (k *fixture) see() {
 	k.t.Helper()
 	asked := k.clock.Now()
 	l, err := k.api.Lease(k.t.Context())
 	if err != nil {
 		k.t.Fatal(err)
 	}
-	k.keeper.Observe(l, asked)
+	k.holder.Observe(l, asked)
 }
 
-// holds makes the keeper hold the lease, acquired just now, and run.
-func (k *keeping) holds() time.Duration {
+// holds makes the holder hold the lease, acquired just now, and run.
+func (k *fixture) holds() time.Duration {
 	k.t.Helper()
 	start := k.clock.Now()
-	if err := k.keeper.Acquire(k.t.Context()); err != nil {
+	if err := k.holder.Acquire(k.t.Context()); err != nil {
 		k.t.Fatal(err)
 	}
-	agenttest.Background(k.t, k.keeper.Run)
+	agenttest.Background(k.t, k.holder.Run)
 	return start
 }
 
 func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		start := k.holds()
 		time.Sleep(21 * time.Second)
 		synctest.Wait()
@@ -95,7 +95,7 @@ func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
 // Somebody writes to the Lease again and again, under the holder's own name, so that each renewal meets a conflict.
 func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		var calls atomic.Int32
 		k.api.Mu.Lock()
@@ -111,9 +111,9 @@ func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
 		if n := calls.Load(); n != 12 {
 			t.Errorf("%d calls", n)
 		}
-		k.keeper.mu.Lock()
-		defer k.keeper.mu.Unlock()
-		if !k.keeper.failing {
+		k.holder.mu.Lock()
+		defer k.holder.mu.Unlock()
+		if !k.holder.failing {
 			t.Error("nothing in the log tells that the lease is not renewed")
 		}
 	})
@@ -125,7 +125,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
-			k := newKeeping(t)
+			k := newFixture(t)
 			k.holds()
 			lost := 0
 			k.api.Mu.Lock()
@@ -155,7 +155,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 				if f := observer.Facts(); f.Expired || f.Holder != me {
 					t.Fatalf("seed %d: the lease looks expired at %s: %+v", seed, k.clock.Now(), f)
 				}
-				if !k.keeper.Facts().InForce {
+				if !k.holder.Facts().InForce {
 					t.Fatalf("seed %d: a healthy holder lost its lease", seed)
 				}
 			}
@@ -167,26 +167,26 @@ func TestExpiryIsJudgedByOnesOwnClock(t *testing.T) {
 	for name, renewTime := range map[string]time.Duration{"hours ago": -9 * time.Hour, "in hours": 9 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				at := metav1.NewMicroTime(time.Now().Add(renewTime))
 				k.api.Hold("a/1")
 				k.api.StoredLease.Spec.RenewTime = &at
 				k.see()
 				time.Sleep(leaseTimes.TTL - time.Second)
-				if k.keeper.Facts().Expired {
+				if k.holder.Facts().Expired {
 					t.Fatal("expired although it was not watched for a whole TTL")
 				}
-				if left := k.keeper.UntilAcquirable(); left != time.Second {
+				if left := k.holder.UntilAcquirable(); left != time.Second {
 					t.Errorf("%s left", left)
 				}
 				k.api.Hold("a/1") // a renewal starts the time anew
 				k.see()
 				time.Sleep(leaseTimes.TTL - time.Millisecond)
-				if k.keeper.Facts().Expired {
+				if k.holder.Facts().Expired {
 					t.Fatal("expired although it was renewed")
 				}
 				time.Sleep(time.Millisecond)
-				if !k.keeper.Facts().Expired {
+				if !k.holder.Facts().Expired {
 					t.Error("not expired after a whole TTL without a renewal")
 				}
 			})
@@ -211,18 +211,18 @@ func TestTheLeaseIsTakenByTheRules(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				k.api.Hold(c.holder)
 				k.see()
 				time.Sleep(c.watch)
-				err := k.keeper.Acquire(t.Context())
+				err := k.holder.Acquire(t.Context())
 				if (err == nil) != c.free {
 					t.Fatalf("error %v", err)
 				}
 				if c.free != (k.api.Holder() == me) {
 					t.Errorf("held by %q", k.api.Holder())
 				}
-				if f := k.keeper.Facts(); f.InForce != c.free {
+				if f := k.holder.Facts(); f.InForce != c.free {
 					t.Errorf("facts %+v", f)
 				}
 			})
@@ -232,7 +232,7 @@ func TestTheLeaseIsTakenByTheRules(t *testing.T) {
 
 func TestWhoTakesTheLeaseNamesItsProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		time.Sleep(6 * time.Second)
 		if boot := k.api.Annotations()[api.AnnotationLeaseBoot]; boot != "boot-1" {
@@ -243,15 +243,15 @@ func TestWhoTakesTheLeaseNamesItsProcess(t *testing.T) {
 
 func TestTheLeaseIsNotTakenWhenItWasRenewedUnseen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.api.Hold("a/1")
 		k.see()
 		time.Sleep(leaseTimes.TTL)
 		k.api.Hold("a/1") // the watch is late
-		if err := k.keeper.Acquire(t.Context()); err == nil {
+		if err := k.holder.Acquire(t.Context()); err == nil {
 			t.Fatal("taken from a healthy holder")
 		}
-		if f := k.keeper.Facts(); f.Expired {
+		if f := k.holder.Facts(); f.Expired {
 			t.Error("still called expired after the conflict")
 		}
 		if k.api.Holder() != "a/1" {
@@ -262,13 +262,13 @@ func TestTheLeaseIsNotTakenWhenItWasRenewedUnseen(t *testing.T) {
 
 func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		executed, err := gtid.Parse("aaaaaaaa-0000-0000-0000-000000000001:1-9")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := k.keeper.Release(t.Context(), &executed, "x1"); err != nil {
+		if err := k.holder.Release(t.Context(), &executed, "x1"); err != nil {
 			t.Fatal(err)
 		}
 		if k.api.Holder() != "" {
@@ -278,7 +278,7 @@ func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
 		if a[api.AnnotationHandoffGTID] != executed.String() || a[api.AnnotationHandoffAttempt] != "x1" {
 			t.Errorf("handoff %v", a)
 		}
-		if f := k.keeper.Facts(); f.Handoff == nil || !f.Handoff.Equal(executed) || f.HandoffAttempt != "x1" {
+		if f := k.holder.Facts(); f.Handoff == nil || !f.Handoff.Equal(executed) || f.HandoffAttempt != "x1" {
 			t.Errorf("facts %+v", f)
 		}
 		time.Sleep(time.Minute)
@@ -290,10 +290,10 @@ func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
 			t.Error("fenced after a release")
 		}
 		// The next holder keeps the handoff, and a release without one keeps it too.
-		if err := k.keeper.Acquire(t.Context()); err != nil {
+		if err := k.holder.Acquire(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
 		if a := k.api.Annotations(); a[api.AnnotationHandoffAttempt] != "x1" {
@@ -304,15 +304,15 @@ func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
 
 func TestAReleaseThatIsSeenBeforeItsAnswerIsNoLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Mu.Lock()
 		k.api.OnLease = func() {
-			go k.keeper.Observe(k.api.StoredLease.DeepCopy(), 0) // the watch is faster
+			go k.holder.Observe(k.api.StoredLease.DeepCopy(), 0) // the watch is faster
 			time.Sleep(time.Millisecond)
 		}
 		k.api.Mu.Unlock()
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -325,28 +325,28 @@ func TestAReleaseThatIsSeenBeforeItsAnswerIsNoLoss(t *testing.T) {
 
 func TestAReleaseThatFailedCanBeTakenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Outage(true, false)
-		if err := k.keeper.Release(t.Context(), nil, ""); err == nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err == nil {
 			t.Fatal("released without an API server")
 		}
-		if f := k.keeper.Facts(); !f.Mine || f.InForce {
+		if f := k.holder.Facts(); !f.Mine || f.InForce {
 			t.Errorf("facts %+v", f)
 		}
 		k.api.Outage(false, false)
-		if err := k.keeper.Acquire(t.Context()); err != nil || !k.keeper.Facts().InForce {
-			t.Errorf("%v, facts %+v", err, k.keeper.Facts())
+		if err := k.holder.Acquire(t.Context()); err != nil || !k.holder.Facts().InForce {
+			t.Errorf("%v, facts %+v", err, k.holder.Facts())
 		}
 	})
 }
 
 func TestAReleaseThatMeetsAnotherHolderDoesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Hold("c/1")
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
 		if k.api.Holder() != "c/1" {
@@ -357,14 +357,14 @@ func TestAReleaseThatMeetsAnotherHolderDoesNothing(t *testing.T) {
 
 func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Mu.Lock()
 		k.api.Lost = 1
 		k.api.Mu.Unlock()
 		time.Sleep(5*time.Second + 10*time.Millisecond) // the renewal got through, its answer did not
 		synctest.Wait()
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
 		if k.api.Holder() != "" {
@@ -375,13 +375,13 @@ func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
 
 func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Mu.Lock()
 		k.api.Latency = func() time.Duration { return time.Second }
 		k.api.Mu.Unlock()
 		time.Sleep(5*time.Second + 500*time.Millisecond) // a renewal is on its way
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
@@ -394,12 +394,12 @@ func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
 
 func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		old := k.api.Hold("")
 		k.see()
 		k.holds()
-		k.keeper.Observe(old, 0) // a watch that is behind
-		if f := k.keeper.Facts(); !f.Mine || !f.InForce {
+		k.holder.Observe(old, 0) // a watch that is behind
+		if f := k.holder.Facts(); !f.Mine || !f.InForce {
 			t.Errorf("facts %+v", f)
 		}
 		time.Sleep(time.Second)
@@ -414,11 +414,11 @@ func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
 // judge by its silence.
 func TestALeaseThatIsKeptIsNotRenewedUntilOthersAreAskedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		c := &api.Cluster{Spec: api.ClusterSpec{EnablePrimaryLease: new(false)}, Status: api.ClusterStatus{InstanceNames: []string{"b"}, CurrentPrimary: "b"}}
 		var seen atomic.Pointer[api.Cluster]
 		seen.Store(c)
-		k.keeper.o.View = func() lease.View { return ViewOf(seen.Load(), "b") }
+		k.holder.o.View = func() lease.View { return ViewOf(seen.Load(), "b") }
 		k.holds()
 		time.Sleep(9 * time.Second)
 		k.api.Outage(true, true)

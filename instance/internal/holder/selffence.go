@@ -11,137 +11,138 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// Fencer makes sure that the server takes no writes.
+// Fencer stops the server from accepting writes.
 type Fencer interface {
-	// Demote makes the server read-only, ends client sessions after drain, and returns nil only when it read
-	// back that the server is read-only. Clients may come back to read if admit is true.
+	// Demote makes the server read-only and disconnects clients after drain. It returns nil only after reading back
+	// that the server is read-only. If admit is true, clients may reconnect to read.
 	Demote(ctx context.Context, drain time.Duration, admit bool) error
-	// Gone tells that no server process exists.
+	// Gone reports whether no mysqld process exists.
 	Gone() bool
-	// Kill ends the server at once, without a shutdown.
+	// Kill kills mysqld without a shutdown.
 	Kill()
 }
 
 const (
-	// clockCheck is how often the deadline is compared with the clock. A timer alone would sleep through a
-	// suspension of the machine.
+	// clockCheck is how often the deadline is compared with the clock. A timer alone would not advance while the node
+	// is suspended.
 	clockCheck = 250 * time.Millisecond
 )
 
-// Run renews the lease while it is held, asks the others when it cannot be renewed, and fences the server when
-// nothing has confirmed it, until ctx ends. The three never wait for each other.
-func (k *Holder) Run(ctx context.Context) error {
+// Run renews the lease while it is held, requests peer confirmations when renewals fail, and self-fences when both
+// fail. These three never wait for each other. It returns when ctx is done.
+func (h *Holder) Run(ctx context.Context) error {
 	var group sync.WaitGroup
-	group.Go(func() { k.renewals(ctx) })
-	group.Go(func() { k.guard(ctx) })
-	if k.vouching() {
-		group.Go(func() { k.rounds(ctx) })
+	group.Go(func() { h.renewals(ctx) })
+	group.Go(func() { h.enforceDeadlines(ctx) })
+	if h.vouching() {
+		group.Go(func() { h.confirmations(ctx) })
 	}
 	group.Wait()
 	return nil
 }
 
-func (k *Holder) renewals(ctx context.Context) {
+func (h *Holder) renewals(ctx context.Context) {
 	for {
-		s, now := k.look()
+		s, now := h.current()
 		if !s.Holding() {
 			select {
 			case <-ctx.Done():
 				return
-			case <-k.due:
+			case <-h.due:
 			}
 			continue
 		}
 		if wake.Sleep(ctx, max(0, s.RenewalAt()-now)); ctx.Err() != nil {
 			return
 		}
-		k.renewOnce(ctx)
+		h.renewOnce(ctx)
 	}
 }
 
-// renewOnce is one renewal with what is to be said about it.
-func (k *Holder) renewOnce(ctx context.Context) {
-	started := k.o.Clock.Now()
-	err := k.renew(ctx)
+// renewOnce renews the lease and logs when renewals start or stop failing.
+func (h *Holder) renewOnce(ctx context.Context) {
+	started := h.o.Clock.Now()
+	err := h.renew(ctx)
 	if ctx.Err() != nil || errors.Is(err, errNotMine) {
 		return
 	}
-	k.mu.Lock()
-	was := k.failing
-	k.failing = err != nil
+	h.mu.Lock()
+	was := h.failing
+	h.failing = err != nil
 	if err != nil {
-		k.change(k.state.NotRenewed(started))
+		h.setState(h.state.NotRenewed(started))
 	}
-	k.mu.Unlock()
+	h.mu.Unlock()
 	switch {
 	case err != nil && !was:
-		k.log.Info("cannot renew the primary lease", "error", err.Error())
+		h.log.Info("cannot renew the primary lease", "error", err.Error())
 	case err == nil && was:
-		k.log.Info("renewing the primary lease again")
-		k.o.Changed()
+		h.log.Info("renewing the primary lease again")
+		h.o.Changed()
 	}
 }
 
-// guard begins each fence that is due and kills the server that is not harmless in time. It waits for neither.
-func (k *Holder) guard(ctx context.Context) {
+// enforceDeadlines starts self-fencing when it is due, and kills a server that is not read-only in time. It never waits
+// for the demotion.
+func (h *Holder) enforceDeadlines(ctx context.Context) {
 	var tries sync.WaitGroup
 	defer tries.Wait()
 	var confirmed <-chan struct{}
 	end := func() {}
 	defer func() { end() }()
 	for ctx.Err() == nil {
-		s, now := k.look()
+		s, now := h.current()
 		d := s.Due(now)
 		switch {
 		case d.Kill:
-			k.log.Info("killing the server: it was not confirmed to be read-only in time")
+			h.log.Info("killing mysqld: it was not confirmed read-only in time")
 			end()
-			k.o.Fencer.Kill()
-			k.harmless()
+			h.o.Fencer.Kill()
+			h.harmless()
 			continue
 		case d.Fence:
 			end()
-			confirmed, end = k.fence(ctx, d, &tries)
+			confirmed, end = h.fence(ctx, d, &tries)
 			continue
 		}
 		var tick <-chan time.Time
 		if s.Holding() || d.Next != lease.Never {
-			tick = time.After(k.await(d.Next))
+			tick = time.After(h.await(d.Next))
 		}
 		select {
 		case <-ctx.Done():
-		case <-k.urgent:
+		case <-h.urgent:
 		case <-tick:
 		case <-confirmed:
 			confirmed = nil
-			k.log.Info("the server is read-only")
-			k.harmless()
+			h.log.Info("the server is read-only")
+			h.harmless()
 		}
 	}
 }
 
-func (k *Holder) harmless() {
-	k.with(func(s lease.State, _ time.Duration) lease.State { return s.Harmless() })
-	k.o.Changed()
+func (h *Holder) harmless() {
+	h.update(func(s lease.State, _ time.Duration) lease.State { return s.Harmless() })
+	h.o.Changed()
 }
 
-// fence begins to make the server read-only. The channel is closed when that is confirmed; the function gives
-// it up.
-func (k *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup) (<-chan struct{}, func()) {
-	k.with(func(s lease.State, now time.Duration) lease.State {
-		k.fences++
+// fence starts to make the server read-only. The channel is closed once that is confirmed. The function aborts the
+// attempt.
+func (h *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup) (<-chan struct{}, func()) {
+	h.update(func(s lease.State, now time.Duration) lease.State {
+		h.fences++
 		return s.FenceBegun(now)
 	})
-	k.log.Info("fencing the server", "reason", due.Why)
-	k.o.Changed()
+	h.log.Info("self-fencing: making the server read-only", "reason", due.Why)
+	h.o.Changed()
 	ctx, cancel := context.WithCancel(ctx)
 	confirmed := make(chan struct{})
-	// While the role has not moved, reads are better than nothing. Once it has, whoever came back would keep a session with a
-	// server that takes no writes.
+	// Until the primary role has moved, serving reads is better than nothing. After that, a client that reconnected
+	// would keep a session on a read-only server.
 	admit := due.Missed
 	tries.Go(func() {
 		for ctx.Err() == nil {
-			if k.o.Fencer.Gone() || k.o.Fencer.Demote(ctx, pace.FenceDrain, admit) == nil {
+			if h.o.Fencer.Gone() || h.o.Fencer.Demote(ctx, pace.FenceDrain, admit) == nil {
 				close(confirmed)
 				return
 			}

@@ -16,7 +16,7 @@ func TestAnOutageMakesTheServerReadOnlyWithinTenSeconds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				start := k.holds()
 				time.Sleep(5 * time.Second)
 				synctest.Wait() // the renewal of second 5 was the last
@@ -30,10 +30,10 @@ func TestAnOutageMakesTheServerReadOnlyWithinTenSeconds(t *testing.T) {
 				if killed != 0 {
 					t.Error("a server that is read-only was killed")
 				}
-				if f := k.keeper.Facts(); f.InForce || !f.Mine {
+				if f := k.holder.Facts(); f.InForce || !f.Mine {
 					t.Errorf("facts %+v", f)
 				}
-				if s := k.keeper.State(); s.FencedFor < 9*time.Second {
+				if s := k.holder.State(); s.FencedFor < 9*time.Second {
 					t.Errorf("fenced for %s", s.FencedFor)
 				}
 			})
@@ -43,7 +43,7 @@ func TestAnOutageMakesTheServerReadOnlyWithinTenSeconds(t *testing.T) {
 
 func TestTheDeadlineCountsFromTheStartOfTheLastSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.api.Latency = func() time.Duration { return 2 * time.Second }
 		start := k.holds() // the answer comes at 2 s
 		k.api.Outage(true, false)
@@ -62,7 +62,7 @@ func TestAServerThatDoesNotBecomeReadOnlyIsKilledWithinThirteenSeconds(t *testin
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				defect(k.fencer)
 				start := k.holds()
 				k.api.Outage(false, true)
@@ -82,7 +82,7 @@ func TestAServerThatDoesNotBecomeReadOnlyIsKilledWithinThirteenSeconds(t *testin
 
 func TestAServerThatIsGoneNeedsNoFence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.fencer.gone, k.fencer.hangs = true, true
 		k.holds()
 		k.api.Outage(true, false)
@@ -96,17 +96,17 @@ func TestAServerThatIsGoneNeedsNoFence(t *testing.T) {
 
 func TestAFenceEndsWithTheNextRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		k.api.Outage(true, false)
 		time.Sleep(20 * time.Second)
-		if k.keeper.State().FencedFor < 0 {
+		if k.holder.State().FencedFor < 0 {
 			t.Fatal("not fenced")
 		}
 		k.api.Outage(false, false)
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
-		if s := k.keeper.State(); !s.Held || s.FencedFor >= 0 {
+		if s := k.holder.State(); !s.Held || s.FencedFor >= 0 {
 			t.Errorf("%+v", s)
 		}
 		// A second outage is a second fence.
@@ -122,7 +122,7 @@ func TestAFenceEndsWithTheNextRenewal(t *testing.T) {
 
 func TestAMachineThatSleptIsKilledAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.fencer.hangs = true
 		k.holds()
 		time.Sleep(time.Second)
@@ -139,10 +139,10 @@ func TestAMachineThatSleptIsKilledAtOnce(t *testing.T) {
 
 func TestALeaseThatAnotherHoldsIsLostAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.holds()
 		time.Sleep(time.Second)
-		k.keeper.Observe(k.api.Hold("c/1"), 0)
+		k.holder.Observe(k.api.Hold("c/1"), 0)
 		seen := k.clock.Now()
 		time.Sleep(time.Second)
 		synctest.Wait()
@@ -152,7 +152,7 @@ func TestALeaseThatAnotherHoldsIsLostAtOnce(t *testing.T) {
 		if k.fencer.admitted {
 			t.Error("clients may come back to a server that has lost the role")
 		}
-		if f := k.keeper.Facts(); f.Mine || f.InForce || f.Expired {
+		if f := k.holder.Facts(); f.Mine || f.InForce || f.Expired {
 			t.Errorf("facts %+v", f)
 		}
 		time.Sleep(time.Minute)
@@ -165,11 +165,11 @@ func TestALeaseThatAnotherHoldsIsLostAtOnce(t *testing.T) {
 
 func TestALostLeaseKillsAServerThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.fencer.hangs = true
 		k.holds()
 		time.Sleep(time.Second)
-		k.keeper.Observe(k.api.Hold("c/1"), 0)
+		k.holder.Observe(k.api.Hold("c/1"), 0)
 		seen := k.clock.Now()
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
@@ -181,7 +181,7 @@ func TestALostLeaseKillsAServerThatHangs(t *testing.T) {
 
 func TestARenewalThatMeetsAnotherHolderLosesTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		start := k.holds()
 		k.api.Hold("c/1") // unseen
 		time.Sleep(6 * time.Second)

@@ -10,9 +10,9 @@ import (
 
 func TestTheSwitchIsArmedWithTheLeaseAndMovesWithEachConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		s := &agenttest.Switch{}
-		k.keeper.o.Switch = s
+		k.holder.o.Switch = s
 		k.voters.Confirm("a", "c")
 		start := k.holds()
 		if got := s.Deadline(); got != start+leaseTimes.Kill {
@@ -41,7 +41,7 @@ func TestTheSwitchIsArmedWithTheLeaseAndMovesWithEachConfirmation(t *testing.T) 
 		if s.Deadline() == 0 {
 			t.Fatal("not armed although the lease is in force again")
 		}
-		if err := k.keeper.Release(t.Context(), nil, ""); err != nil || s.Deadline() != 0 {
+		if err := k.holder.Release(t.Context(), nil, ""); err != nil || s.Deadline() != 0 {
 			t.Fatalf("armed after the release: %v", err)
 		}
 	})
@@ -49,9 +49,9 @@ func TestTheSwitchIsArmedWithTheLeaseAndMovesWithEachConfirmation(t *testing.T) 
 
 func TestTheSwitchStaysArmedUntilTheServerIsKnownToBeHarmless(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		s := &agenttest.Switch{}
-		k.keeper.o.Switch = s
+		k.holder.o.Switch = s
 		k.fencer.hangs = true
 		start := k.holds()
 		k.api.Outage(true, false)

@@ -8,8 +8,7 @@ import (
 	"cnmsql.co/operator/instance/lease"
 )
 
-// ViewOf is the Cluster, with its defaults, as far as it says for or against the holder of the lease; nil is a
-// Cluster that was not seen.
+// ViewOf extracts what a Cluster with its defaults says about the lease holder. c is nil before the first read.
 func ViewOf(c *api.Cluster, instance string) lease.View {
 	if c == nil {
 		return lease.View{}

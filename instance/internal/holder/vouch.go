@@ -11,89 +11,89 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Voters ask other instances to vouch for this one.
+// Voters request peer lease confirmations.
 type Voters interface {
-	// Vouch asks one instance. An error is an instance that has not answered.
+	// Vouch requests a confirmation from one instance. An error means that it is unreachable.
 	Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error)
 }
 
-// Vouch answers another instance that holds the lease and cannot renew it.
-func (k *Holder) Vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
-	view := k.view()
-	k.mu.Lock()
-	now, log := k.o.Clock.Now(), k.log
-	before, _ := k.state.Promised(now)
-	s, a := k.state.Answer(now, k.o.Instance, lease.Question(q), view)
-	k.change(s)
-	k.mu.Unlock()
+// Vouch answers a lease holder that cannot renew its lease and requests a confirmation.
+func (h *Holder) Vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
+	view := h.view()
+	h.mu.Lock()
+	now, log := h.o.Clock.Now(), h.log
+	before, _ := h.state.Promised(now)
+	s, a := h.state.Answer(now, h.o.Instance, lease.Question(q), view)
+	h.setState(s)
+	h.mu.Unlock()
 	if a.Vouches && before == q.Holder {
-		log = log.V(1) // it asks every few seconds
+		log = log.V(1) // the request repeats every few seconds
 	}
-	log.Info("asked to vouch for the holder of the primary lease", "holder", q.Holder, "vouches", a.Vouches, "reason", a.Why)
+	log.Info("answered a lease confirmation request", "holder", q.Holder, "vouches", a.Vouches, "reason", a.Why)
 	return protocol.VouchAnswer(a)
 }
 
-// rounds asks the others whenever that is due.
-func (k *Holder) rounds(ctx context.Context) {
+// confirmations runs a round of peer confirmations whenever one is due.
+func (h *Holder) confirmations(ctx context.Context) {
 	for ctx.Err() == nil {
-		s, now := k.look()
+		s, now := h.current()
 		switch {
 		case !s.Holding():
 			select {
 			case <-ctx.Done():
-			case <-k.asking:
+			case <-h.asking:
 			}
 		case s.Due(now).Vouch:
-			k.ask(ctx)
+			h.confirmOnce(ctx)
 		default:
 			wake.Sleep(ctx, max(clockCheck, s.VouchAt()-now))
 		}
 	}
 }
 
-// ask is one round of questions with what is to be said about it.
-func (k *Holder) ask(ctx context.Context) {
-	s, started := k.look()
+// confirmOnce runs one round, records its verdict and logs it.
+func (h *Holder) confirmOnce(ctx context.Context) {
+	s, started := h.current()
 	ctx, cancel := context.WithTimeout(ctx, min(leaseTimes.VouchCall, s.Remaining(started)))
 	defer cancel()
-	v := k.round(ctx)
-	k.mu.Lock()
-	k.peers = v.Peers
-	was := k.doubt
-	k.doubt = v.Why
+	v := h.round(ctx)
+	h.mu.Lock()
+	h.peers = v.Peers
+	was := h.dissent
+	h.dissent = v.Why
 	switch {
 	case v.Unanimous:
-		k.change(k.state.Agreed(started))
+		h.setState(h.state.Agreed(started))
 	case v.Newer:
-		k.change(k.state.Displaced())
+		h.setState(h.state.Displaced())
 	default:
-		k.change(k.state.Doubted(started))
+		h.setState(h.state.Doubted(started))
 	}
-	k.mu.Unlock()
-	log := k.log
+	h.mu.Unlock()
+	log := h.log
 	if renewed, _ := s.RenewedAt(); s.Confirmed() > renewed && was == "" {
-		log = log.V(1) // the round before came to the same
+		log = log.V(1) // the previous round had the same result
 	}
 	switch {
 	case v.Unanimous:
-		log.Info("the API server is not reached; going on by the word of all other instances", "instances", v.Peers)
-		k.o.Changed()
+		log.Info("the API server is unreachable; staying writable because all other instances confirm the lease", "instances", v.Peers)
+		h.o.Changed()
 	case v.Newer:
-		k.log.Info("another instance knows a later primary", "reason", v.Why)
-		k.urgent.Set()
+		h.log.Info("another instance reports a newer primary", "reason", v.Why)
+		h.urgent.Set()
 	case was != v.Why:
-		k.log.Info("the other instances do not all vouch", "reason", v.Why)
+		h.log.Info("not all other instances confirm the lease", "reason", v.Why)
 	}
 }
 
-// round asks everybody that the lists name, those of the answers included, until all have answered or ctx ends.
-func (k *Holder) round(ctx context.Context) lease.Verdict {
-	view := k.view()
-	attached, err := k.attached(ctx)
+// round queries every known instance, including those named in the responses, until all have responded or ctx is done.
+func (h *Holder) round(ctx context.Context) lease.Verdict {
+	view := h.view()
+	attached, err := h.attached(ctx)
 	if err != nil {
-		return lease.Verdict{Why: fmt.Sprintf("which replicas are attached is not known: %v", err)}
+		return lease.Verdict{Why: fmt.Sprintf("cannot list the connected replicas: %v", err)}
 	}
-	q := protocol.VouchQuestion{Instance: k.o.Instance, Holder: k.o.Holder, Generation: view.Generation}
+	q := protocol.VouchQuestion{Instance: h.o.Instance, Holder: h.o.Holder, Generation: view.Generation}
 	type result struct {
 		answer lease.Answer
 		err    error
@@ -102,7 +102,7 @@ func (k *Holder) round(ctx context.Context) lease.Verdict {
 	var asked []string
 	var answers []lease.Answer
 	for waiting := 0; ; waiting-- {
-		v := lease.Tally(k.o.Instance, view.Instances, attached, answers)
+		v := lease.Tally(h.o.Instance, view.Instances, attached, answers)
 		for _, name := range v.Ask {
 			if slices.Contains(asked, name) {
 				continue
@@ -110,7 +110,7 @@ func (k *Holder) round(ctx context.Context) lease.Verdict {
 			asked = append(asked, name)
 			waiting++
 			go func() {
-				a, err := k.o.Voters.Vouch(ctx, name, q)
+				a, err := h.o.Voters.Vouch(ctx, name, q)
 				a.From = name
 				select {
 				case results <- result{lease.Answer(a), err}:
@@ -132,19 +132,19 @@ func (k *Holder) round(ctx context.Context) lease.Verdict {
 	}
 }
 
-func (k *Holder) attached(ctx context.Context) ([]string, error) {
-	if k.o.Attached == nil || k.o.Fencer.Gone() {
+func (h *Holder) attached(ctx context.Context) ([]string, error) {
+	if h.o.Attached == nil || h.o.Fencer.Gone() {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaseTimes.VouchRetry)
 	defer cancel()
-	return k.o.Attached(ctx)
+	return h.o.Attached(ctx)
 }
 
-// vouching tells whether others are asked at all.
-func (k *Holder) vouching() bool { return k.o.Voters != nil }
+// vouching reports whether peer confirmation is enabled.
+func (h *Holder) vouching() bool { return h.o.Voters != nil }
 
-// await is how long to wait for a moment of the clock, at most as long as a timer may be wrong about it.
-func (k *Holder) await(next time.Duration) time.Duration {
-	return min(clockCheck, max(time.Millisecond, next-k.o.Clock.Now()))
+// await returns how long to sleep for the given deadline, at most clockCheck.
+func (h *Holder) await(next time.Duration) time.Duration {
+	return min(clockCheck, max(time.Millisecond, next-h.o.Clock.Now()))
 }

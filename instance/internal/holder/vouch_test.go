@@ -13,7 +13,7 @@ import (
 )
 
 // outage begins an outage of the API server just after a renewal, and returns that renewal.
-func (k *keeping) outage(hanging bool) time.Duration {
+func (k *fixture) outage(hanging bool) time.Duration {
 	k.t.Helper()
 	start := k.holds()
 	time.Sleep(5 * time.Second)
@@ -26,13 +26,13 @@ func TestAnOutageOfTheAPIServerStopsNoWritesWhileAllOthersVouch(t *testing.T) {
 	for name, hanging := range map[string]bool{"refusing": false, "hanging": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				k.voters.Confirm("a", "c")
 				k.voters.Latency = 300 * time.Millisecond
 				last := k.outage(hanging)
 				for range 600 {
 					time.Sleep(time.Second)
-					if s := k.keeper.State(); !s.Held || s.FencedFor >= 0 {
+					if s := k.holder.State(); !s.Held || s.FencedFor >= 0 {
 						t.Fatalf("%s after the last renewal: %+v", k.clock.Now()-last, s)
 					}
 				}
@@ -40,7 +40,7 @@ func TestAnOutageOfTheAPIServerStopsNoWritesWhileAllOthersVouch(t *testing.T) {
 				if ro, killed, tries := k.fencer.seen(); ro != 0 || killed != 0 || tries != 0 {
 					t.Error("fenced although all vouch")
 				}
-				s := k.keeper.State()
+				s := k.holder.State()
 				if !s.Vouched || s.RenewedAgo < 9*time.Minute || !slices.Equal(s.Peers, []string{"a", "c"}) {
 					t.Errorf("%+v", s)
 				}
@@ -53,7 +53,7 @@ func TestAnOutageOfTheAPIServerStopsNoWritesWhileAllOthersVouch(t *testing.T) {
 				}
 				k.api.Outage(false, false)
 				time.Sleep(10 * time.Second)
-				if s := k.keeper.State(); s.Vouched || !s.Held || s.RenewedAgo > 6*time.Second {
+				if s := k.holder.State(); s.Vouched || !s.Held || s.RenewedAgo > 6*time.Second {
 					t.Errorf("after the outage %+v", s)
 				}
 			})
@@ -86,7 +86,7 @@ func TestWithoutTheWordOfAllOthersTheServerIsReadOnlyAtTenSeconds(t *testing.T) 
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
+				k := newFixture(t)
 				c.make(k.voters)
 				last := k.outage(false)
 				time.Sleep(time.Minute)
@@ -102,7 +102,7 @@ func TestWithoutTheWordOfAllOthersTheServerIsReadOnlyAtTenSeconds(t *testing.T) 
 
 func TestOnePeerThatGoesIsNoticedWithinTheNextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.voters.Confirm("a", "c")
 		last := k.outage(true)
 		time.Sleep(60 * time.Second)
@@ -120,14 +120,14 @@ func TestOnePeerThatGoesIsNoticedWithinTheNextDeadline(t *testing.T) {
 
 func TestAnInstanceThatOnlyAnotherKnowsIsAskedToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.voters.Confirm("a", "c", "d")
 		k.voters.Say(protocol.VouchAnswer{From: "c", Vouches: true, Instances: []string{"a", "b", "d"}})
 		k.voters.Attached = []string{"a", "d"}
 		k.outage(false)
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if s := k.keeper.State(); !s.Vouched || !slices.Equal(s.Peers, []string{"a", "c", "d"}) {
+		if s := k.holder.State(); !s.Vouched || !slices.Equal(s.Peers, []string{"a", "c", "d"}) {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -135,7 +135,7 @@ func TestAnInstanceThatOnlyAnotherKnowsIsAskedToo(t *testing.T) {
 
 func TestALaterPrimaryFencesAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.voters.Confirm("a", "c")
 		last := k.outage(false)
 		time.Sleep(30 * time.Second)
@@ -148,7 +148,7 @@ func TestALaterPrimaryFencesAtOnce(t *testing.T) {
 		if readOnly == 0 || readOnly-told > 5*time.Second || readOnly-last < 30*time.Second {
 			t.Errorf("read-only %s after the other could be known", readOnly-told)
 		}
-		if s := k.keeper.State(); s.Held || s.FencedFor >= 0 {
+		if s := k.holder.State(); s.Held || s.FencedFor >= 0 {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -156,26 +156,26 @@ func TestALaterPrimaryFencesAtOnce(t *testing.T) {
 
 func TestWhoHasVouchedDoesNotTakeTheLeaseForFifteenSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.api.Hold("a/1")
 		k.see()
 		time.Sleep(14 * time.Second)
-		a := k.keeper.Vouch(protocol.VouchQuestion{Instance: "a", Holder: "a/1", Generation: 5})
+		a := k.holder.Vouch(protocol.VouchQuestion{Instance: "a", Holder: "a/1", Generation: 5})
 		if !a.Vouches || a.From != "b" || !slices.Contains(a.Instances, "c") {
 			t.Fatalf("answer %+v", a)
 		}
 		time.Sleep(10 * time.Second)
-		if f := k.keeper.Facts(); !f.Expired || f.PromisedTo != "a/1" {
+		if f := k.holder.Facts(); !f.Expired || f.PromisedTo != "a/1" {
 			t.Errorf("facts %+v", f)
 		}
-		if err := k.keeper.Acquire(t.Context()); !errors.Is(err, errNotFree) || k.api.Holder() != "a/1" {
+		if err := k.holder.Acquire(t.Context()); !errors.Is(err, errNotFree) || k.api.Holder() != "a/1" {
 			t.Errorf("held by %q: %v", k.api.Holder(), err)
 		}
-		if left := k.keeper.UntilAcquirable(); left != 5*time.Second {
+		if left := k.holder.UntilAcquirable(); left != 5*time.Second {
 			t.Errorf("may in %s", left)
 		}
 		time.Sleep(5 * time.Second)
-		if err := k.keeper.Acquire(t.Context()); err != nil {
+		if err := k.holder.Acquire(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -183,13 +183,13 @@ func TestWhoHasVouchedDoesNotTakeTheLeaseForFifteenSeconds(t *testing.T) {
 
 func TestAPromiseEndsWhenTheLeaseIsGivenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeeping(t)
+		k := newFixture(t)
 		k.api.Hold("a/1")
 		k.see()
-		k.keeper.Vouch(protocol.VouchQuestion{Instance: "a", Holder: "a/1", Generation: 5})
+		k.holder.Vouch(protocol.VouchQuestion{Instance: "a", Holder: "a/1", Generation: 5})
 		k.api.Hold("")
 		k.see()
-		if err := k.keeper.Acquire(t.Context()); err != nil {
+		if err := k.holder.Acquire(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -206,12 +206,12 @@ func TestAnInstanceWithoutOthersGoesOnUnlessItsListIsUnknown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeeping(t)
-				k.keeper.o.View = func() lease.View { return c.view }
+				k := newFixture(t)
+				k.holder.o.View = func() lease.View { return c.view }
 				k.outage(true)
 				time.Sleep(time.Minute)
 				synctest.Wait()
-				if s := k.keeper.State(); s.Held != c.held || len(k.voters.Asked) != 0 {
+				if s := k.holder.State(); s.Held != c.held || len(k.voters.Asked) != 0 {
 					t.Errorf("%+v, asked %d times", s, len(k.voters.Asked))
 				}
 			})

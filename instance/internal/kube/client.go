@@ -23,21 +23,21 @@ import (
 	"cnmsql.co/operator/instance/lease"
 )
 
-// API is the little that an instance asks of the API server. Reads come from the API server itself, never
-// from a cache; updates carry the resourceVersion of the object that is given.
+// API is what an instance needs from the API server. Reads are never cached. Updates are conditional on the
+// resourceVersion of their argument.
 type API interface {
 	Cluster(ctx context.Context) (*api.Cluster, error)
-	// WritePromotion writes what the status of c says of the current primary, and nothing else of c.
+	// WritePromotion writes only the status fields of c that describe the current primary.
 	WritePromotion(ctx context.Context, c *api.Cluster) (*api.Cluster, error)
-	// WatchCluster begins with the present Cluster, when there is one, as an Added event.
+	// WatchCluster starts with an Added event for the current Cluster, if it exists.
 	WatchCluster(ctx context.Context) (watch.Interface, error)
 	LeaseAPI
 	WatchLease(ctx context.Context) (watch.Interface, error)
-	// PodStopping reports whether the Pod of an instance that has this UID is to be stopped, or is gone already.
+	// PodStopping reports whether the Pod with this UID is being deleted or is gone.
 	PodStopping(ctx context.Context, name, uid string) (bool, error)
 }
 
-// LeaseAPI is what the Keeper asks of the API server.
+// LeaseAPI reads and updates the primary Lease.
 type LeaseAPI interface {
 	Lease(ctx context.Context) (*coordinationv1.Lease, error)
 	UpdateLease(ctx context.Context, l *coordinationv1.Lease) (*coordinationv1.Lease, error)
@@ -46,18 +46,18 @@ type LeaseAPI interface {
 // CallTimeout bounds every request to the API server.
 var CallTimeout = lease.DefaultTimes().Call
 
-// watchTimeout is when the API server ends a watch by itself; the next one begins with the present object.
+// watchTimeout is when the API server closes a watch. The next watch starts with the current object.
 const watchTimeout = 5 * time.Minute
 
-// Client is the API of one Cluster and its Lease over HTTP.
+// Client implements API over HTTP for one Cluster and its Lease.
 type Client struct {
 	namespace, cluster, lease string
 	clusters, leases          rest.Interface
 	parameters                runtime.ParameterCodec
 }
 
-// NewClient makes the client. HTTP/1.1 is used on purpose: a call that times out takes its connection with it,
-// where HTTP/2 would send the next renewal down the same dead connection.
+// NewClient returns a Client. It uses HTTP/1.1 on purpose: a request that times out closes its connection, whereas
+// HTTP/2 would send the next renewal over the same dead connection.
 func NewClient(config *rest.Config, namespace, cluster string) (*Client, error) {
 	scheme := runtime.NewScheme()
 	metav1.AddToGroupVersion(scheme, metav1.SchemeGroupVersion)
@@ -72,7 +72,7 @@ func NewClient(config *rest.Config, namespace, cluster string) (*Client, error) 
 	config.ContentType = runtime.ContentTypeJSON
 	config.NextProtos = []string{"http/1.1"}
 	config.QPS = -1
-	// What the user sets for the server, a proxy for one, is not for this.
+	// Proxy variables that the user sets for mysqld do not apply here.
 	config.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
 	if config.Dial == nil {
 		config.Dial = (&net.Dialer{
@@ -86,16 +86,16 @@ func NewClient(config *rest.Config, namespace, cluster string) (*Client, error) 
 	}
 	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {
-		return nil, fmt.Errorf("making the HTTP client of the API server: %w", err)
+		return nil, fmt.Errorf("creating the HTTP client for the API server: %w", err)
 	}
 	config.GroupVersion = &api.GroupVersion
 	if k.clusters, err = rest.RESTClientForConfigAndClient(config, httpClient); err != nil {
-		return nil, fmt.Errorf("making the client of Clusters: %w", err)
+		return nil, fmt.Errorf("creating the Cluster client: %w", err)
 	}
 	config = rest.CopyConfig(config)
 	config.GroupVersion = &coordinationv1.SchemeGroupVersion
 	if k.leases, err = rest.RESTClientForConfigAndClient(config, httpClient); err != nil {
-		return nil, fmt.Errorf("making the client of Leases: %w", err)
+		return nil, fmt.Errorf("creating the Lease client: %w", err)
 	}
 	return k, nil
 }
@@ -107,8 +107,8 @@ func (k *Client) Cluster(ctx context.Context) (*api.Cluster, error) {
 	return result(out, err, "reading the Cluster")
 }
 
-// WritePromotion patches the status if the resourceVersion of c is still the present one. A whole status would lack
-// the fields that a later operator knows and this manager does not.
+// WritePromotion patches the status if the resourceVersion of c is still current. Writing the whole status would drop
+// fields that only a newer operator knows.
 func (k *Client) WritePromotion(ctx context.Context, c *api.Cluster) (*api.Cluster, error) {
 	s := &c.Status
 	patch, err := json.Marshal(map[string]any{
@@ -128,7 +128,7 @@ func (k *Client) WritePromotion(ctx context.Context, c *api.Cluster) (*api.Clust
 	return result(out, err, "writing the promotion into the Cluster's status")
 }
 
-// WatchCluster watches the Cluster from its present state on.
+// WatchCluster watches the Cluster, starting with its current state.
 func (k *Client) WatchCluster(ctx context.Context) (watch.Interface, error) {
 	return k.watch(ctx, k.clusters, "clusters", k.cluster)
 }
@@ -140,14 +140,14 @@ func (k *Client) Lease(ctx context.Context) (*coordinationv1.Lease, error) {
 	return result(out, err, "reading the primary Lease")
 }
 
-// UpdateLease writes l if its resourceVersion is still the present one.
+// UpdateLease writes l if its resourceVersion is still current.
 func (k *Client) UpdateLease(ctx context.Context, l *coordinationv1.Lease) (*coordinationv1.Lease, error) {
 	out := &coordinationv1.Lease{}
 	err := k.leases.Put().Namespace(k.namespace).Resource("leases").Name(k.lease).MaxRetries(0).Body(l).Do(ctx).Into(out)
 	return result(out, err, "writing the primary Lease")
 }
 
-// WatchLease watches the primary Lease from its present state on.
+// WatchLease watches the primary Lease, starting with its current state.
 func (k *Client) WatchLease(ctx context.Context) (watch.Interface, error) {
 	return k.watch(ctx, k.leases, "leases", k.lease)
 }
@@ -168,8 +168,8 @@ func (k *Client) PodStopping(ctx context.Context, name, uid string) (bool, error
 	return string(pod.UID) != uid || pod.DeletionTimestamp != nil, nil
 }
 
-// watch gives no resourceVersion, so the API server begins with the present object: an instance needs
-// neither the right to list nor a version that may have become too old.
+// watch sends no resourceVersion, so the API server starts with the current object. An instance therefore needs no
+// permission to list, and its version cannot be too old.
 func (k *Client) watch(ctx context.Context, c rest.Interface, resource, name string) (watch.Interface, error) {
 	seconds := int64(watchTimeout / time.Second)
 	options := metav1.ListOptions{

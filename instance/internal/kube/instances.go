@@ -6,7 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// OtherInstances is every other instance that the Cluster speaks of.
+// OtherInstances returns the sorted names of all instances in the Cluster's status except this one.
 func OtherInstances(c *api.Cluster, instance string) []string {
 	names := slices.Clone(c.Status.InstanceNames)
 	names = append(names, c.Status.CurrentPrimary)

@@ -18,12 +18,13 @@ import (
 )
 
 const (
-	firstRewatch = 200 * time.Millisecond
-	lastRewatch  = 5 * time.Second
-	// openTime is how long a watch may take to begin.
-	openTime = 5 * time.Second
-	// silence is for how long a watch may bring nothing: the API server sends a bookmark every minute. One that hangs keeps its connections.
-	silence = 150 * time.Second
+	minRewatch = 200 * time.Millisecond
+	maxRewatch = 5 * time.Second
+	// openTimeout bounds the start of a watch.
+	openTimeout = 5 * time.Second
+	// idleTimeout is how long a watch may deliver nothing. A healthy API server sends a bookmark every minute; a hung
+	// one keeps its connections open.
+	idleTimeout = 150 * time.Second
 )
 
 // LeaseObserver receives every Lease that the Watcher reads.
@@ -32,53 +33,52 @@ type LeaseObserver interface {
 	Observe(l *coordinationv1.Lease, requested time.Duration)
 }
 
-// Watcher keeps the Cluster as last seen. What it has stands through an outage of the API server.
+// Watcher caches the Cluster. The cached copy stays valid during an API server outage.
 type Watcher struct {
 	api    API
 	clock  clock.Clock
 	leases LeaseObserver
 	log    logr.Logger
-	// changed is called after each change of the Cluster, without locks.
+	// changed is called after each change of the Cluster, with no lock held.
 	changed func()
 
-	mu      sync.Mutex
-	cluster *api.Cluster
-	got     time.Duration // when cluster was accepted
-	proof   time.Duration // when it was last known to be the present one
-	deleted bool
+	mu         sync.Mutex
+	cluster    *api.Cluster
+	acceptedAt time.Duration // when cluster was accepted
+	currentAt  time.Duration // when it was last known to be current
+	deleted    bool
 }
 
-// NewWatcher makes a Watcher. The Lease it sees goes to the keeper.
+// NewWatcher returns a Watcher that passes every Lease it reads to leases.
 func NewWatcher(a API, c clock.Clock, leases LeaseObserver, changed func(), log logr.Logger) *Watcher {
 	return &Watcher{api: a, clock: c, leases: leases, changed: changed, log: log}
 }
 
-// Cluster returns the Cluster with its defaults, for reading only; nil when none was seen yet.
+// Cluster returns the cached Cluster with its defaults, or nil before the first read. Callers must not modify it.
 func (w *Watcher) Cluster() *api.Cluster {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.cluster
 }
 
-// Deleted tells that the Cluster as last seen is deleted, or being deleted: its Lease and its other instances
-// go as well.
+// Deleted reports whether the Cluster is deleted or being deleted, together with its Lease and its other instances.
 func (w *Watcher) Deleted() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.deleted || w.cluster != nil && !w.cluster.DeletionTimestamp.IsZero()
 }
 
-// Age is how long ago the Cluster was known to be the present one, or -1 ms when it never was.
+// Age returns how long ago the cached Cluster was known to be current, or -1 ms before the first read.
 func (w *Watcher) Age() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.cluster == nil {
 		return -time.Millisecond
 	}
-	return w.clock.Now() - w.proof
+	return w.clock.Now() - w.currentAt
 }
 
-// Run watches until ctx ends.
+// Run watches until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { w.follow(ctx, "Cluster", w.api.WatchCluster) })
@@ -87,17 +87,17 @@ func (w *Watcher) Run(ctx context.Context) error {
 	return nil
 }
 
-// Live reads the Cluster and the Lease from the API server, both at once.
+// Live reads the Cluster and the Lease from the API server, in parallel.
 func (w *Watcher) Live(ctx context.Context) (*api.Cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	asked := w.clock.Now()
+	requested := w.clock.Now()
 	var leaseErr error
 	var group sync.WaitGroup
 	group.Go(func() {
 		var lease *coordinationv1.Lease
 		if lease, leaseErr = w.api.Lease(ctx); leaseErr == nil {
-			w.leases.Observe(lease, asked)
+			w.leases.Observe(lease, requested)
 		}
 	})
 	cluster, err := w.api.Cluster(ctx)
@@ -105,32 +105,32 @@ func (w *Watcher) Live(ctx context.Context) (*api.Cluster, error) {
 	if err = errors.Join(err, leaseErr); err != nil {
 		return nil, err
 	}
-	return w.Accept(cluster, asked), nil
+	return w.Accept(cluster, requested), nil
 }
 
-// Accept takes a Cluster that was asked for at the given time, unless a newer one is known, and returns it
-// with its defaults.
-func (w *Watcher) Accept(cluster *api.Cluster, asked time.Duration) *api.Cluster {
+// Accept caches a Cluster that was requested at the given time, unless a newer one is cached. It returns the given
+// Cluster with its defaults.
+func (w *Watcher) Accept(cluster *api.Cluster, requested time.Duration) *api.Cluster {
 	cluster = cluster.DeepCopy()
 	cluster.Default()
 	w.mu.Lock()
 	now := w.clock.Now()
-	fresh := w.cluster == nil || Supersedes(cluster, w.cluster) || asked > w.got
-	news := fresh && (w.cluster == nil || cluster.ResourceVersion != w.cluster.ResourceVersion)
+	fresh := w.cluster == nil || Supersedes(cluster, w.cluster) || requested > w.acceptedAt
+	changed := fresh && (w.cluster == nil || cluster.ResourceVersion != w.cluster.ResourceVersion)
 	if fresh {
-		w.cluster, w.got, w.proof, w.deleted = cluster, now, now, false
+		w.cluster, w.acceptedAt, w.currentAt, w.deleted = cluster, now, now, false
 	}
 	w.mu.Unlock()
-	if news {
+	if changed {
 		w.changed()
 	}
 	return cluster
 }
 
-// follow keeps one watch open. Each begins with the present object, so nothing is missed between two.
+// follow keeps one watch open. Each watch starts with the current object, so no change is missed between two.
 func (w *Watcher) follow(ctx context.Context, what string, open func(context.Context) (watch.Interface, error)) {
 	// Each pause is between half and one and a half times its nominal length, to spread the load.
-	first := wake.Backoff(firstRewatch/2, lastRewatch/2)
+	first := wake.Backoff(minRewatch/2, maxRewatch/2)
 	first.Jitter = 2
 	backoff, failing := first, false
 	for ctx.Err() == nil {
@@ -140,10 +140,10 @@ func (w *Watcher) follow(ctx context.Context, what string, open func(context.Con
 			return
 		}
 		switch {
-		case w.clock.Now()-started > lastRewatch:
+		case w.clock.Now()-started > maxRewatch:
 			backoff, failing = first, false
 		case err != nil && !failing:
-			w.log.Info("cannot watch; going on with what was last seen", "kind", what, "error", err.Error())
+			w.log.Info("watch failed; continuing with the last seen state", "kind", what, "error", err.Error())
 			failing = true
 		}
 		wake.Sleep(ctx, backoff.Step())
@@ -153,27 +153,27 @@ func (w *Watcher) follow(ctx context.Context, what string, open func(context.Con
 func (w *Watcher) watchOnce(ctx context.Context, open func(context.Context) (watch.Interface, error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// A request that was swallowed on its way would be waited for without end.
-	late := time.AfterFunc(openTime, cancel)
+	// Without a timeout, a request that is lost in the network would block forever.
+	late := time.AfterFunc(openTimeout, cancel)
 	stream, err := open(ctx)
 	late.Stop()
 	if err != nil {
 		return err
 	}
 	defer stream.Stop()
-	silent := time.NewTimer(silence)
-	defer silent.Stop()
+	idle := time.NewTimer(idleTimeout)
+	defer idle.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-silent.C:
-			return fmt.Errorf("nothing came for %s", silence)
+		case <-idle.C:
+			return fmt.Errorf("no event for %s", idleTimeout)
 		case event, more := <-stream.ResultChan():
 			if !more {
 				return nil
 			}
-			silent.Reset(silence)
+			idle.Reset(idleTimeout)
 			if err := w.take(event); err != nil {
 				return err
 			}
@@ -188,13 +188,13 @@ func (w *Watcher) take(event watch.Event) error {
 	case watch.Bookmark:
 		if _, ok := event.Object.(*api.Cluster); ok {
 			w.mu.Lock()
-			w.proof = w.clock.Now()
+			w.currentAt = w.clock.Now()
 			w.mu.Unlock()
 		}
 		return nil
 	case watch.Deleted:
-		// A deleted Cluster ends its Pods by itself; a deleted Lease is made anew by the operator. Until
-		// then what was last seen stands.
+		// The Pods of a deleted Cluster are garbage collected, and the operator recreates a deleted Lease. Until then
+		// the last seen state applies.
 		if _, ok := event.Object.(*api.Cluster); ok {
 			w.mu.Lock()
 			w.deleted = true

@@ -57,7 +57,7 @@ func TestAWatchThatDoesNotBeginIsOpenedAgain(t *testing.T) {
 		w.start()
 		time.Sleep(time.Second)
 		w.api.Outage(false, false) // the requests that hang do so for good
-		time.Sleep(openTime + lastRewatch)
+		time.Sleep(openTimeout + maxRewatch)
 		synctest.Wait()
 		if w.watcher.Cluster() == nil || w.lease.Load() == nil {
 			t.Error("the Cluster or its Lease is not seen")
@@ -72,7 +72,7 @@ func TestWatchesThatEndAtOnceAreOpenedLessAndLess(t *testing.T) {
 		w.api.OnWatch = func(stream *watch.RaceFreeFakeWatcher) { opened++; stream.Stop() }
 		w.start()
 		time.Sleep(10 * time.Minute)
-		if least := int(2 * 10 * time.Minute / (lastRewatch * 3 / 2)); opened < least || opened > 3*least+20 {
+		if least := int(2 * 10 * time.Minute / (maxRewatch * 3 / 2)); opened < least || opened > 3*least+20 {
 			t.Errorf("%d watches were opened in ten minutes, want about %d", opened, 2*least)
 		}
 	})
@@ -89,7 +89,7 @@ func TestAWatchThatBringsNothingIsOpenedAgain(t *testing.T) {
 		c.ResourceVersion, c.Status.CurrentPrimary = w.api.Next(), "c-9"
 		w.api.StoredCluster = c
 		w.api.Mu.Unlock()
-		time.Sleep(silence + lastRewatch)
+		time.Sleep(idleTimeout + maxRewatch)
 		synctest.Wait()
 		if got := w.watcher.Cluster().Status.CurrentPrimary; got != "c-9" {
 			t.Errorf("primary %q", got)

@@ -1,3 +1,4 @@
+// Package peers is the client for the control API of the other instances. The operator and the plugin use package ask.
 package peers
 
 import (
@@ -17,37 +18,36 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// dialTimeout is the part of a round of questions in which a peer's address may be silent: a Pod that is there
-// accepts a connection in milliseconds.
+// dialTimeout bounds the connection to a peer. A running Pod accepts one within milliseconds.
 const dialTimeout = time.Second
 
-// Asker asks other instances for their reports.
+// Asker requests the reports of other instances.
 type Asker interface {
-	// Ask asks all of them at once and returns who answered within a bounded time.
+	// Ask queries the instances in parallel and returns the reports that arrive within a bounded time.
 	Ask(ctx context.Context, instances []string) []protocol.Report
 }
 
-// Client asks over the control API with the instance's own certificate. There is one per process.
+// Client calls the control API of other instances with this instance's certificate.
 type Client struct {
 	client  *http.Client
 	address func(instance string) string
 }
 
-// New makes a Client; address is where an instance's control API is, as host:port.
+// New returns a Client. address returns the host:port of an instance's control API.
 func New(certificates *certs.Reloader, address func(instance string) string) *Client {
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	transport := &http.Transport{
 		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			return certificates.Dial(ctx, dialer, network, address)
 		},
-		// Questions are rare. A kept connection to a Pod whose node was lost would swallow the one that matters.
+		// Requests are rare, and an idle connection to a failed node would lose the one that matters.
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: 64 << 10,
 	}
 	return &Client{client: &http.Client{Transport: transport}, address: address}
 }
 
-// Ask implements Asker. An answer that is not of the instance that was asked does not count.
+// Ask implements Asker. It ignores a report from any other instance than the one queried.
 func (p *Client) Ask(ctx context.Context, instances []string) []protocol.Report {
 	ctx, cancel := context.WithTimeout(ctx, pace.AskTimeout)
 	defer cancel()
@@ -77,32 +77,32 @@ func (p *Client) ask(ctx context.Context, instance string) (*protocol.Report, er
 	}
 	report, err := protocol.ParseReport(answer)
 	if err != nil {
-		return nil, fmt.Errorf("reading the answer of %s: %w", instance, err)
+		return nil, fmt.Errorf("reading the response from %s: %w", instance, err)
 	}
 	return report, nil
 }
 
-// Vouch implements Voters.
+// Vouch requests a peer lease confirmation; see holder.Voters.
 func (p *Client) Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error) {
 	var a protocol.VouchAnswer
 	body, err := json.Marshal(q)
 	if err != nil {
-		return a, fmt.Errorf("asking %s to vouch: %w", instance, err)
+		return a, fmt.Errorf("requesting a lease confirmation from %s: %w", instance, err)
 	}
 	answer, err := p.call(ctx, instance, http.MethodPost, protocol.PathVouch, body)
 	if err != nil {
 		return a, err
 	}
 	if err := json.Unmarshal(answer, &a); err != nil {
-		return a, fmt.Errorf("reading the answer of %s: %w", instance, err)
+		return a, fmt.Errorf("reading the response from %s: %w", instance, err)
 	}
 	if a.From != instance {
-		return a, fmt.Errorf("asking %s to vouch: %q has answered", instance, a.From)
+		return a, fmt.Errorf("requesting a lease confirmation from %s: the response came from %q", instance, a.From)
 	}
 	return a, nil
 }
 
-// Binlog requests transactions from an instance's binary logs. The caller closes the answer.
+// Binlog requests transactions from an instance's binary logs. The caller closes the result.
 func (p *Client) Binlog(ctx context.Context, instance string, want gtid.Set) (io.ReadCloser, error) {
 	body, err := json.Marshal(protocol.BinlogRequest{GTIDs: want})
 	if err != nil {
@@ -111,7 +111,7 @@ func (p *Client) Binlog(ctx context.Context, instance string, want gtid.Set) (io
 	return p.open(ctx, instance, http.MethodPost, protocol.PathBinlog, body)
 }
 
-// call asks one instance and returns its answer.
+// call sends a request and returns the response body.
 func (p *Client) call(ctx context.Context, instance, method, path string, body []byte) ([]byte, error) {
 	stream, err := p.open(ctx, instance, method, path, body)
 	if err != nil {
@@ -120,24 +120,24 @@ func (p *Client) call(ctx context.Context, instance, method, path string, body [
 	defer func() { _ = stream.Close() }()
 	answer, err := io.ReadAll(io.LimitReader(stream, protocol.MaxReport))
 	if err != nil {
-		return nil, fmt.Errorf("reading the answer of %s: %w", instance, err)
+		return nil, fmt.Errorf("reading the response from %s: %w", instance, err)
 	}
 	return answer, nil
 }
 
-// open sends a request and returns the body of a successful answer.
+// open sends a request and returns the open body of a successful response.
 func (p *Client) open(ctx context.Context, instance, method, path string, body []byte) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+p.address(instance)+path, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("asking %s: %w", instance, err)
+		return nil, fmt.Errorf("querying %s: %w", instance, err)
 	}
 	response, err := p.client.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("asking %s: %w", instance, err)
+		return nil, fmt.Errorf("querying %s: %w", instance, err)
 	}
 	if response.StatusCode != http.StatusOK {
 		_ = response.Body.Close()
-		return nil, fmt.Errorf("asking %s: status %d", instance, response.StatusCode)
+		return nil, fmt.Errorf("querying %s: status %d", instance, response.StatusCode)
 	}
 	return response.Body, nil
 }

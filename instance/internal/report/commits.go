@@ -12,8 +12,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// watchCommits makes it known at once when acknowledgements do not come any more, until ctx ends. It looks only where that can be
-// helped: a commit that waits for one replica cannot wait for fewer.
+// watchCommits reports promptly when semi-sync acknowledgements stop arriving, until ctx is done. It polls only while
+// commits wait for several replicas, because the operator cannot lower the count below one.
 func (r *Reporter) watchCommits(ctx context.Context) {
 	s := clock.Stall{}
 	for r.o.Acknowledgements != nil && ctx.Err() == nil {
@@ -24,16 +24,16 @@ func (r *Reporter) watchCommits(ctx context.Context) {
 			read, err := r.o.Acknowledgements(call)
 			cancel()
 			if err != nil {
-				r.o.Log.V(1).Info("cannot read whether commits are acknowledged", "error", err.Error())
+				r.o.Log.V(1).Info("cannot read the semi-sync counters", "error", err.Error())
 			}
 			now = read
 		}
-		r.tellStall(s.Track(now.Waiting > 0, now.Done, r.o.Clock.Now()) >= protocol.StalledAfter)
+		r.setStalled(s.Track(now.Waiting > 0, now.Done, r.o.Clock.Now()) >= protocol.StalledAfter)
 		wake.Sleep(ctx, pause)
 	}
 }
 
-func (r *Reporter) tellStall(stalled bool) {
+func (r *Reporter) setStalled(stalled bool) {
 	r.mu.Lock()
 	changed := stalled != r.stalled
 	r.stalled = stalled
@@ -43,14 +43,14 @@ func (r *Reporter) tellStall(stalled bool) {
 	}
 }
 
-// awaitsSeveral tells that commits of this server wait for more than one replica.
+// awaitsSeveral reports whether commits wait for more than one replica.
 func (r *Reporter) awaitsSeveral() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.facts.Writable() && r.facts.SemiSync.SourceEnabled && r.facts.SemiSync.SourceActive && r.facts.SemiSync.WaitFor > 1
 }
 
-// withAcknowledgements is the facts with what is known of acknowledgements besides.
+// withAcknowledgements returns m with the stall and the lapse added.
 func withAcknowledgements(m *protocol.MySQL, stalled, lapsed bool) *protocol.MySQL {
 	if m == nil || !stalled && !lapsed {
 		return m
@@ -61,15 +61,16 @@ func withAcknowledgements(m *protocol.MySQL, stalled, lapsed bool) *protocol.MyS
 	return &out
 }
 
-// lapse is that waiting commits were let go: clients were told of what nobody had acknowledged. A server that is told to wait
-// again has forgotten it at once, so the manager says it in its place until the Cluster has it on record.
+// lapse records that commits returned to clients without a semi-sync acknowledgement. mysqld forgets this when
+// semi-sync is enabled again, so the manager keeps reporting it until the Cluster's status records it.
 type lapse struct {
 	generation int64
 	at         time.Duration
 }
 
-// lapseTold is for how long a lapse is told at least. The record that is seen may be of one before, and about to go.
-const lapseTold = 10 * time.Second
+// minLapseReport is how long a lapse is reported at least. The record in the status may be of an earlier lapse and
+// about to be removed.
+const minLapseReport = 10 * time.Second
 
 func (l *lapse) recorded(c *api.Cluster, now time.Duration) bool {
 	if l == nil || c == nil {
@@ -77,5 +78,5 @@ func (l *lapse) recorded(c *api.Cluster, now time.Duration) bool {
 	}
 	s := c.Status.SemiSync
 	return c.Status.CurrentPrimaryGeneration != l.generation || s == nil ||
-		s.Lapse != nil && s.Lapse.Generation == l.generation && now-l.at >= lapseTold
+		s.Lapse != nil && s.Lapse.Generation == l.generation && now-l.at >= minLapseReport
 }

@@ -17,16 +17,16 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// ReadTimeout bounds the reading of facts that were asked for.
+// ReadTimeout bounds a read of the server's state, so that a peer gets its response before it gives up.
 const ReadTimeout = pace.AskTimeout - 500*time.Millisecond
 
-// Configuration is what is known of the server's my.cnf.
+// Configuration describes the server's my.cnf.
 type Configuration struct {
-	// Running is the hash of the one that the server runs with, Wanted of the one that the Cluster asks for, or
-	// protocol.ConfigInvalid when there can be none.
+	// Running is the hash of the file that mysqld runs with. Wanted is the hash of the file for the current spec, or
+	// protocol.ConfigInvalid if none can be rendered.
 	Running, Wanted string
-	// Refused is why the server would not start with what is wanted, Generation the latest generation of the Cluster for
-	// which that is known; 0 when it never was.
+	// Refused is why mysqld rejects the wanted file. Generation is the latest Cluster generation that was checked, or
+	// 0.
 	Refused    string
 	Generation int64
 }
@@ -47,9 +47,9 @@ type Reader interface {
 	Version(ctx context.Context) (string, error)
 }
 
-// Options are what a Reporter works with.
+// Options configure a Reporter.
 type Options struct {
-	// Instance, PodUID and ClusterUID are who speaks, Boot identifies this process, Version is the manager's.
+	// Instance, PodUID and ClusterUID identify the instance, and Boot this process. Version is the manager's version.
 	Instance, PodUID, ClusterUID, Boot, Version string
 
 	Server Server
@@ -61,14 +61,14 @@ type Options struct {
 	Lease         func() protocol.Lease
 	Clock         clock.Clock
 	Configuration func() Configuration
-	// Volumes read the file systems that the server writes to, each by itself, once a second. What they return was read and
-	// written to: one whose disk hangs does not return.
+	// Volumes each probe one file system by writing to it. They run independently, once a second, and block if the disk
+	// hangs.
 	Volumes []func() []protocol.Volume
-	// Acknowledgements reads whether commits are acknowledged; nil when nobody is to look.
+	// Acknowledgements reads the semi-sync counters; nil disables stall detection.
 	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
-	// Heartbeat is what is known by the heartbeat; nil for nothing.
+	// Heartbeat returns Report.Heartbeat; nil for none.
 	Heartbeat func() *protocol.Heartbeat
-	// Certificates are those in use; nil for none.
+	// Certificates returns Report.Certificates; nil for none.
 	Certificates func() *protocol.Certificates
 	// Backup returns Report.Archive and Report.Recovered; nil for neither.
 	Backup func() (*protocol.Archive, *protocol.Recovered)
@@ -76,16 +76,16 @@ type Options struct {
 	Accounts func() *protocol.Accounts
 	// Settings returns Report.Settings; nil for none.
 	Settings func() *protocol.Settings
-	// LoginRefused tells that a server that starts does not let its manager in; nil for never.
+	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
 	LoginRefused func() bool
-	// Reasserts is how often a server was opened that somebody else had made read-only; nil for never.
+	// Reasserts counts how often the server was made writable again after an external change; nil for never.
 	Reasserts func() int64
-	// Changed is called when the server's facts or its state have changed in more than its transactions.
+	// Changed is called when the server has changed in more than its GTID sets.
 	Changed func()
 	Log     logr.Logger
 }
 
-// Reporter says what this instance is: to whoever asks, and to those who watch.
+// Reporter builds this instance's reports and streams them to subscribers.
 type Reporter struct {
 	o    Options
 	wake wake.Signal
@@ -96,28 +96,28 @@ type Reporter struct {
 	readWall time.Time
 	version  string
 	decision role.Decision
-	volumes  []gauge
-	stalled  bool // commits wait in vain
+	volumes  []volumeProbe
+	stalled  bool // acknowledgements have stopped arriving
 	lapse    *lapse
-	// lapses is how often semi-sync had gone off in the server when it was last read.
-	lapses   uint64
-	sequence uint64
-	watchers map[chan []byte]struct{}
-	line     []byte        // the last line that was sent
-	material []byte        // what of it is told at once when it changes
-	content  []byte        // what of it is told within readEvery
-	sentAt   time.Duration // when it was sent
+	// lapses is the server's count of semi-sync fallbacks at the last read.
+	lapses      uint64
+	sequence    uint64
+	subscribers map[chan []byte]struct{}
+	line        []byte        // the last line that was sent
+	material    []byte        // its part whose changes are sent immediately
+	content     []byte        // its part whose changes are sent within a second
+	sentAt      time.Duration // when it was sent
 }
 
-// New makes a Reporter.
+// New returns a Reporter that is not running yet.
 func New(o Options) *Reporter {
-	return &Reporter{o: o, wake: wake.NewSignal(), readAt: -1, watchers: map[chan []byte]struct{}{}, volumes: make([]gauge, len(o.Volumes))}
+	return &Reporter{o: o, wake: wake.NewSignal(), readAt: -1, subscribers: map[chan []byte]struct{}{}, volumes: make([]volumeProbe, len(o.Volumes))}
 }
 
-// Wake makes the reporter look at once for what has changed.
+// Wake makes the reporter check for changes now.
 func (r *Reporter) Wake() { r.wake.Set() }
 
-// Publish takes a decision of the role loop with the facts it was made from.
+// Publish records a decision of the role loop and the server state it was based on.
 func (r *Reporter) Publish(m *protocol.MySQL, readAt time.Duration, d role.Decision) {
 	r.mu.Lock()
 	r.decision = d
@@ -129,43 +129,43 @@ func (r *Reporter) Publish(m *protocol.MySQL, readAt time.Duration, d role.Decis
 	r.wake.Set()
 }
 
-// lapsed notes that commits may have been answered without acknowledgements.
+// lapsed records that commits may have returned without an acknowledgement.
 func (r *Reporter) lapsed() {
 	if c := r.o.Watcher.Cluster(); c != nil {
 		r.lapse = &lapse{generation: c.Status.CurrentPrimaryGeneration, at: r.o.Clock.Now()}
 	}
 }
 
-// take keeps facts unless those it has were read later.
+// take stores the server state, unless the stored one was read later.
 func (r *Reporter) take(m *protocol.MySQL, readAt time.Duration) {
 	if m == nil || readAt < r.readAt {
 		return
 	}
 	if m.Writable() && m.SemiSync.Lapses > r.lapses {
-		r.lapsed() // however short it was, and whoever did it
+		r.lapsed() // however brief, and whatever the cause
 	}
 	r.lapses = m.SemiSync.Lapses
 	r.facts, r.readAt, r.readWall = m, readAt, time.Now()
 }
 
-// Run reads, and tells those who watch, until ctx ends.
+// Run polls the server and sends reports to subscribers until ctx is done.
 func (r *Reporter) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { r.watchServer(ctx) })
 	group.Go(func() { r.watchCommits(ctx) })
-	// Not waited for at the end: a file system that does not answer would keep the manager from ending.
+	// These are not awaited: a hung file system would keep the manager from exiting.
 	for n := range r.volumes {
 		go r.measure(ctx, n)
 	}
 	for ctx.Err() == nil {
 		r.refresh(ctx)
-		r.wake.Wait(ctx, r.tell())
+		r.wake.Wait(ctx, r.broadcast())
 	}
 	group.Wait()
 	return nil
 }
 
-// watchServer makes the end of a server known at once.
+// watchServer reports an exit of mysqld, or any other change of its state, immediately.
 func (r *Reporter) watchServer(ctx context.Context) {
 	last := protocol.ServerState("")
 	for {
@@ -187,7 +187,7 @@ func (r *Reporter) watchServer(ctx context.Context) {
 	}
 }
 
-// refresh reads the server's facts when those it has are old.
+// refresh rereads the server state if the stored one is old.
 func (r *Reporter) refresh(ctx context.Context) {
 	if !r.o.Server.Running() {
 		return
@@ -214,7 +214,7 @@ func (r *Reporter) refresh(ctx context.Context) {
 	}
 }
 
-// read reads the facts. A server that does not answer has none.
+// read queries the server. If it does not respond, the stored state is dropped.
 func (r *Reporter) read(ctx context.Context) *protocol.MySQL {
 	started := r.o.Clock.Now()
 	facts, err := r.o.Reader.Read(ctx)
@@ -231,7 +231,7 @@ func (r *Reporter) read(ctx context.Context) *protocol.MySQL {
 	return r.facts
 }
 
-// Fresh reads the server's facts now and returns the report.
+// Fresh queries the server now and returns the report.
 func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
@@ -243,15 +243,15 @@ func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.readAt < started {
-		// What was read before the question is no answer to it.
+		// State that was read before the request must not be returned as fresh.
 		report.MySQL = nil
 	}
 	return report
 }
 
-// Report is the present report, with the facts as last read.
+// Report returns the current report, with the server state as last read.
 func (r *Reporter) Report() protocol.Report {
-	st, making := r.o.Server.Stage()
+	st, provisioning := r.o.Server.Stage()
 	lease := r.o.Lease()
 	cluster := r.o.Watcher.Cluster()
 	config := r.o.Configuration()
@@ -265,7 +265,7 @@ func (r *Reporter) Report() protocol.Report {
 		Boot: r.o.Boot, Sequence: r.sequence, ReadAt: r.readWall, ManagerVersion: r.o.Version, Stopping: stopping,
 		Server:    serverOf(st, r.version),
 		Volumes:   r.measured(),
-		Provision: making,
+		Provision: provisioning,
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
 			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,
@@ -321,7 +321,7 @@ func serverOf(st mysqld.State, version string) protocol.Server {
 	}
 }
 
-// WritablePrimary tells whether an instance is one that stamps.
+// WritablePrimary reports whether r describes a primary that accepts writes.
 func WritablePrimary(r protocol.Report) bool {
 	return r.Role.Name == role.Primary && r.MySQL.Writable()
 }

@@ -7,8 +7,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// shape takes apart what of a report must be told at once (material) and what within a moment (content).
-// What only grows with time is in neither.
+// shape encodes the part of a report whose changes are sent immediately (material) and the part whose changes are sent
+// within a second (content). Values that only grow with time are in neither.
 func shape(r protocol.Report) (material, content []byte) {
 	r.Sequence, r.ReadAt = 0, time.Time{}
 	r.Role.IntentAgeMillis, r.Lease.RenewedAgoMillis = 0, 0
@@ -27,7 +27,7 @@ func shape(r protocol.Report) (material, content []byte) {
 	return encode(r), content
 }
 
-// sameShape reports whether two readings differ in no more than transactions.
+// sameShape reports whether two readings differ only in their GTID sets.
 func sameShape(a, b *protocol.MySQL) bool {
 	x, err := json.Marshal(a.Coarse())
 	if err != nil {

@@ -8,24 +8,24 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Subscribe is a channel with the present report as a JSON line, and each later one that is told; a reader
-// that is slow misses some, never the last. The function ends it.
+// Subscribe returns a channel with the current report and every later one, as JSON lines. A slow reader misses some,
+// but never the latest. The function unsubscribes.
 func (r *Reporter) Subscribe() (<-chan []byte, func()) {
 	lines := make(chan []byte, 1)
 	line := encode(r.Report())
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	lines <- line
-	r.watchers[lines] = struct{}{}
+	r.subscribers[lines] = struct{}{}
 	return lines, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		delete(r.watchers, lines)
+		delete(r.subscribers, lines)
 	}
 }
 
-// tell sends the report to those who watch when there is something to tell, and returns when to look again.
-func (r *Reporter) tell() time.Duration {
+// broadcast sends the report to the subscribers if that is due, and returns when to check again.
+func (r *Reporter) broadcast() time.Duration {
 	report := r.Report()
 	material, content := shape(report)
 	r.mu.Lock()
@@ -36,14 +36,14 @@ func (r *Reporter) tell() time.Duration {
 		(since >= pace.FactsEvery && string(content) != string(r.content))
 	if due {
 		r.line, r.material, r.content, r.sentAt = encode(report), material, content, now
-		for w := range r.watchers {
+		for w := range r.subscribers {
 			offer(w, r.line)
 		}
 	}
 	return pace.FactsEvery / 2
 }
 
-// offer puts a line into a channel of one, in place of one that was not taken.
+// offer puts a line into a channel of capacity one, replacing a line that was not read.
 func offer(lines chan []byte, line []byte) {
 	for {
 		select {
@@ -61,7 +61,7 @@ func offer(lines chan []byte, line []byte) {
 func encode(r protocol.Report) []byte {
 	b, err := json.Marshal(r)
 	if err != nil {
-		// The type holds nothing that has no JSON.
+		// Every field of the type can be encoded.
 		panic("encoding a report: " + err.Error())
 	}
 	return append(b, '\n')

@@ -1,3 +1,4 @@
+// Package scheduler keeps MySQL's scheduled events running on the primary across promotions.
 package scheduler
 
 import (
@@ -11,9 +12,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Scheduler makes MySQL's scheduled events run on this instance while it is the writable primary, as they did on the one
-// before. It looks when it is woken: after a promotion, every few seconds, and in the moment for which a primary still serves when
-// its role is to be moved, so that the next one knows which of them are disabled.
+// Scheduler enables MySQL's scheduled events on the writable primary as they were on the former primary. It runs when
+// woken: after a promotion, every few seconds, and just before a switchover, so that the next primary knows which
+// events are disabled.
 type Scheduler struct {
 	keep    func(ctx context.Context) error
 	current func() protocol.Report
@@ -21,15 +22,16 @@ type Scheduler struct {
 	wake    wake.Signal
 }
 
-// New makes a Scheduler. keep is mysql.Server's KeepEvents, report the present report.
+// New returns a Scheduler. keep is mysql.Server's KeepEvents, and current returns the current report.
 func New(keep func(ctx context.Context) error, current func() protocol.Report, log logr.Logger) *Scheduler {
 	return &Scheduler{keep: keep, current: current, log: log, wake: wake.NewSignal()}
 }
 
-// Wake makes it look. It is called whenever the role loop has decided.
+// Wake triggers a check. It is called after every decision of the role loop.
 func (e *Scheduler) Wake() { e.wake.Set() }
 
-// Run goes on until ctx ends. Nobody waits for it, and it may wait for acknowledgements: who closes the server ends that.
+// Run checks the events until ctx is done. A check may block on semi-sync acknowledgements until the server is demoted,
+// so nothing waits for it.
 func (e *Scheduler) Run(ctx context.Context) error {
 	first := wake.Backoff(pace.FirstRepeat, pace.LastRepeat)
 	backoff, logged := first, false
@@ -46,11 +48,12 @@ func (e *Scheduler) Run(ctx context.Context) error {
 			}
 			continue
 		}
-		// What passes by itself is not told: after a promotion replicas have yet to come, and a step-down ends what is under way.
+		// Brief failures are expected and not logged: replicas reconnect after a promotion, and a step-down aborts the
+		// statement.
 		pause := backoff.Step()
 		if pause == pace.LastRepeat && !logged {
-			e.log.Error(err, "cannot keep the scheduled events as they were on the former primary; trying on. "+
-				"One that is to run now can be enabled by hand: ALTER EVENT ... ENABLE")
+			e.log.Error(err, "cannot restore the former primary's scheduled events; retrying. "+
+				"To enable an event now, run ALTER EVENT ... ENABLE")
 			logged = true
 		}
 		wake.Sleep(ctx, pause)

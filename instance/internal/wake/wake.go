@@ -1,3 +1,4 @@
+// Package wake provides the waits of background loops: wake-up signals, cancellable sleeps and backoffs.
 package wake
 
 import (
@@ -8,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// Signal wakes one waiting goroutine. Signals that nobody has waited for yet are one.
+// Signal wakes one waiting goroutine. Signals that are set before it waits are merged into one.
 type Signal chan struct{}
 
 // NewSignal returns a Signal that is not set.
@@ -22,7 +23,7 @@ func (s Signal) Set() {
 	}
 }
 
-// Sleep waits, or less when ctx ends.
+// Sleep blocks for d, or until ctx is done.
 func Sleep(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
