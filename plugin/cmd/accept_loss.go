@@ -11,6 +11,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -90,12 +92,12 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	if a.instance, err = resolve(c, a.asked); err != nil {
 		return l, err
 	}
-	s, notes, err := snapshot(ctx, a.o, "", c.Name)
+	s, notes, err := takeSnapshot(ctx, a.o, "", c.Name)
 	if err != nil {
 		return l, err
 	}
 	a.shown = s.Cluster
-	if slices.ContainsFunc(s.Instances, func(i core.Instance) bool { return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked }) {
+	if slices.ContainsFunc(s.Instances, func(i snapshot.Instance) bool { return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked }) {
 		return l, fmt.Errorf("cannot compute the loss without querying the instances: %s", strings.Join(notes, "; "))
 	}
 	for _, n := range notes {
@@ -118,10 +120,10 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 }
 
 // unaided is what the operator does while no loss is accepted.
-func unaided(s core.Snapshot) core.Explanation {
+func unaided(s snapshot.Snapshot) explain.Explanation {
 	s.Cluster = s.Cluster.DeepCopy()
 	delete(s.Cluster.Annotations, api.AnnotationAcceptLoss)
-	return core.Explain(s)
+	return explain.Explain(s)
 }
 
 // tell says what is lost, and what may be.

@@ -14,7 +14,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/yaml"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -55,7 +56,7 @@ func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answe
 		if err != nil {
 			return err
 		}
-		a, err := part(view.Explained{Explanation: core.Explain(s), Notes: notes})
+		a, err := part(view.Explained{Explanation: explain.Explain(s), Notes: notes})
 		if err != nil {
 			return err
 		}
@@ -79,12 +80,12 @@ func showRecorded(ctx context.Context, o Options, name string, forbidden error) 
 	return errors.Join(show(o, s, ""), fmt.Errorf("only the recorded status is shown: %w", forbidden))
 }
 
-// snapshot is read from a file, or of a live cluster.
-func snapshot(ctx context.Context, o Options, file, name string) (core.Snapshot, []string, error) {
+// takeSnapshot reads a snapshot from a file or from a live Cluster.
+func takeSnapshot(ctx context.Context, o Options, file, name string) (snapshot.Snapshot, []string, error) {
 	return (&observer{o: o}).snapshot(ctx, file, name)
 }
 
-func (w *observer) snapshot(ctx context.Context, file, name string) (core.Snapshot, []string, error) {
+func (w *observer) snapshot(ctx context.Context, file, name string) (snapshot.Snapshot, []string, error) {
 	o := w.o
 	if file != "" {
 		s, err := readSnapshot(o, file)
@@ -92,27 +93,27 @@ func (w *observer) snapshot(ctx context.Context, file, name string) (core.Snapsh
 	}
 	c, namespace, err := o.Connect()
 	if err != nil {
-		return core.Snapshot{}, nil, err
+		return snapshot.Snapshot{}, nil, err
 	}
 	dial, err := o.Dial()
 	if err != nil {
-		return core.Snapshot{}, nil, err
+		return snapshot.Snapshot{}, nil, err
 	}
 	w.c, w.dial = c, dial
 	s, err := w.watch(ctx, namespace, name)
 	return s, w.notes, err
 }
 
-func readSnapshot(o Options, file string) (core.Snapshot, error) {
+func readSnapshot(o Options, file string) (snapshot.Snapshot, error) {
 	raw, err := readAll(o, file)
 	if err != nil {
-		return core.Snapshot{}, fmt.Errorf("reading the snapshot: %w", err)
+		return snapshot.Snapshot{}, fmt.Errorf("reading the snapshot: %w", err)
 	}
 	raw, err = yaml.YAMLToJSONStrict(raw)
 	if err != nil {
-		return core.Snapshot{}, fmt.Errorf("reading the snapshot %s: %w", file, err)
+		return snapshot.Snapshot{}, fmt.Errorf("reading the snapshot %s: %w", file, err)
 	}
-	s, err := core.ParseSnapshot(raw)
+	s, err := snapshot.Parse(raw)
 	if err != nil {
 		return s, fmt.Errorf("%s: %w", file, err)
 	}
@@ -143,7 +144,7 @@ func snapshotCommand(o Options) *cobra.Command {
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, notes, err := snapshot(cmd.Context(), o, "", first(args))
+			s, notes, err := takeSnapshot(cmd.Context(), o, "", first(args))
 			if err != nil {
 				return err
 			}
@@ -157,7 +158,7 @@ func snapshotCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-func writeSnapshot(out io.Writer, s core.Snapshot, as format) error {
+func writeSnapshot(out io.Writer, s snapshot.Snapshot, as format) error {
 	raw, err := s.Dump()
 	if err != nil {
 		return err

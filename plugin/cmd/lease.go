@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // watchedLease is the primary Lease as it was last seen, and since when.
@@ -22,18 +22,18 @@ type watchedLease struct {
 }
 
 // look reads the primary Lease. It ages from when this program first saw it as it is, by its own clock.
-func (w *observer) look(ctx context.Context, c *api.Cluster) (core.Lease, error) {
+func (w *observer) look(ctx context.Context, c *api.Cluster) (snapshot.Lease, error) {
 	lease := &coordinationv1.Lease{}
 	err := w.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
 	if apierrors.IsNotFound(err) || err == nil && !metav1.IsControlledBy(lease, c) {
 		w.lease = watchedLease{}
-		return core.Lease{}, nil
+		return snapshot.Lease{}, nil
 	}
 	if w.lenient && apierrors.IsForbidden(err) {
 		return w.recordedLease(c), nil
 	}
 	if err != nil {
-		return core.Lease{}, fmt.Errorf("reading Lease %s: %w", c.LeaseName(), err)
+		return snapshot.Lease{}, fmt.Errorf("reading Lease %s: %w", c.LeaseName(), err)
 	}
 	now := w.o.Now()
 	if next := facts.LeaseOf(lease); w.lease.since.IsZero() || !next.Same(w.lease.LeaseRecord) {
@@ -43,11 +43,11 @@ func (w *observer) look(ctx context.Context, c *api.Cluster) (core.Lease, error)
 }
 
 // recordedLease is the Lease as the Cluster's status has it, for a user who may not read Leases.
-func (w *observer) recordedLease(c *api.Cluster) core.Lease {
+func (w *observer) recordedLease(c *api.Cluster) snapshot.Lease {
 	w.note("you are not allowed to read Leases: the holder is taken from the Cluster's status and assumed to renew its lease")
 	w.leaseAssumed = true
 	if l := c.Status.PrimaryLease; l != nil {
-		return core.Lease{Known: true, Holder: l.Holder}
+		return snapshot.Lease{Known: true, Holder: l.Holder}
 	}
-	return core.Lease{}
+	return snapshot.Lease{}
 }

@@ -26,7 +26,7 @@ func TestExplainWorksWithoutTheRightToReadLeasesOrPVCs(t *testing.T) {
 		}
 		l.forbidden = []string{kind}
 		e := l.explained("c1")
-		if e.Decision.Rule != "the primary is healthy" || e.WithoutPrimary[0].Outcome.Winner != "c1-2" {
+		if e.Decision.Code != "PrimaryHealthy" || e.WithoutPrimary[0].Outcome.Winner != "c1-2" {
 			t.Errorf("%s: %+v", kind, e)
 		}
 		if len(e.Notes) != 1 || !strings.HasPrefix(e.Notes[0], note) {

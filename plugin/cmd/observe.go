@@ -16,8 +16,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/plugin/control"
 )
@@ -43,7 +44,7 @@ const leaseTurns = time.Second
 
 // watch reads until it is known whether the Lease expires, if the decision depends on that: whoever has just begun to
 // look must watch for the whole time of the Lease, the operator like anybody.
-func (w *observer) watch(ctx context.Context, namespace, name string) (core.Snapshot, error) {
+func (w *observer) watch(ctx context.Context, namespace, name string) (snapshot.Snapshot, error) {
 	s, err := w.fresh(ctx, namespace, name)
 	if err != nil || w.leaseAssumed || !leaseMatters(s) {
 		return s, err
@@ -67,18 +68,18 @@ func (w *observer) watch(ctx context.Context, namespace, name string) (core.Snap
 }
 
 // leaseMatters tells that it would make a difference if the Lease had expired.
-func leaseMatters(s core.Snapshot) bool {
+func leaseMatters(s snapshot.Snapshot) bool {
 	if s.Lease.Free() || !s.Lease.Known {
 		return false
 	}
-	now := core.Explain(s).Decision
+	now := explain.Explain(s).Decision
 	s.Fresh, s.Lease.Unchanged = true, api.PrimaryLeaseTTL
-	then := core.Explain(s).Decision
-	return now.Rule != then.Rule || now.Reason != then.Reason || now.Winner != then.Winner
+	then := explain.Explain(s).Decision
+	return now.Code != then.Code || now.Reason != then.Reason || now.Winner != then.Winner
 }
 
 // fresh reads everything until the Lease stays as it is meanwhile; a healthy one changes every 5 s.
-func (w *observer) fresh(ctx context.Context, namespace, name string) (s core.Snapshot, err error) {
+func (w *observer) fresh(ctx context.Context, namespace, name string) (s snapshot.Snapshot, err error) {
 	for range 3 {
 		if s, err = w.once(ctx, namespace, name); err != nil || s.Fresh || !s.Lease.Known {
 			break
@@ -89,23 +90,23 @@ func (w *observer) fresh(ctx context.Context, namespace, name string) (s core.Sn
 
 // once reads everything. The instances are asked between two looks at the Lease: when that did not change, what they
 // say is as fresh as what the operator asks for before it elects.
-func (w *observer) once(ctx context.Context, namespace, name string) (core.Snapshot, error) {
+func (w *observer) once(ctx context.Context, namespace, name string) (snapshot.Snapshot, error) {
 	w.notes = nil
 	c, err := find(ctx, w.c, namespace, name)
 	if err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	f, err := w.objects(ctx, c)
 	if err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	if _, err := w.look(ctx, c); err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	seen := w.lease
 	f.Sights = w.ask(ctx, c, f.Pods())
 	if f.Lease, err = w.look(ctx, c); err != nil {
-		return core.Snapshot{}, err
+		return snapshot.Snapshot{}, err
 	}
 	f.Fresh = f.Lease.Known && w.lease == seen
 	f.Now, f.NewAttempt = w.o.Now(), "not-an-attempt"

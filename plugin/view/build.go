@@ -12,6 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -41,7 +42,7 @@ func New(in Input) Status {
 		Flavor: string(c.Spec.Flavor), Image: c.Spec.ImageName,
 		Phase: string(st.Phase), Reason: st.PhaseReason,
 		UpToDate: st.ObservedGeneration == c.Generation,
-		Next:     core.WaysOn(st), Election: election(st),
+		Next:     explain.WaysOn(st), Election: election(st),
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
 		Backup: backupSummary(c), Recovery: st.Recovery,

@@ -11,12 +11,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
 )
 
 // Explained is an explanation with what could not be read for it.
 type Explained struct {
-	core.Explanation
+	explain.Explanation
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -62,15 +62,19 @@ func (e Explained) notesText(b *strings.Builder) {
 	}
 }
 
-// ruleText names a rule by its place in the documentation.
-func ruleText(o core.Outcome) string {
-	if o.Number == 0 {
-		return o.Rule
+// ruleText names a rule as docs/rules.md lists it: number, code and name.
+func ruleText(o explain.Outcome) string {
+	name := o.Rule
+	if o.Code != "" {
+		name = fmt.Sprintf("%s (%s)", o.Code, o.Rule)
 	}
-	return fmt.Sprintf("rule %d, %s", o.Number, o.Rule)
+	if o.Number == 0 {
+		return name
+	}
+	return fmt.Sprintf("rule %d %s", o.Number, name)
 }
 
-func (e Explained) outcomeText(b *strings.Builder, o core.Outcome, on Screen) {
+func (e Explained) outcomeText(b *strings.Builder, o explain.Outcome, on Screen) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	row := func(label, text string) {
 		if text != "" {
@@ -115,7 +119,7 @@ func rows(row func(label, text string), label string, list []string) {
 // longestValue is how much of a value is shown, in characters; -o json has all of it.
 const longestValue = 120
 
-func writes(changes []core.Change) []string {
+func writes(changes []explain.Change) []string {
 	var all []string
 	for _, c := range changes {
 		all = append(all, fmt.Sprintf("%s: %s → %s", c.Field, shortened(cmp.Or(c.From, "absent")), shortened(cmp.Or(c.To, "absent"))))
@@ -146,7 +150,7 @@ func (e Explained) electionText(b *strings.Builder, held *api.Election, on Scree
 	t.write(b, on.Width)
 }
 
-func prospectsText(b *strings.Builder, list []core.Prospect, on Screen) {
+func prospectsText(b *strings.Builder, list []explain.Prospect, on Screen) {
 	b.WriteString("\nInstances (transaction counts)\n")
 	if len(list) == 0 {
 		b.WriteString("  none\n")
@@ -178,7 +182,7 @@ func prospectsText(b *strings.Builder, list []core.Prospect, on Screen) {
 			fmt.Fprintf(b, "  replication error on %s: %s\n", p.Instance, p.Error)
 		}
 	}
-	if !slices.ContainsFunc(list, func(p core.Prospect) bool { return p.Missing != nil }) {
+	if !slices.ContainsFunc(list, func(p explain.Prospect) bool { return p.Missing != nil }) {
 		return
 	}
 	b.WriteString("  (MISSING: the primary's transactions that it lacks; CONTACT: time since it last reached its source)\n")

@@ -8,11 +8,12 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// snapshot is one of those by which the rules are tested, too.
-func snapshot(t *testing.T, name string) core.Snapshot {
+// loadSnapshot reads one of the snapshots that test the rules.
+func loadSnapshot(t *testing.T, name string) snapshot.Snapshot {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join("../../controllers/topology/core/testdata/snapshots", name+".yaml"))
 	if err != nil {
@@ -21,7 +22,7 @@ func snapshot(t *testing.T, name string) core.Snapshot {
 	if raw, err = yaml.YAMLToJSONStrict(raw); err != nil {
 		t.Fatal(err)
 	}
-	s, err := core.ParseSnapshot(raw)
+	s, err := snapshot.Parse(raw)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,7 @@ func snapshot(t *testing.T, name string) core.Snapshot {
 
 func explained(t *testing.T, name string) Explained {
 	t.Helper()
-	return Explained{core.Explain(snapshot(t, name)), []string{"you are not allowed to read nodes"}}
+	return Explained{explain.Explain(loadSnapshot(t, name)), []string{"you are not allowed to read nodes"}}
 }
 
 func TestExplanationsReadAsTheyDid(t *testing.T) {
@@ -48,7 +49,7 @@ func TestExplanationsReadAsTheyDid(t *testing.T) {
 }
 
 func TestWhereNobodyCanTellWhatWouldFollowNothingIsTold(t *testing.T) {
-	for want, e := range map[string]core.Explanation{
+	for want, e := range map[string]explain.Explanation{
 		"shop/c1 has no primary":                     {Cluster: "shop/c1"},
 		"c1-2 could not be queried (no certificate)": {Cluster: "shop/c1", Primary: "c1-1", NotAsked: []string{"c1-2"}},
 		"shop/c1 is being deleted":                   {Cluster: "shop/c1", Primary: "c1-1"},
@@ -60,8 +61,8 @@ func TestWhereNobodyCanTellWhatWouldFollowNothingIsTold(t *testing.T) {
 }
 
 func TestExplanationOfAClusterWithoutPrimaryInventsNone(t *testing.T) {
-	text := Explained{Explanation: core.Explanation{Cluster: "shop/c1", Decision: core.Outcome{Number: 2, Rule: "no primary yet"}}}.Text(Screen{})
-	for _, want := range []string{"Primary  none", "rule 2, no primary yet", "Instances (transaction counts)\n  none"} {
+	text := Explained{Explanation: explain.Explanation{Cluster: "shop/c1", Decision: explain.Outcome{Number: 2, Code: "NoPrimary", Rule: "no primary yet"}}}.Text(Screen{})
+	for _, want := range []string{"Primary  none", "rule 2 NoPrimary (no primary yet)", "Instances (transaction counts)\n  none"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/explain"
 )
 
 // Failover is the part of an explanation that says what would follow if the primary died now.
@@ -14,8 +14,8 @@ type Failover struct {
 	Cluster string `json:"cluster"`
 	Primary string `json:"primary"`
 	// Steps are what would follow, in the order in which it would come.
-	Steps []core.Step `json:"steps"`
-	Notes []string    `json:"notes,omitempty"`
+	Steps []explain.Step `json:"steps"`
+	Notes []string       `json:"notes,omitempty"`
 
 	whole Explained
 }

@@ -193,7 +193,7 @@ func podsForbidden() Input {
 // decided is the Cluster after the operator has looked at one of the snapshots by which its rules are tested.
 func decided(t *testing.T, name string) Input {
 	t.Helper()
-	s := snapshot(t, name)
+	s := loadSnapshot(t, name)
 	c := s.Cluster.DeepCopy()
 	c.Status = core.Decide(s).Status
 	in := Input{Cluster: c, Now: s.Now}
