@@ -113,7 +113,11 @@ func TestADeletedNamespaceGetsNoObjectsAndNoErrors(t *testing.T) {
 	schedule.Spec.Cluster.Name, schedule.Spec.Schedule = established.Name, "* * * * * *"
 	backup := &api.Backup{ObjectMeta: named("b1")}
 	backup.Spec.Cluster.Name = established.Name
-	s.Create(t, fresh, established, schedule, backup)
+	// Without its claim the archive reconciler would stop before it tries to create anything.
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: named("nfs")}
+	claim.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
+	claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
+	s.Create(t, claim, fresh, established, schedule, backup)
 	established.Status = api.ClusterStatus{
 		CurrentPrimary: "established-1", CurrentPrimaryGeneration: 1, EstablishedAt: new(metav1.Now()),
 		InstanceNames: []string{"established-1"}, LatestGeneratedNode: 1,
