@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"cnmsql.co/operator/cmd/internal/program"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -26,7 +27,7 @@ func containerPaths() manager.Paths {
 
 // serverCommand is the image's mysqld.
 func serverCommand(args ...string) mysqld.Command {
-	return mysqld.Command{Args: append([]string{"mysqld"}, args...)}
+	return mysqld.Command{Args: append([]string{flavor.Default().Programs.Server}, args...)}
 }
 
 // archiverEnvironment limits the archiver to one core and a small heap. Of two values of a variable, Go takes the first.
@@ -39,7 +40,7 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 	c := manager.Config{
 		Cluster: get("CNMSQL_CLUSTER"), Namespace: get("CNMSQL_NAMESPACE"), ClusterUID: get("CNMSQL_CLUSTER_UID"),
 		Instance: get("CNMSQL_INSTANCE"), PodUID: get("CNMSQL_POD_UID"), Version: program.Version(), Paths: containerPaths(),
-		Mysqld: serverCommand,
+		Dialect: flavor.Default(), Mysqld: serverCommand,
 		// This very program, whatever has been installed in its place meanwhile.
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "watchdog"}, Env: []string{"GOMAXPROCS=1", "GOGC=20"}}

@@ -14,5 +14,5 @@
 // When clients have used up all connections a scrape that must connect anew takes the one that is kept for administrators.
 // That is worth it: how many connections there are is what one then wants to know.
 //
-// It imports nothing of ours; package mysql asks the server.
+// The queries come from instance/flavor; package mysql runs them.
 package exporter

@@ -19,7 +19,7 @@ type Single struct {
 // Singles are an exporter's collectors.
 func Singles(e *Exporter) []Single {
 	var all []Single
-	for _, c := range collectors {
+	for _, c := range collectors(e.o.Dialect.Metrics) {
 		all = append(all, Single{e, c, c.name})
 	}
 	return all

@@ -10,6 +10,8 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // DefaultDeadline is how long the server has to answer all statements of a scrape. Prometheus waits 10 s by default, and
@@ -27,6 +29,8 @@ type Server interface {
 // Options are what an Exporter works with.
 type Options struct {
 	Server Server
+	// Dialect is that of the server's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Heartbeat tells that there is a heartbeat to read; nil for never.
 	Heartbeat func() bool
 	// Configured tells one configuration of the running server from another: what changes seldom is read anew when it does, and
@@ -62,7 +66,7 @@ const seldom = time.Minute
 
 // New makes an Exporter.
 func New(o Options) *Exporter {
-	o.Deadline = cmp.Or(o.Deadline, DefaultDeadline)
+	o.Deadline, o.Dialect = cmp.Or(o.Deadline, DefaultDeadline), o.Dialect.OrDefault()
 	if o.Configured == nil {
 		o.Configured = func() any { return nil }
 	}
@@ -96,7 +100,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		clear(e.kept)
 		e.configured = now
 	}
-	for _, c := range collectors {
+	for _, c := range collectors(e.o.Dialect.Metrics) {
 		if c.heartbeat && (e.o.Heartbeat == nil || !e.o.Heartbeat()) {
 			continue
 		}
@@ -123,7 +127,7 @@ func (e *Exporter) prepare(ctx context.Context) error {
 		}
 		e.cut = false
 	}
-	return e.o.Server.Ask(ctx, "SELECT 1", func([]string, []sql.RawBytes) {})
+	return e.o.Server.Ask(ctx, e.o.Dialect.Metrics.Ping, func([]string, []sql.RawBytes) {})
 }
 
 // run asks for what one collector wants to know.
@@ -139,7 +143,7 @@ func (e *Exporter) run(ctx context.Context, c collector, ch chan<- prometheus.Me
 			all = append(all, m)
 		}
 	}
-	reading := c.read(&sink{take: take, known: e.known[c.name]})
+	reading := c.read(&sink{dialect: e.o.Dialect, take: take, known: e.known[c.name]})
 	err := e.o.Server.Ask(ctx, c.query, reading.row)
 	if err == nil && reading.end != nil {
 		reading.end()

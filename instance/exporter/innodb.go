@@ -9,8 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-const innodbQuery = "SELECT name, subsystem, type, count FROM information_schema.innodb_metrics WHERE status = 'enabled'"
-
 func readInnoDB(s *sink) reading {
 	return reading{row: func(_ []string, values []sql.RawBytes) {
 		v, ok := number(values[3])

@@ -10,8 +10,9 @@ import (
 
 // readReplica makes a metric of every column that is a number, under the name of the column.
 func readReplica(s *sink) reading {
+	c := s.dialect.Replication.Columns
 	return reading{row: func(columns []string, values []sql.RawBytes) {
-		labels := []string{named(columns, values, "Source_Host"), named(columns, values, "Source_UUID"), named(columns, values, "Channel_Name"), ""}
+		labels := []string{named(columns, values, c.SourceHost), named(columns, values, c.SourceUUID), named(columns, values, c.Channel), ""}
 		for i, column := range columns {
 			if v, ok := number(values[i]); ok {
 				desc := prometheus.NewDesc("mysql_slave_status_"+metricName(column), "From SHOW REPLICA STATUS.",
@@ -58,9 +59,6 @@ func readBinlogs(s *sink) reading {
 		},
 	}
 }
-
-// heartbeatQuery reads the times in the session's time zone, which is UTC as the stamps are.
-const heartbeatQuery = "SELECT server_id, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(ts) FROM heartbeat.heartbeat"
 
 var (
 	heartbeatNow    = prometheus.NewDesc("mysql_heartbeat_now_timestamp_seconds", "Timestamp of the current server.", []string{"server_id"}, nil)

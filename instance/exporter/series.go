@@ -9,6 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // series is where a value of the server goes.
@@ -52,8 +54,9 @@ func (s sample) Write(out *dto.Metric) error {
 
 // sink takes what one collector reads.
 type sink struct {
-	take  func(prometheus.Metric)
-	known map[string]*series
+	dialect *flavor.Dialect
+	take    func(prometheus.Metric)
+	known   map[string]*series
 }
 
 // put takes a value of a series. Which one it is, is found out once: what the server calls it does not change.
@@ -84,13 +87,15 @@ type reading struct {
 
 // collectors are those whose cost depends on neither the size of the data nor the number of clients, but for the list of
 // binary logs, which is short.
-var collectors = []collector{
-	{name: "global_status", query: "SHOW GLOBAL STATUS", read: readStatus},
-	{name: "global_variables", query: "SHOW GLOBAL VARIABLES", seldom: true, read: readVariables},
-	{name: "slave_status", query: "SHOW REPLICA STATUS", read: readReplica},
-	{name: "binlog_size", query: "SHOW BINARY LOGS", read: readBinlogs},
-	{name: "info_schema.innodb_metrics", query: innodbQuery, read: readInnoDB},
-	{name: "heartbeat", query: heartbeatQuery, heartbeat: true, read: readHeartbeat},
+func collectors(q flavor.MetricsSQL) []collector {
+	return []collector{
+		{name: "global_status", query: q.Status, read: readStatus},
+		{name: "global_variables", query: q.Variables, seldom: true, read: readVariables},
+		{name: "slave_status", query: q.Replica, read: readReplica},
+		{name: "binlog_size", query: q.Binlogs, read: readBinlogs},
+		{name: "info_schema.innodb_metrics", query: q.InnoDB, read: readInnoDB},
+		{name: "heartbeat", query: q.Heartbeat, heartbeat: true, read: readHeartbeat},
+	}
 }
 
 // metricName is a name of the server as a part of a metric's.

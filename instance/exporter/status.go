@@ -63,7 +63,8 @@ var (
 )
 
 func readVariables(s *sink) reading {
-	texts := map[string]string{"innodb_version": "", "version": "", "version_comment": "", "transaction_isolation": ""}
+	level := s.dialect.Metrics.Isolation
+	texts := map[string]string{"innodb_version": "", "version": "", "version_comment": "", level: ""}
 	return reading{
 		row: func(_ []string, values []sql.RawBytes) {
 			if v, ok := number(values[1]); ok {
@@ -74,7 +75,7 @@ func readVariables(s *sink) reading {
 		},
 		end: func() {
 			s.take(prometheus.MustNewConstMetric(versionInfo, prometheus.GaugeValue, 1, texts["innodb_version"], texts["version"], texts["version_comment"]))
-			s.take(prometheus.MustNewConstMetric(isolation, prometheus.GaugeValue, 1, texts["transaction_isolation"]))
+			s.take(prometheus.MustNewConstMetric(isolation, prometheus.GaugeValue, 1, texts[level]))
 		},
 	}
 }

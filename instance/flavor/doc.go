@@ -1,17 +1,18 @@
-// Package flavor holds what differs between server products and their versions, as tables: option and plugin names,
-// statements, capabilities, variables that a version no longer has. A [Server] is such a product in one version, a plain
-// value. No other package asks which flavor or version it deals with; it reads a field or calls a method of the Server.
+// Package flavor holds what differs between server products and their versions, as tables. A [Dialect] is the table of
+// one product: statements, column names, error numbers, options, programs and capabilities. A [Server] is a product in
+// one version. No other package asks which flavor or version it deals with; it reads a field or calls a method.
 //
 // # Invariants
 //
 //   - A Server comes from [For], [Detect] or [ForImage] and is supported: MySQL and Percona Server from 8.0.26 on, the
-//     first version that knows the names source and replica throughout. What is older, or MariaDB, is refused with an
-//     error that says so, never treated as the nearest thing.
-//   - Statements are built from literals that [Quote] makes. They are safe in a session whose sql_mode has no
-//     NO_BACKSLASH_ESCAPES, which a session of ours therefore sets by itself.
+//     first version that uses the names source and replica throughout. Older versions and MariaDB are refused with an
+//     error, never treated as the nearest match.
+//   - Statements are built from literals that [Quote] returns. They are safe in a session whose sql_mode lacks
+//     NO_BACKSLASH_ESCAPES, so the manager's sessions set their own sql_mode.
 //   - No statement here writes a transaction of its own on a replica.
 //
-// MariaDB is a flavor by name only so far. It will be a second table, not an interface.
+// To add a flavor, add its table to dialects. The files mysql*.go are MySQL's. Statements that are package constants or
+// functions are MySQL's too; the instance manager reads them through its Dialect.
 //
-// Imports: the standard library only. Pure: no clock, no environment, no I/O.
+// Imports: the standard library and instance/gtid. Pure: no clock, no environment, no I/O.
 package flavor

@@ -28,7 +28,7 @@ var ErrUnknownVersion = errors.New("the image name does not tell the server's ve
 // HeartbeatPeriod is how often a source that has nothing to send tells its replicas that it is alive.
 const HeartbeatPeriod = 2 * time.Second
 
-// Server is a supported flavor in one version. The fields are facts about it; the methods build its statements.
+// Server is a supported flavor in one version. The fields depend on the version; [Server.Dialect] has the rest.
 type Server struct {
 	Flavor  Flavor
 	Version Version
@@ -65,51 +65,18 @@ type SemiSync struct {
 	StatusClients, StatusSource, StatusReplica, StatusYes, StatusNo, StatusWaiting, StatusOff string
 }
 
-var mysqlSemiSync = SemiSync{
-	SourcePlugin:        "semisync_source.so",
-	ReplicaPlugin:       "semisync_replica.so",
-	SourceEnabled:       "rpl_semi_sync_source_enabled",
-	SourceTimeout:       "rpl_semi_sync_source_timeout",
-	WaitForReplicaCount: "rpl_semi_sync_source_wait_for_replica_count",
-	WaitNoReplica:       "rpl_semi_sync_source_wait_no_replica",
-	WaitPoint:           "rpl_semi_sync_source_wait_point",
-	ReplicaEnabled:      "rpl_semi_sync_replica_enabled",
-	StatusClients:       "Rpl_semi_sync_source_clients",
-	StatusSource:        "Rpl_semi_sync_source_status",
-	StatusReplica:       "Rpl_semi_sync_replica_status",
-	StatusYes:           "Rpl_semi_sync_source_yes_tx",
-	StatusNo:            "Rpl_semi_sync_source_no_tx",
-	StatusWaiting:       "Rpl_semi_sync_source_wait_sessions",
-	StatusOff:           "Rpl_semi_sync_source_no_times",
-}
-
 // For returns the server of this flavor and version. The error wraps ErrNotSupported and says what to use instead.
 func For(f Flavor, v Version) (Server, error) {
-	switch f {
-	case MySQL:
-	case MariaDB:
+	d, supported := dialects[f]
+	switch {
+	case !supported && f == MariaDB:
 		return Server{}, fmt.Errorf("MariaDB %s is %w yet: use MySQL or Percona Server %s or newer", v, ErrNotSupported, oldest)
-	default:
+	case !supported:
 		return Server{}, fmt.Errorf("flavor %.40q is %w: use %q", f, ErrNotSupported, MySQL)
+	case v.Compare(d.oldest) < 0:
+		return Server{}, fmt.Errorf("%s %s is %w: use %s or newer", d.Name, v, ErrNotSupported, d.oldest)
 	}
-	if v.Compare(oldest) < 0 {
-		return Server{}, fmt.Errorf("MySQL %s is %w: use %s or newer", v, ErrNotSupported, oldest)
-	}
-	s := Server{
-		Flavor:               MySQL,
-		Version:              v,
-		SemiSync:             mysqlSemiSync,
-		ClonePlugin:          "mysql_clone.so",
-		TaggedGTIDs:          v.AtLeast(8, 3, 0),
-		CommitOrderPreserved: v.AtLeast(8, 0, 27),
-		NativePassword:       !v.AtLeast(8, 4, 0),
-		ShowBinaryLogStatus:  "SHOW BINARY LOG STATUS",
-		ResetBinaryLogs:      "RESET BINARY LOGS AND GTIDS",
-	}
-	if !v.AtLeast(8, 2, 0) {
-		s.ShowBinaryLogStatus, s.ResetBinaryLogs = "SHOW MASTER STATUS", "RESET MASTER"
-	}
-	return s, nil
+	return d.server(v), nil
 }
 
 // Detect is Parse and For together.

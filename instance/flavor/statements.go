@@ -17,7 +17,7 @@ const (
 	Applier     Thread = " SQL_THREAD"
 )
 
-// Statements that are the same in every supported version.
+// Statements of MySQL, in every supported version. Code that serves any flavor reads them from the [Dialect].
 const (
 	ShowReplicaStatus = "SHOW REPLICA STATUS"
 	ShowReplicas      = "SHOW REPLICAS"
@@ -57,14 +57,14 @@ type Source struct {
 // applied is deleted with the relay log. It retries each second and, as good as forever, does not give up: a receiver that has given up
 // reports a stopped replica for a source that is long back.
 func (s Server) ChangeSource(to Source) (string, error) {
-	return s.changeSource(to, "SOURCE_AUTO_POSITION = 1")
+	return s.changeSource(to, true)
 }
 
 // MoveSource is ChangeSource for a replica by GTID whose receiver is stopped and whose applier runs. The relay log stays,
 // and the applier forgets a transaction of which the former source had sent a part.
-func (s Server) MoveSource(to Source) (string, error) { return s.changeSource(to) }
+func (s Server) MoveSource(to Source) (string, error) { return s.changeSource(to, false) }
 
-func (s Server) changeSource(to Source, further ...string) (string, error) {
+func (s Server) changeSource(to Source, reposition bool) (string, error) {
 	for _, f := range []struct {
 		what, text string
 		limit      int
@@ -83,21 +83,7 @@ func (s Server) changeSource(to Source, further ...string) (string, error) {
 	if to.Port == 0 {
 		return "", errors.New("replication source: port is missing")
 	}
-	options := []string{
-		"SOURCE_HOST = " + Quote(to.Host),
-		fmt.Sprintf("SOURCE_PORT = %d", to.Port),
-		"SOURCE_USER = " + Quote(to.User),
-		"SOURCE_PASSWORD = " + Quote(to.Password),
-		"SOURCE_SSL = 1",
-		"SOURCE_SSL_CA = " + Quote(to.CA),
-		"SOURCE_SSL_CERT = " + Quote(to.Cert),
-		"SOURCE_SSL_KEY = " + Quote(to.Key),
-		"SOURCE_SSL_VERIFY_SERVER_CERT = 1",
-		"SOURCE_CONNECT_RETRY = 1",
-		fmt.Sprintf("SOURCE_RETRY_COUNT = %d", reconnectAttempts),
-		fmt.Sprintf("SOURCE_HEARTBEAT_PERIOD = %g", HeartbeatPeriod.Seconds()),
-	}
-	return "CHANGE REPLICATION SOURCE TO " + strings.Join(append(options, further...), ", "), nil
+	return s.Dialect().Replication.ChangeSource(to, reposition), nil
 }
 
 // checkText does not repeat the text: it may be a password.
@@ -114,18 +100,18 @@ func checkText(text string, limit int) error {
 }
 
 // StartReplica returns the statement that starts threads.
-func (s Server) StartReplica(t Thread) string { return "START REPLICA" + string(t) }
+func (s Server) StartReplica(t Thread) string { return s.Dialect().Replication.Start + string(t) }
 
 // StopReplica returns the statement that stops threads.
-func (s Server) StopReplica(t Thread) string { return "STOP REPLICA" + string(t) }
+func (s Server) StopReplica(t Thread) string { return s.Dialect().Replication.Stop + string(t) }
 
 // ResetReplica returns the statement that deletes all relay logs, received transactions that were not applied included.
 // With all set it forgets the source of the default channel, the only one that is ours, as well. The replica must be stopped.
 func (s Server) ResetReplica(all bool) string {
 	if all {
-		return "RESET REPLICA ALL FOR CHANNEL ''"
+		return s.Dialect().Replication.ResetAll
 	}
-	return "RESET REPLICA"
+	return s.Dialect().Replication.Reset
 }
 
 // SetGlobal returns the statement that sets a global variable for as long as the server runs. The value is SQL: a

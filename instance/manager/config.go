@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/provision"
 )
@@ -25,6 +26,8 @@ type Config struct {
 	Paths   Paths
 	// Listen is the address that the manager's servers listen on; empty for all.
 	Listen string
+	// Dialect is that of the Cluster's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Mysqld is the server's program with these arguments, of which the first is the option file.
 	Mysqld func(args ...string) mysqld.Command
 	// Watchdog is the program of the dead man's switch; nil for none.

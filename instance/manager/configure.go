@@ -262,7 +262,7 @@ func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.In
 
 // detect asks the program in the image what it is.
 func (c *configurer) detect(ctx context.Context) (flavor.Server, error) {
-	exit, lines, err := c.ask(ctx, "--no-defaults", "--version")
+	exit, lines, err := c.ask(ctx, c.Dialect.OrDefault().Programs.Version...)
 	if err != nil {
 		return flavor.Server{}, fmt.Errorf("spec.imageName: asking the server for its version: %w", err)
 	}

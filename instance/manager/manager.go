@@ -97,7 +97,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
 	m.configurer = &configurer{Config: c, reaper: reaper, cluster: cluster, changed: func() { m.reporter.Wake() }, log: log}
 	m.server = mysql.Open(mysql.Options{
-		Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
+		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password:  func() (string, error) { return m.data.secrets.value("control", api.SecretKeyPassword) },
 		MayOpen:   m.mayOpen,
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
@@ -105,7 +105,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
-		Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
+		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
 	m.settings = m.newSettingsWatcher()
 	m.instance = agent.NewInstance(m.supervisor, m.wake)
@@ -239,7 +239,7 @@ func (m *manager) provision(ctx context.Context) {
 	defer cancel()
 	defer context.AfterFunc(m.abandoned, cancel)()
 	volume, err := provision.Ensure(ctx, provision.Plan{
-		ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
+		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
 		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor, Recovery: m.recovery(),
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
@@ -256,7 +256,8 @@ func (m *manager) provision(ctx context.Context) {
 
 func (m *manager) metrics() *server.Listener {
 	mysqld := exporter.New(exporter.Options{
-		Server: m.server, Heartbeat: func() bool { return m.heartbeat.State() != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
+		Dialect: m.Dialect,
+		Server:  m.server, Heartbeat: func() bool { return m.heartbeat.State() != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
 	})
 	return m.listener(api.PortMetrics, server.Metrics(m.reporter, mysqld))
 }

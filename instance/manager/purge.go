@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/peers"
@@ -136,7 +135,7 @@ func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	}
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
-	if err := p.execute(ctx, "PURGE BINARY LOGS TO "+flavor.Quote(d.Before)); err != nil {
+	if err := p.execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
 		return fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 	}
 	if d.Uncovered.IsEmpty() {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -67,14 +68,15 @@ func (c *configurer) try(ctx context.Context, text string) (refused string, err 
 	if err = errors.Join(err, f.Close()); err != nil {
 		return "", fmt.Errorf("writing another configuration: %w", err)
 	}
-	exit, lines, err := c.ask(ctx, "--defaults-file="+f.Name(), "--validate-config")
+	programs := c.Dialect.OrDefault().Programs
+	exit, lines, err := c.ask(ctx, append([]string{"--defaults-file=" + f.Name()}, programs.Validate...)...)
 	if err != nil {
-		return "", fmt.Errorf("mysqld --validate-config: %w", err)
+		return "", fmt.Errorf("%s %s: %w", programs.Server, strings.Join(programs.Validate, " "), err)
 	}
 	if exit.Code == 0 {
 		return "", nil
 	}
-	log, last := mysqld.NewServerLog(logr.Discard()), ""
+	log, last := mysqld.NewServerLogFor(c.Dialect, logr.Discard()), ""
 	for _, last = range lines {
 		log.Take(last)
 	}

@@ -16,16 +16,16 @@ type Archiving struct {
 
 // archivingRules are the options that conflict with continuous archiving.
 var archivingRules = []rule{
-	{name: "sync_binlog", reason: archivedOnDisk, remedy: "remove it or set it to 1", harmless: "1"},
-	{name: "innodb_flush_log_at_trx_commit", reason: archivedOnDisk, remedy: "remove it or set it to 1", harmless: "1"},
+	{Name: "sync_binlog", Reason: archivedOnDisk, Remedy: "remove it or set it to 1", Harmless: "1"},
+	{Name: "innodb_flush_log_at_trx_commit", Reason: archivedOnDisk, Remedy: "remove it or set it to 1", Harmless: "1"},
 	{
-		name: "binlog_encryption", reason: "continuous archiving cannot read encrypted binary log files",
-		remedy: "remove it; the store's encryptionKey encrypts the archive", harmless: "OFF,0,FALSE",
+		Name: "binlog_encryption", Reason: "continuous archiving cannot read encrypted binary log files",
+		Remedy: "remove it; the store's encryptionKey encrypts the archive", Harmless: "OFF,0,FALSE",
 	},
-	{name: "binlog_expire_logs_seconds", reason: purgedUnarchived, remedy: useBinlogExpire, harmless: "0"},
-	{name: "expire_logs_days", reason: purgedUnarchived, remedy: useBinlogExpire, harmless: "0"},
-	{name: "binlog_space_limit", reason: purgedUnarchived, remedy: useBinlogExpire, harmless: "0"},
-	{name: "max_binlog_size", reason: "continuous archiving sets it", remedy: "use spec.backup.continuousArchiving.maxBinlogSizeMB"},
+	{Name: "binlog_expire_logs_seconds", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
+	{Name: "expire_logs_days", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
+	{Name: "binlog_space_limit", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
+	{Name: "max_binlog_size", Reason: "continuous archiving sets it", Remedy: "use spec.backup.continuousArchiving.maxBinlogSizeMB"},
 }
 
 const (
@@ -42,8 +42,8 @@ func CheckArchiving(parameters, files map[string]string) []Problem {
 			continue // Check refuses it
 		}
 		for _, r := range archivingRules {
-			if identity(s.key) == r.name && !r.allows(s.key, s.value) {
-				problems = append(problems, Problem{s.key, r.reason, r.remedy})
+			if identity(s.key) == r.Name && !r.allows(s.key, s.value) {
+				problems = append(problems, Problem{s.key, r.Reason, r.Remedy})
 			}
 		}
 	}

@@ -64,8 +64,8 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 	if len(key) > maxKey {
 		return Problem{shown, "no option has such a long name", "remove it"}, true
 	}
-	if r, found := ruleFor(key, t.SemiSync); found && !r.allows(key, value) && !t.redundant(key, value) {
-		return Problem{shown, r.reason, r.remedy}, true
+	if r, found := t.ruleFor(key); found && !r.allows(key, value) && !t.redundant(key, value) {
+		return Problem{shown, r.Reason, r.Remedy}, true
 	}
 	switch {
 	case !isKey(key):
@@ -88,7 +88,7 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 	}
 	if t.Server != (flavor.Server{}) {
 		if r, lacks := t.Server.Lacks(plainName(key)); lacks {
-			return Problem{shown, fmt.Sprintf("MySQL %s does not have it and would not start", t.Server.Version), r.Use}, true
+			return Problem{shown, fmt.Sprintf("%s %s does not have it and would not start", t.Server.Dialect().Name, t.Server.Version), r.Use}, true
 		}
 	}
 	return Problem{}, false

@@ -30,9 +30,9 @@ func CheckPlugin(library string) (p Problem, refused bool) {
 	case strings.HasPrefix(name, "component_"):
 		return Problem{library, "is a component", "list it in spec.mysql.components"}, true
 	case name == "semisync_master" || name == "semisync_slave":
-		return Problem{library, "conflicts with the semi-sync plugins that the operator loads", "remove it and " + useSemiSync}, true
+		return Problem{library, "conflicts with the semi-sync plugins that the operator loads", "remove it and use spec.mysql.semiSync and minSyncReplicas"}, true
 	case name == "group_replication":
-		return Problem{library, "the operator manages replication", leaveOut}, true
+		return Problem{library, "the operator manages replication", "remove it"}, true
 	}
 	return Problem{}, false
 }
@@ -43,7 +43,7 @@ func CheckComponent(urn string) (p Problem, refused bool) {
 	case !componentName.MatchString(name):
 		return Problem{urn, "is not the name of a component", "write it like component_validate_password"}, true
 	case strings.HasPrefix(name, "component_keyring_"):
-		return Problem{urn, "mysqld loads a keyring only from a manifest file in the image", leaveOut}, true
+		return Problem{urn, "mysqld loads a keyring only from a manifest file in the image", "remove it"}, true
 	}
 	return Problem{}, false
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // Defaults that users may override.
@@ -15,9 +17,6 @@ const (
 	defaultNetTimeout = 6
 	// defaultBinlogExpiry is in seconds, a week. The server's default is a month, enough to fill a small volume.
 	defaultBinlogExpiry = 604800
-	// defaultRefusedEngines are those whose tables a clone has empty, or that differ between servers by their nature: a
-	// table of the engine MEMORY is empty after a restart, and the server that finds it so writes a transaction of its own.
-	defaultRefusedEngines = "MyISAM,MRG_MyISAM,ARCHIVE,CSV,MEMORY,BLACKHOLE,FEDERATED"
 )
 
 // setting is one line of the file.
@@ -43,7 +42,7 @@ func Render(in Input) (string, error) {
 		return "", fmt.Errorf("rendering my.cnf: %s", strings.Join(lines, "; "))
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Options of %s for MySQL %s. Written by the instance manager before each start: changes here are lost.\n", in.InstanceName, in.Server.Version)
+	fmt.Fprintf(&b, "# Options of %s for %s %s. Written by the instance manager before each start: changes here are lost.\n", in.InstanceName, in.Server.Dialect().Name, in.Server.Version)
 	b.WriteString("\n[mysqld]\n")
 	write(&b, section{"Defaults. Parameters override them.", in.defaults()})
 	write(&b, section{parametersComment, settings(in.Parameters, nil)})
@@ -128,7 +127,8 @@ func (in Input) defaults() []setting {
 		add("innodb_buffer_pool_instances", instances)
 	}
 	add("binlog_expire_logs_seconds", defaultBinlogExpiry)
-	add("replica_net_timeout", defaultNetTimeout)
+	own := in.Server.Dialect().Options
+	add(own.NetTimeout, defaultNetTimeout)
 	if in.SemiSync.Enabled {
 		add("sync_relay_log", 1)
 	}
@@ -137,19 +137,24 @@ func (in Input) defaults() []setting {
 		say("log_bin_trust_function_creators", "ON")
 	}
 	say("skip_name_resolve", "ON")
-	say(refusedEngines, defaultRefusedEngines)
+	for _, s := range own.Defaults {
+		say(s.Name, s.Value)
+	}
+	return out
+}
+
+func fromTable(table []flavor.Setting) []setting {
+	out := make([]setting, len(table))
+	for i, s := range table {
+		out[i] = setting{s.Name, s.Value}
+	}
 	return out
 }
 
 func (in Input) managed() []section {
+	own := in.Server.Dialect().Options
 	return []section{
-		{"A server that starts accepts no clients, no writes, and follows nobody: roles are given at run time.", []setting{
-			{"offline_mode", "ON"},
-			{"super_read_only", "ON"},
-			{"read_only", "ON"},
-			{"skip_replica_start", "ON"},
-			{"persisted_globals_load", "OFF"},
-		}},
+		{"A server that starts accepts no clients, no writes, and follows nobody: roles are given at run time.", fromTable(own.Startup)},
 		{"Identity.", []setting{
 			{"server_id", strconv.FormatUint(uint64(in.ServerID), 10)},
 			{"report_host", in.ReportHost},
@@ -157,40 +162,28 @@ func (in Input) managed() []section {
 		}},
 		{"Replication.", in.replication()},
 		{"Semi-synchronous replication. Both sides are switched on at run time, according to the role.", in.semiSync()},
-		{"Network.", []setting{
+		{"Network.", append([]setting{
 			{"port", strconv.Itoa(int(in.Port))},
 			{"bind_address", "*"},
 			{"socket", in.SocketPath},
-			{"mysqlx", "OFF"},
-		}},
+		}, fromTable(own.Network)...)},
 		{"TLS.", in.tls()},
 		{"Files.", in.files()},
 		{"Plugins.", in.plugins()},
 	}
 }
 
-// stopReplicaSeconds is how long a statement that stops replication waits. An applier may take a minute to stop: it
-// waits for the rest of a transaction of which its source has sent a part. The manager looks again instead.
-const stopReplicaSeconds = "5"
-
 func (in Input) replication() []setting {
 	binlog, relay := path.Join(in.BinlogDir, "binlog"), path.Join(in.BinlogDir, "relay")
-	out := []setting{
-		{"gtid_mode", "ON"},
-		{"enforce_gtid_consistency", "ON"},
+	own := in.Server.Dialect().Options
+	out := slices.Concat(fromTable(own.GTID), []setting{
 		{"log_bin", binlog},
 		{"log_bin_index", binlog + ".index"},
 		{"binlog_format", in.binlogFormat()},
-		{"log_replica_updates", "ON"},
+		{own.LogReplicaUpdates, "ON"},
 		{"relay_log", relay},
 		{"relay_log_index", relay + ".index"},
-		{"relay_log_recovery", "OFF"},
-		{"relay_log_purge", "ON"},
-		{"replica_preserve_commit_order", "ON"},
-		{"rpl_stop_replica_timeout", stopReplicaSeconds},
-		// A former primary that lost the end of its binary log gets its own transactions back from who has them.
-		{"replicate_same_server_id", "ON"},
-	}
+	}, fromTable(own.Replica))
 	if !in.Server.CommitOrderPreserved {
 		out = append(out, setting{"replica_parallel_type", "LOGICAL_CLOCK"})
 	}
@@ -226,12 +219,11 @@ func (in Input) tls() []setting {
 }
 
 func (in Input) files() []setting {
-	out := []setting{
+	out := append([]setting{
 		{"datadir", in.DataDir},
 		{"pid_file", in.PidFile},
 		{"tmpdir", in.TmpDir},
-		{"secure_file_priv", "NULL"},
-	}
+	}, fromTable(in.Server.Dialect().Options.Files)...)
 	if in.ErrorLog != "" {
 		out = append(out, setting{"log_error", in.ErrorLog})
 	}

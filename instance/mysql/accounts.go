@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 
 	driver "github.com/go-sql-driver/mysql"
 
@@ -16,37 +15,22 @@ import (
 // privileges after its account is dropped, locked or stripped of them. It cannot be opened without those privileges.
 var accountSession = map[string]string{"sql_log_bin": "0", "lock_wait_timeout": "1", "sql_select_limit": "1000"}
 
-// errPluginNotLoaded is the server's number for an account whose authentication plugin is disabled or removed.
-const errPluginNotLoaded = 1524
-
-// denials are the server's numbers for an account that cannot log in or lacks a privilege.
-var denials = []uint16{
-	errAccessDenied, errPluginNotLoaded,
-	1130,                   // no account for this host
-	1044, 1142, 1143, 1227, // a privilege is missing
-	1226,       // a resource limit of the account
-	1698,       // auth_socket rejects the system user
-	1820, 1862, // the password has expired
-	3032,       // offline_mode, which admits only administrators
-	3118, 3955, // the account is locked
-}
-
 // Denied reports whether the server rejected an account, as opposed to not answering.
-func Denied(err error) bool {
-	return slices.Contains(denials, number(err)) || errors.Is(err, driver.ErrUnknownPlugin) || errors.Is(err, driver.ErrCleartextPassword)
+func (s *Server) Denied(err error) bool {
+	return among(err, s.d.Errors.Denied) || errors.Is(err, driver.ErrUnknownPlugin) || errors.Is(err, driver.ErrCleartextPassword)
 }
 
 // PluginNotLoaded reports whether a login failed because the server lacks the account's authentication plugin.
-func PluginNotLoaded(err error) bool { return number(err) == errPluginNotLoaded }
+func PluginNotLoaded(err error) bool { return number(err) == flavor.ErrnoPluginNotLoaded }
 
 // MissingTable reports whether a statement failed on a table that does not exist.
-func MissingTable(err error) bool { return number(err) == errNoSuchTable }
+func MissingTable(err error) bool { return number(err) == flavor.ErrnoNoSuchTable }
 
-// Account returns the result of flavor.ReadAccount by column name, or nil if the grant tables lack the account.
+// Account returns the result of flavor.AccountsSQL.Read by column name, or nil if the grant tables lack the account.
 func (s *Server) Account(ctx context.Context, user, host string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.accounts.QueryContext(ctx, flavor.ReadAccount(user, host))
+	rows, err := s.accounts.QueryContext(ctx, s.d.Accounts.Read(user, host))
 	if err != nil {
 		return nil, err
 	}

@@ -3,14 +3,12 @@ package mysql
 import (
 	"context"
 	"fmt"
-
-	"cnmsql.co/operator/instance/flavor"
 )
 
 // ReplicaHosts are the host names by which the servers that read this one's binary log have introduced
 // themselves; a server that names none is left out.
 func (s *Server) ReplicaHosts(ctx context.Context) ([]string, error) {
-	rows, err := s.reader.QueryContext(ctx, flavor.ShowReplicas)
+	rows, err := s.reader.QueryContext(ctx, s.d.Replication.ShowReplicas)
 	if err != nil {
 		return nil, fmt.Errorf("reading who replicates from here: %w", err)
 	}
@@ -21,8 +19,8 @@ func (s *Server) ReplicaHosts(ctx context.Context) ([]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading who replicates from here: %w", err)
 		}
-		if r["Host"] != "" {
-			hosts = append(hosts, r["Host"])
+		if host := r[s.d.Replication.Columns.ReplicaHost]; host != "" {
+			hosts = append(hosts, host)
 		}
 	}
 	if err := rows.Err(); err != nil {

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // beats judges how long ago the source last sent something.
@@ -30,7 +32,7 @@ func (b *beats) age(micros, mark string, now time.Time) (int64, error) {
 	if mark != b.mark || b.seen.IsZero() {
 		b.mark, b.seen = mark, now
 	}
-	if strconv.FormatInt(n, 10) == never {
+	if strconv.FormatInt(n, 10) == flavor.Never {
 		return -1, nil
 	}
 	if n < 0 {

@@ -23,30 +23,24 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 		return fmt.Errorf("cloning: the password of %s has more than %d bytes", source.User, flavor.MaxReplicationPassword)
 	}
 	address := net.JoinHostPort(source.Host, strconv.Itoa(int(source.Port)))
-	for _, v := range [][2]string{
-		{"clone_valid_donor_list", source.Host + ":" + strconv.Itoa(int(source.Port))},
-		{"clone_ssl_ca", source.CA},
-		{"clone_ssl_cert", source.Cert},
-		{"clone_ssl_key", source.Key},
-	} {
-		if err := s.short(ctx, "setting "+v[0], flavor.SetGlobal(v[0], flavor.Quote(v[1]))); err != nil {
+	for _, v := range s.d.Clone.Variables(source) {
+		if err := s.short(ctx, "setting "+v.Name, flavor.SetGlobal(v.Name, flavor.Quote(v.Value))); err != nil {
 			return err
 		}
 	}
-	statement := fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s REQUIRE SSL",
-		flavor.Quote(source.User), flavor.Quote(source.Host), source.Port, flavor.Quote(source.Password))
+	statement := s.d.Clone.Start(source)
 	err := s.Execute(ctx, statement)
-	if number(err) == errCloneConfig {
+	if among(err, s.d.Errors.CloneConfig) {
 		if matchErr := s.matchCharsets(ctx, source); matchErr != nil {
 			return fmt.Errorf("cloning from %s: %w; %w", address, err, matchErr)
 		}
 		err = s.Execute(ctx, statement)
 	}
 	switch {
-	case err == nil, number(err) == errRestartFailed, ctx.Err() == nil && hungUp(err):
+	case err == nil, among(err, s.d.Errors.CloneRestart), ctx.Err() == nil && hungUp(err):
 		return nil
 	}
-	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(err))
+	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(s.d, err))
 }
 
 // hungUp tells whether the connection ended under the statement.
@@ -69,8 +63,7 @@ func (s *Server) CloneStatus(ctx context.Context) (CloneStatus, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var c CloneStatus
-	err := s.db.QueryRowContext(ctx, "SELECT STATE, ERROR_NO, ERROR_MESSAGE FROM performance_schema.clone_status").
-		Scan(&c.State, &c.Errno, &c.Message)
+	err := s.db.QueryRowContext(ctx, s.d.Clone.Status).Scan(&c.State, &c.Errno, &c.Message)
 	if errors.Is(err, sql.ErrNoRows) {
 		return CloneStatus{}, false, nil
 	}
@@ -92,8 +85,7 @@ func (s *Server) CloneProgress(ctx context.Context) (CloneProgress, bool, error)
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var stages, estimate, data int64
-	err := s.db.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(SUM(GREATEST(ESTIMATE, DATA)), 0), COALESCE(SUM(DATA), 0)
- FROM performance_schema.clone_progress WHERE STAGE LIKE '%COPY'`).Scan(&stages, &estimate, &data)
+	err := s.db.QueryRowContext(ctx, s.d.Clone.Progress).Scan(&stages, &estimate, &data)
 	if err != nil {
 		return CloneProgress{}, false, fmt.Errorf("reading the progress of the clone: %w", err)
 	}
@@ -108,7 +100,7 @@ func (s *Server) CloneDropped(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var begun int
-	err := s.db.QueryRowContext(ctx, "SELECT COUNT(*) FROM performance_schema.clone_progress WHERE STAGE = 'DROP DATA' AND STATE <> 'Not Started'").Scan(&begun)
+	err := s.db.QueryRowContext(ctx, s.d.Clone.Dropped).Scan(&begun)
 	if err != nil {
 		return false, fmt.Errorf("reading the progress of the clone: %w", err)
 	}

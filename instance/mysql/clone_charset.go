@@ -15,9 +15,6 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// errCloneConfig is ER_CLONE_CONFIG: a variable differs between donor and recipient. No data has been dropped yet.
-const errCloneConfig = 3868
-
 // matchCharsets gives this server the donor's values of the dynamic variables that CLONE requires to be equal. They
 // differ while a changed spec waits for the primary's restart, which in turn waits for this replica. They are only
 // defaults for new objects, and the restart that ends the clone restores the configured ones.
@@ -30,7 +27,7 @@ func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
 	query, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var collation, filesystem string
-	if err := db.QueryRowContext(query, "SELECT @@global.collation_server, @@global.character_set_filesystem").Scan(&collation, &filesystem); err != nil {
+	if err := db.QueryRowContext(query, s.d.Clone.Charsets).Scan(&collation, &filesystem); err != nil {
 		return fmt.Errorf("reading the donor's character sets: %w", err)
 	}
 	// The collation also sets character_set_server.

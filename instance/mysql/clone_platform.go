@@ -1,13 +1,14 @@
 package mysql
 
-import "fmt"
+import (
+	"fmt"
 
-// errClonePlatform is ER_CLONE_PLATFORM: the donor runs on another CPU architecture.
-const errClonePlatform = 3866
+	"cnmsql.co/operator/instance/flavor"
+)
 
 // withPlatformRemedy adds the remedy to the error of a clone across CPU architectures, which no retry fixes.
-func withPlatformRemedy(err error) error {
-	if number(err) != errClonePlatform {
+func withPlatformRemedy(d *flavor.Dialect, err error) error {
+	if !among(err, d.Errors.ClonePlatform) {
 		return err
 	}
 	return fmt.Errorf("%w (all instances must run on the primary's CPU architecture: "+

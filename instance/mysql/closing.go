@@ -5,8 +5,6 @@ import (
 	"database/sql"
 	"fmt"
 	"time"
-
-	"cnmsql.co/operator/instance/flavor"
 )
 
 // closing is one SET GLOBAL super_read_only = ON under way, on a connection of its own. The statement waits
@@ -27,7 +25,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	if err := s.endUnanswered(ctx); err != nil {
 		return nil, err
 	}
-	conn, id, err := ownSession(ctx, s.db)
+	conn, id, err := s.ownSession(ctx, s.db)
 	if err != nil {
 		return nil, fmt.Errorf("making the server read-only: %w", err)
 	}
@@ -37,7 +35,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	c.stop = stop
 	go func() {
 		defer close(c.done)
-		_, c.err = conn.ExecContext(background, flavor.CloseForWrites)
+		_, c.err = conn.ExecContext(background, s.d.Writes.Close)
 	}()
 	return c, nil
 }
@@ -50,6 +48,19 @@ func (c *closing) finished() bool {
 	default:
 		return false
 	}
+}
+
+// await returns once the statement has succeeded.
+func (c *closing) await(ctx context.Context) error {
+	select {
+	case <-c.done:
+	case <-ctx.Done():
+		return fmt.Errorf("making the server read-only: %w", ctx.Err())
+	}
+	if c.err != nil {
+		return fmt.Errorf("making the server read-only: %w", c.err)
+	}
+	return nil
 }
 
 // end takes the statement back if it still waits, so that it does not close a server later that was opened

@@ -51,8 +51,14 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	case <-time.After(o.DrainAfter):
 	case <-ctx.Done():
 	}
+	if s.d.KillEndsAckWait {
+		// A kill could report an unacknowledged commit as successful, so none is sent before the server is read-only.
+		if err := c.await(ctx); err != nil {
+			return err
+		}
+	}
 	if !o.Admit {
-		if _, err := s.reader.ExecContext(ctx, flavor.RefuseClients); err != nil {
+		if _, err := s.reader.ExecContext(ctx, s.d.Writes.RefuseClients); err != nil {
 			return fmt.Errorf("refusing clients: %w", err)
 		}
 	}
@@ -145,11 +151,11 @@ func (s *Server) releaseWaiters(ctx context.Context) (bool, error) {
 
 // awaitAcknowledgements lets commits wait for acknowledgements, or ends that.
 func (s *Server) awaitAcknowledgements(ctx context.Context, wait bool) error {
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.sendInOrder(ctx, s.reader, flavor.SetGlobal(dialect.SemiSync.SourceEnabled, onOff(wait)), nil); err != nil {
+	if err := s.sendInOrder(ctx, s.reader, flavor.SetGlobal(server.SemiSync.SourceEnabled, onOff(wait)), nil); err != nil {
 		return fmt.Errorf("setting whether commits wait for acknowledgements: %w", err)
 	}
 	return nil

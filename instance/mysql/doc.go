@@ -31,5 +31,5 @@
 //   - A commit of a stamp waits for acknowledgements like any other. A stamp that
 //     waits is a stall; one that fails tells that nobody can write.
 //
-// Which statements a version understands is asked of instance/flavor.
+// Statements, column names and error numbers come from the tables of instance/flavor.
 package mysql

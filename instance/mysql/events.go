@@ -12,12 +12,6 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// errUnknownEvent is the server's number for a scheduled event that it does not have.
-const errUnknownEvent = 1539
-
-// briefLocks bounds the wait for locks, in seconds: who makes commits wait for acknowledgements may have to wait for that.
-const briefLocks = "SET SESSION lock_wait_timeout = 1, innodb_lock_wait_timeout = 1"
-
 // event is a scheduled event, by its schema and its name.
 type event [2]string
 
@@ -73,7 +67,7 @@ func (s *Server) KeepEvents(ctx context.Context) error {
 func (s *Server) events(ctx context.Context) (all int, disabled, replicated []event, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, flavor.ReadEvents)
+	rows, err := s.reader.QueryContext(ctx, s.d.Events.List)
 	if err != nil {
 		return 0, nil, nil, err
 	}
@@ -101,10 +95,10 @@ func (s *Server) eventRecord(ctx context.Context) (eventRecord, error) {
 	var r eventRecord
 	var text string
 	// A query for a table that is not there would count as an error of the server, each time.
-	if err := s.reader.QueryRowContext(ctx, flavor.FindDisabledEvents).Scan(&r.exists); err != nil || !r.exists {
+	if err := s.reader.QueryRowContext(ctx, s.d.Events.FindRecord).Scan(&r.exists); err != nil || !r.exists {
 		return r, err
 	}
-	switch err := s.reader.QueryRowContext(ctx, flavor.ReadDisabledEvents).Scan(&r.here, &text); {
+	switch err := s.reader.QueryRowContext(ctx, s.d.Events.ReadRecord).Scan(&r.here, &text); {
 	case errors.Is(err, sql.ErrNoRows):
 		return eventRecord{}, nil
 	case err != nil:
@@ -127,7 +121,8 @@ func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error
 	}
 	defer end()
 	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
-	if err := run(ctx, conn, briefLocks); err != nil {
+	// Enabling semi-sync may have to wait for this transaction, so it must not wait long for locks.
+	if err := run(ctx, conn, s.d.Sessions.BriefLocks); err != nil {
 		return err
 	}
 	return do(conn)
@@ -138,12 +133,12 @@ func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error
 func (s *Server) enableEvents(ctx context.Context, events []event) error {
 	var unknown error
 	for _, e := range events {
-		err := s.write(ctx, func(conn *sql.Conn) error { return enableEvent(ctx, conn, e) })
+		err := s.write(ctx, func(conn *sql.Conn) error { return s.enableEvent(ctx, conn, e) })
 		if err == nil {
 			continue
 		}
 		err = fmt.Errorf("enabling the scheduled event %s.%s: %w", e[0], e[1], err)
-		if number(err) != errUnknownEvent {
+		if number(err) != flavor.ErrnoUnknownEvent {
 			return err
 		}
 		unknown = err
@@ -152,19 +147,19 @@ func (s *Server) enableEvents(ctx context.Context, events []event) error {
 }
 
 // enableEvent does nothing to an event that was dropped or altered meanwhile.
-func enableEvent(ctx context.Context, conn *sql.Conn, e event) error {
+func (s *Server) enableEvent(ctx context.Context, conn *sql.Conn, e event) error {
 	var definer, client, collation, statement string
-	err := conn.QueryRowContext(ctx, flavor.ReadEvent(e[0], e[1])).Scan(&definer, &client, &collation)
+	err := conn.QueryRowContext(ctx, s.d.Events.Read(e[0], e[1])).Scan(&definer, &client, &collation)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err := conn.QueryRowContext(ctx, flavor.InCharacterSet(flavor.EnableEvent(e[0], e[1], definer), client)).Scan(&statement); err != nil {
+	if err := conn.QueryRowContext(ctx, s.d.Events.InCharacterSet(s.d.Events.Enable(e[0], e[1], definer), client)).Scan(&statement); err != nil {
 		return err
 	}
-	return run(ctx, conn, flavor.EventSession(client, collation), statement)
+	return run(ctx, conn, s.d.Events.Session(client, collation), statement)
 }
 
 // recordEvents replaces the record, and makes its table when it is missing.
@@ -175,13 +170,13 @@ func (s *Server) recordEvents(ctx context.Context, disabled []event) error {
 	}
 	return s.write(ctx, func(conn *sql.Conn) error {
 		var uuid string
-		if err := conn.QueryRowContext(ctx, "SELECT @@global.server_uuid").Scan(&uuid); err != nil {
+		if err := conn.QueryRowContext(ctx, s.d.Facts.ServerUUID).Scan(&uuid); err != nil {
 			return err
 		}
-		record := flavor.WriteDisabledEvents(uuid, string(text))
+		record := s.d.Events.WriteRecord(uuid, string(text))
 		err := run(ctx, conn, record)
-		if n := number(err); n == errUnknownDatabase || n == errNoSuchTable {
-			err = run(ctx, conn, flavor.CreateHeartbeatDatabase, flavor.CreateDisabledEventsTable, record)
+		if n := number(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+			err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Events.CreateTable, record)
 		}
 		return err
 	})

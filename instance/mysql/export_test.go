@@ -23,13 +23,13 @@ func Connections(present func() (string, error), with func(string) (string, erro
 }
 
 // Never is the figure for a time that has not come.
-const Never = never
+const Never = flavor.Never
 
 // Withheld is what becomes of an error.
 var Withheld = withheld
 
 // Globals reads the first row of the facts.
-var Globals = globals
+func Globals(r map[string]string) (*protocol.MySQL, error) { return globals(flavor.Default(), r) }
 
 // Runs reads the state of a thread of a replica.
 var Runs = runs

@@ -8,6 +8,7 @@ import (
 // As is the same server as another account, with the session variables as the server has them.
 func (s *Server) As(user, password string) *Server {
 	return Open(Options{
+		Dialect:       s.d,
 		Socket:        s.o.Socket,
 		User:          user,
 		Password:      func() (string, error) { return password, nil },
@@ -24,11 +25,11 @@ func (s *Server) ForgetBinaryLogs(ctx context.Context) error {
 	if err != nil || m.Executed.IsEmpty() {
 		return err
 	}
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	return s.short(ctx, "emptying the binary log", dialect.ResetBinaryLogs)
+	return s.short(ctx, "emptying the binary log", server.ResetBinaryLogs)
 }
 
 // PartialRevokes tells whether the server takes the name of a database in a GRANT literally, not as a pattern.
@@ -36,7 +37,7 @@ func (s *Server) PartialRevokes(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var on bool
-	if err := s.db.QueryRowContext(ctx, "SELECT @@global.partial_revokes").Scan(&on); err != nil {
+	if err := s.db.QueryRowContext(ctx, s.d.Accounts.LiteralGrants).Scan(&on); err != nil {
 		return false, fmt.Errorf("reading partial_revokes: %w", err)
 	}
 	return on, nil
@@ -47,7 +48,7 @@ func (s *Server) SQLMode(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var mode string
-	if err := s.db.QueryRowContext(ctx, "SELECT @@session.sql_mode").Scan(&mode); err != nil {
+	if err := s.db.QueryRowContext(ctx, s.d.Variables.SQLMode).Scan(&mode); err != nil {
 		return "", fmt.Errorf("reading sql_mode: %w", err)
 	}
 	return mode, nil

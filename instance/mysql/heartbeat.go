@@ -14,14 +14,6 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Error numbers of a server that has no heartbeat table, or one without our column, and of one that is read-only.
-const (
-	errUnknownDatabase = 1049
-	errUnknownColumn   = 1054
-	errNoSuchTable     = 1146
-	errOptionPrevents  = 1290
-)
-
 // Why a stamp is not written.
 var (
 	// ErrReadOnly: the server is read-only.
@@ -44,6 +36,7 @@ const (
 
 // heartbeat is what a Server knows of its stamps.
 type heartbeat struct {
+	d *flavor.Dialect
 	// db is for the stamp under way, for the gap that is being filled, and for what else the manager writes on a primary.
 	db *sql.DB
 	// turn is held while any of that is written and needs no acknowledgement, and while commits are made to need them.
@@ -81,7 +74,7 @@ func (h *heartbeat) split(m *protocol.MySQL) {
 func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, generation int64) (number uint64, giveBack func(), err error) {
 	number, before, goesOn := h.count(generation)
 	if !goesOn {
-		rows, err := conn.QueryContext(ctx, flavor.ReadHeartbeats)
+		rows, err := conn.QueryContext(ctx, h.d.Heartbeat.Read)
 		if err != nil {
 			return 0, nil, err
 		}
@@ -150,7 +143,7 @@ func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, e
 		return nil, 0, nil, fmt.Errorf("connecting to write: %w", err)
 	}
 	var id uint64
-	if err := conn.QueryRowContext(ctx, "SELECT CONNECTION_ID(), @@global.server_id").Scan(&id, &server); err != nil {
+	if err := conn.QueryRowContext(ctx, h.d.Sessions.IDAndServer).Scan(&id, &server); err != nil {
 		_ = conn.Close()
 		return nil, 0, nil, fmt.Errorf("connecting to write: %w", err)
 	}
@@ -165,7 +158,7 @@ func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, e
 	}
 	// Whoever closes the server from now on ends this session. Was it closed before, an empty transaction would get through.
 	var text string
-	if err = conn.QueryRowContext(ctx, "SELECT @@global.super_read_only").Scan(&text); err == nil {
+	if err = conn.QueryRowContext(ctx, h.d.Writes.SuperReadOnly).Scan(&text); err == nil {
 		var readOnly bool
 		if readOnly, err = flavor.IsOn(text); err == nil && readOnly {
 			err = ErrReadOnly
@@ -184,6 +177,9 @@ func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, e
 // of it is between the binary log and its commit. The table is made when it is missing. generation is that in which this
 // server is the primary. One stamp at a time.
 func (s *Server) Stamp(ctx context.Context, generation int64) error {
+	if !s.d.Stamps {
+		return fmt.Errorf("writing the heartbeat on %s: %w", s.d.Name, errors.ErrUnsupported)
+	}
 	leave, err := s.acknowledgeable(ctx)
 	if err != nil {
 		return fmt.Errorf("writing the heartbeat: %w", err)
@@ -196,14 +192,14 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 	defer end()
 	err = s.heartbeat.stamp(ctx, conn, server, generation)
 	switch number(err) {
-	case errUnknownDatabase, errNoSuchTable:
-		err = run(ctx, conn, flavor.CreateHeartbeatDatabase, flavor.CreateHeartbeatTable)
-	case errUnknownColumn:
-		if err = run(ctx, conn, flavor.TryHeartbeatTable); err != nil {
+	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable:
+		err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Heartbeat.CreateTable)
+	case flavor.ErrnoUnknownColumn:
+		if err = run(ctx, conn, s.d.Heartbeat.Probe); err != nil {
 			return fmt.Errorf("the table heartbeat.heartbeat is not that of pt-heartbeat: rename it, or disable spec.replication.heartbeat: %w", err)
 		}
-		err = run(ctx, conn, flavor.AddHeartbeatGeneration)
-	case errOptionPrevents:
+		err = run(ctx, conn, s.d.Heartbeat.AddGeneration)
+	case flavor.ErrnoOptionPrevents:
 		return fmt.Errorf("writing the heartbeat: %w", ErrReadOnly)
 	default:
 		if err != nil {
@@ -258,7 +254,7 @@ func (h *heartbeat) stamp(ctx context.Context, conn *sql.Conn, server uint32, ge
 	if err != nil {
 		return err
 	}
-	if err := numbered(ctx, conn, next, flavor.Stamp(server, generation, time.Now())); err != nil {
+	if err := h.numbered(ctx, conn, next, h.d.Heartbeat.Write(server, generation, time.Now())); err != nil {
 		giveBack()
 		return err
 	}
@@ -283,7 +279,7 @@ func (h *heartbeat) push(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := numbered(ctx, conn, next, "COMMIT"); err != nil {
+	if err := h.numbered(ctx, conn, next, h.d.Heartbeat.Commit); err != nil {
 		giveBack()
 		return err
 	}
@@ -294,7 +290,7 @@ func (h *heartbeat) push(ctx context.Context) error {
 // what is written after it; that may be a stamp which waits itself, because the server has put both into one group.
 func (h *heartbeat) fill(ctx context.Context, conn *sql.Conn, number uint64) error {
 	filled := make(chan error, 1)
-	go func() { filled <- numbered(ctx, conn, number, "COMMIT") }()
+	go func() { filled <- h.numbered(ctx, conn, number, h.d.Heartbeat.Commit) }()
 	timer := time.NewTimer(pushAfter)
 	defer timer.Stop()
 	select {
@@ -312,16 +308,19 @@ func (h *heartbeat) fill(ctx context.Context, conn *sql.Conn, number uint64) err
 // a later one is acknowledged. It returns how many it wrote, and does nothing on a server that has
 // all.
 func (s *Server) FillStamps(ctx context.Context) (int, error) {
+	if !s.d.Stamps {
+		return 0, nil
+	}
 	conn, _, end, err := s.heartbeat.begin(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer end()
 	var executed string
-	if err := conn.QueryRowContext(ctx, "SELECT @@global.gtid_executed").Scan(&executed); err != nil {
+	if err := conn.QueryRowContext(ctx, s.d.Facts.Executed).Scan(&executed); err != nil {
 		return 0, fmt.Errorf("reading the numbers of the heartbeat: %w", err)
 	}
-	all, err := gtid.Parse(executed)
+	all, err := s.d.ParseGTIDs(executed)
 	if err != nil {
 		return 0, fmt.Errorf("reading the numbers of the heartbeat: %w", err)
 	}
@@ -344,12 +343,12 @@ func (s *Server) FillStamps(ctx context.Context) (int, error) {
 
 // numbered runs a statement as the transaction with this number. One whose number the server has already it passes over,
 // without an error.
-func numbered(ctx context.Context, conn *sql.Conn, number uint64, statement string) error {
-	if err := run(ctx, conn, flavor.NumberStamp(number)); err != nil {
+func (h *heartbeat) numbered(ctx context.Context, conn *sql.Conn, number uint64, statement string) error {
+	if err := run(ctx, conn, h.d.Heartbeat.Number(number)); err != nil {
 		return err
 	}
 	err := run(ctx, conn, statement)
-	if failed := automatic(ctx, conn, err != nil); failed != nil {
+	if failed := h.automatic(ctx, conn, err != nil); failed != nil {
 		// The session may still hold the number: it must not be used again.
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn })
 		return errors.Join(err, failed)
@@ -358,11 +357,11 @@ func numbered(ctx context.Context, conn *sql.Conn, number uint64, statement stri
 }
 
 // automatic lets the server number the session's transactions again.
-func automatic(ctx context.Context, conn *sql.Conn, holds bool) error {
+func (h *heartbeat) automatic(ctx context.Context, conn *sql.Conn, holds bool) error {
 	if holds {
-		return run(ctx, conn, flavor.Rollback, flavor.NumberAutomatically)
+		return run(ctx, conn, h.d.Heartbeat.Rollback, h.d.Heartbeat.Automatic)
 	}
-	return run(ctx, conn, flavor.NumberAutomatically)
+	return run(ctx, conn, h.d.Heartbeat.Automatic)
 }
 
 func run(ctx context.Context, conn *sql.Conn, statements ...string) error {
@@ -387,9 +386,9 @@ type Stamp struct {
 func (s *Server) Stamps(ctx context.Context) ([]Stamp, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, flavor.ReadHeartbeats)
+	rows, err := s.reader.QueryContext(ctx, s.d.Heartbeat.Read)
 	switch number(err) {
-	case errUnknownDatabase, errNoSuchTable, errUnknownColumn:
+	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn:
 		return nil, nil
 	}
 	if err != nil {

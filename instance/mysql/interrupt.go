@@ -40,8 +40,7 @@ func (s *Server) interruptConnecting(ctx context.Context) error {
 			return ctx.Err()
 		case <-time.After(interruptEvery):
 		}
-		threads, err := s.sessionIDs(ctx, "whether the receiver is connecting", `SELECT THREAD_OS_ID FROM performance_schema.threads
- WHERE NAME = 'thread/sql/replica_io' AND LOWER(PROCESSLIST_STATE) LIKE '%connecting%' AND THREAD_OS_ID IS NOT NULL`)
+		threads, err := s.sessionIDs(ctx, "whether the receiver is connecting", s.d.Replication.ConnectingThreads)
 		if err != nil || len(threads) == 0 {
 			return err
 		}

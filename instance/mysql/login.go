@@ -6,10 +6,9 @@ import (
 	"sync"
 
 	mysqldriver "github.com/go-sql-driver/mysql"
-)
 
-// errAccessDenied is the server's number for a password that is not the account's.
-const errAccessDenied = 1045
+	"cnmsql.co/operator/instance/flavor"
+)
 
 // login remembers the password that last opened a connection. What the server knows changes only by its own
 // statements, what the mounted Secret holds by anybody's mistake: a manager that can log in stays able to.
@@ -40,7 +39,7 @@ func connect[C any](present func() (string, error), with func(password string) (
 			l.succeeded(password)
 			return c, nil
 		}
-		if number(err) != errAccessDenied {
+		if number(err) != flavor.ErrnoAccessDenied {
 			return c, err
 		}
 	}

@@ -11,27 +11,8 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
-
-// never stands for a time that has not come, in microseconds.
-const never = "4611686018427387903"
-
-// readFacts begins the one round trip. What was executed is read before what was received: a transaction that is
-// applied in between is then in one of them at least.
-const readFacts = `SELECT @@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
- @@global.gtid_executed AS executed, @@global.gtid_purged AS purged;
-SELECT SERVICE_STATE AS state, RECEIVED_TRANSACTION_SET AS received, COUNT_RECEIVED_HEARTBEATS AS beats,
- LAST_QUEUED_TRANSACTION AS queued, QUEUEING_TRANSACTION <> '' AS queueing,
- LEAST(
-  COALESCE(TIMESTAMPDIFF(MICROSECOND, NULLIF(LAST_HEARTBEAT_TIMESTAMP, 0), NOW(6)), ` + never + `),
-  COALESCE(TIMESTAMPDIFF(MICROSECOND, NULLIF(LAST_QUEUED_TRANSACTION_END_QUEUE_TIMESTAMP, 0), NOW(6)), ` + never + `),
-  COALESCE(TIMESTAMPDIFF(MICROSECOND, NULLIF(QUEUEING_TRANSACTION_START_QUEUE_TIMESTAMP, 0), NOW(6)), ` + never + `)) AS age
- FROM performance_schema.replication_connection_status WHERE CHANNEL_NAME = '';
-` + flavor.ShowReplicaStatus
-
-const readSemiSyncStatus = `SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl\_semi\_sync\_%'`
 
 // Read reads all facts, in one round trip, and in another who acknowledges besides the instances, where commits wait for that. A GTID
 // set that cannot be parsed is an error. The stamps of the heartbeat are in none of the sets.
@@ -41,14 +22,14 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	if err := s.endUnanswered(ctx); err != nil {
 		return nil, err
 	}
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	n := dialect.SemiSync
+	n := server.SemiSync
 	names := []string{n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount, n.SourceTimeout, syncBinlog, flushLog, syncRelayLog}
-	m, err := withVariables(n, names, func(variables string) (*protocol.MySQL, error) {
-		rows, err := s.reader.QueryContext(ctx, readFacts+"; "+variables+"; "+readSemiSyncStatus)
+	m, err := withVariables(s.d, n, names, func(variables string) (*protocol.MySQL, error) {
+		rows, err := s.reader.QueryContext(ctx, s.d.Facts.Read+"; "+variables+"; "+s.d.Facts.SemiSyncStatus)
 		if err != nil {
 			return nil, err
 		}
@@ -72,8 +53,7 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 // workersError is what the applier stopped at, from the worker that met it: the coordinator only says that there was
 // something. Empty where no worker has an error, or it cannot be read.
 func (s *Server) workersError(ctx context.Context) (text string) {
-	err := s.reader.QueryRowContext(ctx, `SELECT LAST_ERROR_MESSAGE FROM performance_schema.replication_applier_status_by_worker
- WHERE CHANNEL_NAME = '' AND LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1`).Scan(&text)
+	err := s.reader.QueryRowContext(ctx, s.d.Replication.WorkerError).Scan(&text)
 	if err != nil {
 		return ""
 	}
@@ -88,11 +68,11 @@ func (s *Server) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL
 	if len(results) != 5 || len(results[0]) != 1 {
 		return nil, fmt.Errorf("the server gave %d results", len(results))
 	}
-	m, err := globals(results[0][0])
+	m, err := globals(s.d, results[0][0])
 	if err != nil {
 		return nil, err
 	}
-	channel := defaultChannel(results[2])
+	channel := defaultChannel(s.d.Replication.Columns, results[2])
 	if channel != nil && len(results[1]) == 1 {
 		if m.Replication, err = s.replication(channel, results[1][0]); err != nil {
 			return nil, err
@@ -131,7 +111,7 @@ func collect(rows *sql.Rows) ([][]map[string]string, error) {
 
 // globals is an error where the server says something that is not understood: it is not to be taken for writable, or for
 // something else that it is not.
-func globals(r map[string]string) (*protocol.MySQL, error) {
+func globals(d *flavor.Dialect, r map[string]string) (*protocol.MySQL, error) {
 	m := &protocol.MySQL{ServerUUID: r["uuid"]}
 	if m.ServerUUID == "" {
 		return nil, errors.New("server_uuid: the server has none")
@@ -146,19 +126,19 @@ func globals(r map[string]string) (*protocol.MySQL, error) {
 	if m.Offline, err = flavor.IsOn(r["offline"]); err != nil {
 		return nil, fmt.Errorf("offline_mode: %w", err)
 	}
-	if m.Executed, err = gtid.Parse(r["executed"]); err != nil {
+	if m.Executed, err = d.ParseGTIDs(r["executed"]); err != nil {
 		return nil, fmt.Errorf("gtid_executed: %w", err)
 	}
-	if m.Purged, err = gtid.Parse(r["purged"]); err != nil {
+	if m.Purged, err = d.ParseGTIDs(r["purged"]); err != nil {
 		return nil, fmt.Errorf("gtid_purged: %w", err)
 	}
 	return m, nil
 }
 
 // defaultChannel is the row of the one channel that is ours, nil when none is configured.
-func defaultChannel(list []map[string]string) map[string]string {
+func defaultChannel(columns flavor.ReplicaColumns, list []map[string]string) map[string]string {
 	for _, r := range list {
-		if r["Channel_Name"] == "" && r["Source_Host"] != "" {
+		if r[columns.Channel] == "" && r[columns.SourceHost] != "" {
 			return r
 		}
 	}
@@ -166,33 +146,34 @@ func defaultChannel(list []map[string]string) map[string]string {
 }
 
 func (s *Server) replication(show, status map[string]string) (*protocol.Replication, error) {
+	columns := s.d.Replication.Columns
 	r := &protocol.Replication{
-		SourceHost: show["Source_Host"],
-		SourceUUID: show["Source_UUID"],
+		SourceHost: show[columns.SourceHost],
+		SourceUUID: show[columns.SourceUUID],
 		Connected:  status["state"] == "ON",
-		IOError:    show["Last_IO_Error"],
-		SQLError:   show["Last_SQL_Error"],
+		IOError:    show[columns.IOError],
+		SQLError:   show[columns.SQLError],
 	}
 	var err error
-	if r.IORunning, err = runs(show["Replica_IO_Running"]); err != nil {
+	if r.IORunning, err = runs(show[columns.IORunning]); err != nil {
 		return nil, fmt.Errorf("the receiver: %w", err)
 	}
-	if r.SQLRunning, err = runs(show["Replica_SQL_Running"]); err != nil {
+	if r.SQLRunning, err = runs(show[columns.SQLRunning]); err != nil {
 		return nil, fmt.Errorf("the applier: %w", err)
 	}
-	if r.Received, err = gtid.Parse(status["received"]); err != nil {
+	if r.Received, err = s.d.ParseGTIDs(status["received"]); err != nil {
 		return nil, fmt.Errorf("the received set: %w", err)
 	}
-	if r.IOErrno, err = strconv.Atoi(show["Last_IO_Errno"]); err != nil {
+	if r.IOErrno, err = strconv.Atoi(show[columns.IOErrno]); err != nil {
 		return nil, fmt.Errorf("the receiver's error number: %w", err)
 	}
-	if r.SQLErrno, err = strconv.Atoi(show["Last_SQL_Errno"]); err != nil {
+	if r.SQLErrno, err = strconv.Atoi(show[columns.SQLErrno]); err != nil {
 		return nil, fmt.Errorf("the applier's error number: %w", err)
 	}
-	if r.DelaySeconds, err = strconv.Atoi(show["SQL_Delay"]); err != nil {
+	if r.DelaySeconds, err = strconv.Atoi(show[columns.Delay]); err != nil {
 		return nil, fmt.Errorf("the applier's delay: %w", err)
 	}
-	if text, known := show["Seconds_Behind_Source"]; known {
+	if text, known := show[columns.SecondsBehind]; known {
 		seconds, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
 			return nil, fmt.Errorf("the seconds behind the source: %w", err)

@@ -18,13 +18,8 @@ func (s *Server) SetReadOnly(ctx context.Context) error {
 		return err
 	}
 	defer c.end()
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-		return fmt.Errorf("making the server read-only: %w", ctx.Err())
-	}
-	if c.err != nil {
-		return fmt.Errorf("making the server read-only: %w", c.err)
+	if err := c.await(ctx); err != nil {
+		return err
 	}
 	return s.confirmReadOnly(ctx)
 }
@@ -36,7 +31,7 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	defer s.opening.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.sendInOrder(ctx, s.db, flavor.OpenForWrites, s.o.MayOpen); err != nil {
+	if err := s.sendInOrder(ctx, s.db, s.d.Writes.Open, s.o.MayOpen); err != nil {
 		return fmt.Errorf("opening for writes: %w", err)
 	}
 	ro, sro, err := s.readOnly(ctx)
@@ -52,7 +47,7 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 
 // AdmitClients lets clients begin sessions again.
 func (s *Server) AdmitClients(ctx context.Context) error {
-	return s.short(ctx, "admitting clients", flavor.AdmitClients)
+	return s.short(ctx, "admitting clients", s.d.Writes.AdmitClients)
 }
 
 // confirmReadOnly is an error unless the server says that it refuses the writes of everybody.
@@ -71,7 +66,7 @@ func (s *Server) readOnly(ctx context.Context) (readOnly, superReadOnly bool, er
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var ro, sro string
-	if err = s.reader.QueryRowContext(ctx, "SELECT @@global.read_only, @@global.super_read_only").Scan(&ro, &sro); err != nil {
+	if err = s.reader.QueryRowContext(ctx, s.d.Writes.ReadOnly).Scan(&ro, &sro); err != nil {
 		return false, false, err
 	}
 	if readOnly, err = flavor.IsReadOnly(ro); err != nil {

@@ -53,7 +53,7 @@ var ErrReceivedMore = errors.New("more was received than is applied or known")
 func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	if err != nil {
 		return err
 	}
-	applying := m.Replication != nil && m.Replication.SQLRunning
+	applying := s.d.KeepsRelayLog && m.Replication != nil && m.Replication.SQLRunning
 	rest := m.Held().Minus(known)
 	if !applying {
 		rest = rest.Union(m.Unapplied())
@@ -72,9 +72,9 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	if !rest.IsEmpty() {
 		return fmt.Errorf("leaving the former source: %w: %s", ErrReceivedMore, rest)
 	}
-	change, err := dialect.ChangeSource(source)
+	change, err := server.ChangeSource(source)
 	if applying {
-		change, err = dialect.MoveSource(source)
+		change, err = server.MoveSource(source)
 	}
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 		return fmt.Errorf("pointing replication at %s: %w", source.Host, err)
 	}
 	err = s.StartReplica(ctx)
-	if number(err) != errNoApplier {
+	if !among(err, s.d.Errors.RelayLogLost) {
 		return err
 	}
 	return s.followAnew(ctx, source)
@@ -95,6 +95,9 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 // relay log with that. So one runs meanwhile that its source does not let in: it receives nothing, and tries again for ever. The
 // usual one could end at any time, with an error that its source sends.
 func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
+	if !s.d.KeepsRelayLog {
+		return fmt.Errorf("removing the replication delay would delete the relay log on %s: %w", s.d.Name, errors.ErrUnsupported)
+	}
 	if err := s.StopReplicaIO(ctx); err != nil {
 		return err
 	}
@@ -105,13 +108,13 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 		err = errors.Join(err, s.StopReplicaIO(after))
 	}()
 	for _, statement := range []func(flavor.Server) string{
-		func(flavor.Server) string { return flavor.StartStranger },
+		func(flavor.Server) string { return s.d.Replication.StartRejected },
 		func(d flavor.Server) string { return d.StopReplica(flavor.Applier) },
-		func(flavor.Server) string { return flavor.EndDelay },
+		func(flavor.Server) string { return s.d.Replication.EndDelay },
 		func(d flavor.Server) string { return d.StartReplica(flavor.Applier) },
 	} {
 		err := s.replica(ctx, "ending the delay of the applier", statement)
-		if number(err) == errBackup {
+		if among(err, s.d.Errors.BackupLock) {
 			err = errors.Join(s.KillClients(ctx), s.replica(ctx, "ending the delay of the applier", statement))
 		}
 		if err != nil {
@@ -121,24 +124,18 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 	return nil
 }
 
-// errBackup is the answer of a server whose replication must not be stopped, since a client has locked it for a backup.
-const errBackup = 3857
-
-// errNoApplier is the answer of a server that has a record of a relay log which is not there: see protocol.Replication.RelayLogLost.
-const errNoApplier = 1872
-
 // followAnew replicates from a source with a new relay log. Files that the server does not know of stay on the volume.
 func (s *Server) followAnew(ctx context.Context, source Source) error {
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	change, err := dialect.ChangeSource(source)
+	change, err := server.ChangeSource(source)
 	if err != nil {
 		return err
 	}
 	s.o.Log.Info("the server has lost its relay log, and begins a new one", "source", source.Host)
-	for _, q := range []string{dialect.ResetReplica(true), change, dialect.StartReplica(flavor.BothThreads)} {
+	for _, q := range []string{server.ResetReplica(true), change, server.StartReplica(flavor.BothThreads)} {
 		if err := s.Execute(ctx, q); err != nil {
 			return fmt.Errorf("following %s with a new relay log: %w", source.Host, err)
 		}
@@ -149,11 +146,11 @@ func (s *Server) followAnew(ctx context.Context, source Source) error {
 func (s *Server) replica(ctx context.Context, what string, statement func(flavor.Server) string) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.Execute(ctx, statement(dialect)); err != nil {
+	if err := s.Execute(ctx, statement(server)); err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
@@ -162,5 +159,5 @@ func (s *Server) replica(ctx context.Context, what string, statement func(flavor
 // ReloadTLS makes the server use the certificate files as they are now. With files that do not work it is an
 // error, and the server keeps what it has.
 func (s *Server) ReloadTLS(ctx context.Context) error {
-	return s.short(ctx, "reloading the certificates", flavor.ReloadTLS)
+	return s.short(ctx, "reloading the certificates", s.d.Replication.ReloadTLS)
 }

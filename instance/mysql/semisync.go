@@ -18,11 +18,11 @@ import (
 func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor int) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	n := dialect.SemiSync
+	n := server.SemiSync
 	now, err := s.variables(ctx, n, n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount)
 	if err != nil {
 		return err
@@ -48,20 +48,13 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 	if err != nil || !changed {
 		return err
 	}
-	return s.restartReceiver(ctx, dialect)
+	return s.restartReceiver(ctx, server)
 }
-
-// acknowledging are the accounts and hosts of those who asked for semi-sync when they began to read the binary log, by the variable's new
-// name, its old one, or both.
-const acknowledging = `SELECT STRAIGHT_JOIN t.PROCESSLIST_USER, t.PROCESSLIST_HOST
- FROM performance_schema.threads t JOIN performance_schema.user_variables_by_thread v ON v.THREAD_ID = t.THREAD_ID
- WHERE t.PROCESSLIST_COMMAND LIKE 'Binlog Dump%' AND v.VARIABLE_NAME IN ('rpl_semi_sync_replica', 'rpl_semi_sync_slave') AND v.VARIABLE_VALUE = '1'
- GROUP BY t.THREAD_ID, t.PROCESSLIST_USER, t.PROCESSLIST_HOST`
 
 // outsiders are the servers that acknowledge commits and are no instances: they replicate with an account of their own. What such a
 // one acknowledges alone may be lost with the primary.
 func (s *Server) outsiders(ctx context.Context) (all []string, err error) {
-	rows, err := s.reader.QueryContext(ctx, acknowledging)
+	rows, err := s.reader.QueryContext(ctx, s.d.Replication.Acknowledgers)
 	if err != nil {
 		return nil, fmt.Errorf("reading who acknowledges: %w", err)
 	}
@@ -89,12 +82,12 @@ type Acknowledgements struct {
 // replicas.
 func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error) {
 	a := Acknowledgements{}
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return a, err
 	}
-	n := dialect.SemiSync
-	rows, err := s.reader.QueryContext(ctx, "SHOW GLOBAL STATUS WHERE Variable_name IN ("+flavor.Quote(n.StatusWaiting)+","+flavor.Quote(n.StatusYes)+","+flavor.Quote(n.StatusNo)+")")
+	n := server.SemiSync
+	rows, err := s.reader.QueryContext(ctx, s.d.Variables.Status(n.StatusWaiting, n.StatusYes, n.StatusNo))
 	if err != nil {
 		return a, fmt.Errorf("reading the acknowledgements: %w", err)
 	}
@@ -123,19 +116,19 @@ func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error)
 func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayLog bool) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	dialect, err := s.dialect(ctx)
+	server, err := s.detect(ctx)
 	if err != nil {
 		return err
 	}
 	want := map[string]string{
-		dialect.SemiSync.SourceTimeout: strconv.FormatInt(timeout.Milliseconds(), 10),
-		syncBinlog:                     "1", flushLog: "1",
+		server.SemiSync.SourceTimeout: strconv.FormatInt(timeout.Milliseconds(), 10),
+		syncBinlog:                    "1", flushLog: "1",
 	}
 	if relayLog {
 		want[syncRelayLog] = "1"
 	}
 	names := slices.Sorted(maps.Keys(want))
-	now, err := s.variables(ctx, dialect.SemiSync, names...)
+	now, err := s.variables(ctx, server.SemiSync, names...)
 	if err != nil {
 		return err
 	}
@@ -173,7 +166,7 @@ func (s *Server) change(ctx context.Context, now map[string]string, name, value 
 	return true, nil
 }
 
-func (s *Server) restartReceiver(ctx context.Context, dialect flavor.Server) error {
+func (s *Server) restartReceiver(ctx context.Context, server flavor.Server) error {
 	m, err := s.Read(ctx)
 	if err != nil {
 		return err
@@ -184,7 +177,7 @@ func (s *Server) restartReceiver(ctx context.Context, dialect flavor.Server) err
 	if err := s.StopReplicaIO(ctx); err != nil {
 		return err
 	}
-	if err := s.Execute(ctx, dialect.StartReplica(flavor.Receiver)); err != nil {
+	if err := s.Execute(ctx, server.StartReplica(flavor.Receiver)); err != nil {
 		return fmt.Errorf("starting the receiver: %w", err)
 	}
 	return nil

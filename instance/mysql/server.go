@@ -25,6 +25,8 @@ const (
 
 // Options are how to reach the server.
 type Options struct {
+	// Dialect is that of the server's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Socket is the path of the server's Unix socket.
 	Socket string
 	// User logs in there; its Password is asked for before each new connection. When that is not the account's, or
@@ -52,6 +54,7 @@ type Options struct {
 // whether or not the server runs.
 type Server struct {
 	o  Options
+	d  *flavor.Dialect
 	db *sql.DB
 	// reader takes several statements at once, so only text of our own is sent there. All that a step-down
 	// needs besides its one waiting statement goes this way: where clients have used up all connections,
@@ -82,15 +85,18 @@ func Open(o Options) *Server {
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout
 	}
-	l := &login{}
+	d, l := o.Dialect.OrDefault(), &login{}
 	accounts := open(o, false, l, accountSession)
 	accounts.SetMaxOpenConns(1)
 	return &Server{
-		accounts: accounts, login: l,
+		d: d, accounts: accounts, login: l,
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
-		heartbeat: heartbeat{db: open(o, false, l, flavor.HeartbeatSession), sessions: map[uint64]bool{}, turn: make(chan struct{}, 1)},
+		heartbeat: heartbeat{d: d, db: open(o, false, l, d.Heartbeat.Session), sessions: map[uint64]bool{}, turn: make(chan struct{}, 1)},
 	}
 }
+
+// Dialect returns the table of the server's flavor.
+func (s *Server) Dialect() *flavor.Dialect { return s.d }
 
 // Close closes all connections.
 func (s *Server) Close() {
@@ -164,7 +170,7 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 	var last error
 	for {
 		err := s.Ping(ctx)
-		refused := Denied(err)
+		refused := s.Denied(err)
 		if refused && !s.refuses.Load() {
 			s.o.Log.Error(err, "the server denies the control account")
 		}
@@ -208,14 +214,14 @@ func (s *Server) Version(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	var v string
-	if err := s.db.QueryRowContext(ctx, "SELECT VERSION()").Scan(&v); err != nil {
+	if err := s.db.QueryRowContext(ctx, s.d.Facts.Version).Scan(&v); err != nil {
 		return "", fmt.Errorf("reading the version: %w", err)
 	}
 	return v, nil
 }
 
-// dialect is the server's flavor, asked once.
-func (s *Server) dialect(ctx context.Context) (flavor.Server, error) {
+// detect returns the server's flavor and version. It queries them once.
+func (s *Server) detect(ctx context.Context) (flavor.Server, error) {
 	s.mu.Lock()
 	known := s.flavor
 	s.mu.Unlock()

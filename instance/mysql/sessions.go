@@ -29,11 +29,11 @@ type session struct {
 func (c session) killed() bool { return c.command == "Killed" }
 
 // ownSession is a connection for one statement, and the number by which its session can be ended from another.
-func ownSession(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id uint64, err error) {
+func (s *Server) ownSession(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id uint64, err error) {
 	if conn, err = pool.Conn(ctx); err != nil {
 		return nil, 0, fmt.Errorf("connecting: %w", err)
 	}
-	if err := conn.QueryRowContext(ctx, "SELECT CONNECTION_ID()").Scan(&id); err != nil {
+	if err := conn.QueryRowContext(ctx, s.d.Sessions.ID).Scan(&id); err != nil {
 		_ = conn.Close()
 		return nil, 0, fmt.Errorf("connecting: %w", err)
 	}
@@ -43,7 +43,7 @@ func ownSession(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id uint64, e
 func (s *Server) sessions(ctx context.Context) ([]session, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, "SHOW PROCESSLIST")
+	rows, err := s.reader.QueryContext(ctx, s.d.Sessions.List)
 	if err != nil {
 		return nil, fmt.Errorf("reading the process list: %w", err)
 	}
@@ -72,8 +72,7 @@ func (s *Server) isClient(c session) bool {
 	if s.heartbeat.writes(c.id) {
 		return true
 	}
-	switch c.user {
-	case s.o.User, "system user", "event_scheduler", "unauthenticated user":
+	if c.user == s.o.User || slices.Contains(s.d.Sessions.ServerUsers, c.user) {
 		return false
 	}
 	return !slices.Contains(s.o.KeepUsers, c.user) && !c.reads() && c.command != "Daemon"
@@ -101,8 +100,8 @@ func highest(list []session) uint64 {
 func (s *Server) kill(ctx context.Context, id uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	_, err := s.reader.ExecContext(ctx, "KILL "+strconv.FormatUint(id, 10))
-	if err != nil && number(err) != errUnknownThread {
+	_, err := s.reader.ExecContext(ctx, s.d.Sessions.Kill(id))
+	if err != nil && number(err) != flavor.ErrnoUnknownThread {
 		return fmt.Errorf("killing a session: %w", err)
 	}
 	return nil
@@ -147,22 +146,19 @@ func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 	rows, err := s.waitingForRows(ctx)
 	return slices.ContainsFunc(list, func(c session) bool {
 		locked := strings.HasPrefix(c.state, "Waiting for ") && strings.HasSuffix(c.state, " lock")
-		return c.user == "system user" && (locked || slices.Contains(rows, c.id))
+		return c.user == s.d.Sessions.ApplierUser && (locked || slices.Contains(rows, c.id))
 	}), err
 }
 
 // waitingForRows are the sessions that wait for a row which another has locked.
 func (s *Server) waitingForRows(ctx context.Context) ([]uint64, error) {
-	return s.sessionIDs(ctx, "who waits for rows", "SELECT trx_mysql_thread_id FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'")
+	return s.sessionIDs(ctx, "who waits for rows", s.d.Sessions.WaitingForRows)
 }
 
 // RefusedWriters are the sessions, of those that came over the network, of whose last statements (ten by default) one failed because
 // the server is read-only. There are none where the consumer events_statements_history is switched off.
 func (s *Server) RefusedWriters(ctx context.Context) ([]uint64, error) {
-	// 1290 is also the error for what other options forbid.
-	return s.sessionIDs(ctx, "whose writes were refused", `SELECT DISTINCT t.PROCESSLIST_ID
- FROM performance_schema.events_statements_history h JOIN performance_schema.threads t USING (THREAD_ID)
- WHERE h.MYSQL_ERRNO = 1290 AND h.MESSAGE_TEXT LIKE '%read-only%' AND t.CONNECTION_TYPE IN ('TCP/IP', 'SSL/TLS')`)
+	return s.sessionIDs(ctx, "whose writes were refused", s.d.Sessions.RefusedWriters)
 }
 
 // KillRefusedWriters ends the sessions of clients among RefusedWriters.
@@ -220,7 +216,7 @@ func cutOff(err error) bool {
 func (s *Server) endAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, endTime)
 	defer cancel()
-	if err := s.short(ctx, "refusing clients before the stop", flavor.RefuseClients); err != nil {
+	if err := s.short(ctx, "refusing clients before the stop", s.d.Writes.RefuseClients); err != nil {
 		return err
 	}
 	s.keepIdle(0, 1) // one does the rest, and has time to see the others off

@@ -30,11 +30,11 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 		into  *map[string]string
 		query string
 	}{
-		{&out.Variables, "SELECT VARIABLE_NAME, IFNULL(VARIABLE_VALUE, '') FROM performance_schema.global_variables"},
-		{&out.SetBy, "SELECT VARIABLE_NAME, IFNULL(SET_USER, '') FROM performance_schema.variables_info WHERE VARIABLE_SOURCE = 'DYNAMIC'"},
-		{&out.Persisted, "SELECT VARIABLE_NAME, IFNULL(VARIABLE_VALUE, '') FROM performance_schema.persisted_variables"},
-		{&plugins, "SELECT PLUGIN_LIBRARY, '' FROM information_schema.PLUGINS WHERE PLUGIN_LIBRARY IS NOT NULL AND PLUGIN_STATUS = 'ACTIVE'"},
-		{&components, "SELECT component_urn, '' FROM mysql.component"},
+		{&out.Variables, s.d.Variables.All},
+		{&out.SetBy, s.d.Variables.SetBy},
+		{&out.Persisted, s.d.Variables.Persisted},
+		{&plugins, s.d.Variables.Plugins},
+		{&components, s.d.Variables.Components},
 	} {
 		var err error
 		if *q.into, err = s.readAside(ctx, q.query); err != nil {
@@ -45,10 +45,9 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 	return out, nil
 }
 
-// readAside reads two columns on the metrics connection, so that a role change never waits for it. The LIMIT overrides
-// a user's sql_select_limit.
+// readAside reads two columns on the metrics connection, so that a role change never waits for it.
 func (s *Server) readAside(ctx context.Context, query string) (map[string]string, error) {
-	rows, err := s.scrapes.QueryContext(ctx, query+" LIMIT 100000")
+	rows, err := s.scrapes.QueryContext(ctx, query)
 	if err != nil {
 		return nil, err
 	}

@@ -5,16 +5,11 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 
 	driver "github.com/go-sql-driver/mysql"
-)
 
-// Error numbers of the server that a caller here has to know.
-const (
-	errSyntax          = 1064
-	errUnknownThread   = 1094
-	errUnknownVariable = 1193
-	errRestartFailed   = 3707 // after CLONE: shut down, to be started by somebody else
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // Execute runs one statement. Its text is in no error.
@@ -45,8 +40,8 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // withheld takes the quotation of the statement out of a syntax error: it may hold a password.
 func withheld(err error) error {
-	if number(err) == errSyntax {
-		return &driver.MySQLError{Number: errSyntax, Message: "the server does not understand the statement (its text is withheld)"}
+	if number(err) == flavor.ErrnoSyntax {
+		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "the server does not understand the statement (its text is withheld)"}
 	}
 	return err
 }
@@ -58,6 +53,9 @@ func number(err error) uint16 {
 	}
 	return 0
 }
+
+// among reports whether the server returned one of these error numbers.
+func among(err error, numbers []uint16) bool { return slices.Contains(numbers, number(err)) }
 
 func pairs(rows *sql.Rows) (map[string]string, error) {
 	out := map[string]string{}

@@ -14,7 +14,7 @@ func (s *Server) sendInOrder(ctx context.Context, pool *sql.DB, statement string
 	if err := s.endUnanswered(ctx); err != nil {
 		return err
 	}
-	conn, id, err := ownSession(ctx, pool)
+	conn, id, err := s.ownSession(ctx, pool)
 	if err != nil {
 		return err
 	}

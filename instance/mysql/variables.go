@@ -3,7 +3,6 @@ package mysql
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
 )
@@ -16,7 +15,7 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 	if err := s.endUnanswered(ctx); err != nil {
 		return nil, err
 	}
-	values, err := withVariables(n, names, func(statement string) (map[string]string, error) {
+	values, err := withVariables(s.d, n, names, func(statement string) (map[string]string, error) {
 		rows, err := s.db.QueryContext(ctx, statement)
 		if err != nil {
 			return nil, err
@@ -34,19 +33,10 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 // some, the server first collects all of its many hundreds, which doubles its work for a Read (BenchmarkRead),
 // and clients wait for several of these in a change of primary. A name that the server does not have fails the whole, though:
 // then they are shown after all.
-func withVariables[T any](n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
-	var quoted, rows []string
-	for _, name := range names {
-		value := "CAST(@@global." + name + " AS CHAR)"
-		if name == n.SourceEnabled || name == n.ReplicaEnabled {
-			value = "IF(@@global." + name + ", 'ON', 'OFF')"
-		}
-		quoted = append(quoted, flavor.Quote(name))
-		rows = append(rows, "SELECT "+flavor.Quote(name)+" AS Variable_name, "+value+" AS Value")
-	}
-	result, err := read(strings.Join(rows, " UNION ALL "))
-	if number(err) == errUnknownVariable {
-		return read("SHOW GLOBAL VARIABLES WHERE Variable_name IN (" + strings.Join(quoted, ", ") + ")")
+func withVariables[T any](d *flavor.Dialect, n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
+	result, err := read(d.Variables.Select(names, []string{n.SourceEnabled, n.ReplicaEnabled}))
+	if number(err) == flavor.ErrnoUnknownVariable {
+		return read(d.Variables.Show(names...))
 	}
 	return result, err
 }
@@ -55,7 +45,7 @@ func withVariables[T any](n flavor.SemiSync, names []string, read func(statement
 func (s *Server) BinlogSettings(ctx context.Context) (expireSeconds, maxSize uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	row := s.db.QueryRowContext(ctx, "SELECT @@GLOBAL.binlog_expire_logs_seconds, @@GLOBAL.max_binlog_size")
+	row := s.db.QueryRowContext(ctx, s.d.Variables.BinlogSettings)
 	if err := row.Scan(&expireSeconds, &maxSize); err != nil {
 		return 0, 0, fmt.Errorf("reading the binary log settings: %w", err)
 	}

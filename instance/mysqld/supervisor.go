@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -23,7 +24,9 @@ const exitRestart = 16
 
 // SupervisorOptions are what a Supervisor needs.
 type SupervisorOptions struct {
-	Reaper *Reaper
+	// Dialect is that of the server's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
+	Reaper  *Reaper
 	// Prepare is called before each start, to write my.cnf and name the command. The environment gets
 	// MYSQLD_PARENT_PID, without which the server would refuse RESTART. An error counts as a failed start.
 	Prepare func(context.Context) (Command, error)
@@ -101,7 +104,7 @@ func NewSupervisor(o SupervisorOptions) *Supervisor {
 	setDefault(&o.ReleasedWithin, 60*time.Second)
 	return &Supervisor{
 		o:       o,
-		log:     NewServerLog(o.Log),
+		log:     NewServerLogFor(o.Dialect, o.Log),
 		state:   State{Server: protocol.ServerDown, Since: time.Now()},
 		changed: make(chan struct{}),
 		hold:    make(chan struct{}),

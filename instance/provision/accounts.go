@@ -44,27 +44,17 @@ func (a Accounts) replication() accounts.Account {
 }
 
 // statements make the accounts in a server that is being initialised, one to a line.
-func (a Accounts) statements() []string {
-	list := append([]string{
-		"SET NAMES utf8mb4",
-		"SET SESSION sql_mode = ''",
-		"ALTER USER " + user("root", "localhost") + flavor.Identified(a.Root),
-	}, a.operatorStatements()...)
+func (a Accounts) statements(d *flavor.Dialect) []string {
+	list := append(d.Accounts.Initialize(a.Root), a.operatorStatements(d)...)
 	if a.RootEverywhere {
-		everywhere := user("root", "%")
-		list = append(list,
-			"CREATE USER "+everywhere+flavor.Identified(a.Root),
-			"GRANT ALL ON *.* TO "+everywhere+" WITH GRANT OPTION")
+		list = append(list, d.Accounts.CreateRoot(user("root", "%"), a.Root)...)
 	}
 	return list
 }
 
 // operatorStatements create the control and replication accounts.
-func (a Accounts) operatorStatements() []string {
-	return append(a.control().Create(), a.replication().Create()...)
+func (a Accounts) operatorStatements(d *flavor.Dialect) []string {
+	return append(a.control().Create(d), a.replication().Create(d)...)
 }
 
 func user(name, host string) string { return flavor.Account(name, host) }
-
-// identified is for the application's account, whose authentication plugin is the user's choice.
-func identified(password string) string { return " IDENTIFIED BY " + flavor.Quote(password) }

@@ -26,32 +26,25 @@ type Database struct {
 
 // statements make the database and its owner. literal tells that the server takes the name of a database in a
 // GRANT as it is, and not as a pattern.
-func (d Database) statements(literal bool) []string {
+func (d Database) statements(dialect *flavor.Dialect, literal bool) []string {
 	var list []string
 	if d.Heartbeat {
-		list = append(list, flavor.CreateHeartbeatDatabase, flavor.CreateHeartbeatTable)
+		list = append(list, dialect.Heartbeat.CreateDatabase, dialect.Heartbeat.CreateTable)
 	}
 	if d.Name != "" {
-		s := "CREATE DATABASE " + flavor.Identifier(d.Name)
-		if d.CharacterSet != "" {
-			s += " CHARACTER SET " + flavor.Quote(d.CharacterSet)
-		}
-		if d.Collation != "" {
-			s += " COLLATE " + flavor.Quote(d.Collation)
-		}
-		list = append(list, s)
+		list = append(list, dialect.Accounts.CreateDatabase(d.Name, d.CharacterSet, d.Collation))
 	}
 	if d.Owner.User == "" {
 		return list
 	}
 	owner := user(d.Owner.User, "%")
-	list = append(list, "CREATE USER "+owner+identified(d.Owner.Password))
+	list = append(list, dialect.Accounts.CreateOwner(owner, d.Owner.Password))
 	if d.Name != "" {
 		name := d.Name
 		if !literal {
 			name = strings.NewReplacer(`\`, `\\`, "_", `\_`, "%", `\%`).Replace(name)
 		}
-		list = append(list, "GRANT ALL ON "+flavor.Identifier(name)+".* TO "+owner)
+		list = append(list, dialect.Accounts.GrantDatabase(name, owner))
 	}
 	return list
 }
@@ -71,10 +64,10 @@ func (d Database) fill(ctx context.Context, s *mysql.Server, root string) error 
 	if err != nil {
 		return err
 	}
-	if err := s.Execute(ctx, flavor.OpenForWrites); err != nil {
+	if err := s.Execute(ctx, s.Dialect().Writes.Open); err != nil {
 		return fmt.Errorf("opening the new server for its first statements: %w", err)
 	}
-	for _, statement := range d.statements(literal) {
+	for _, statement := range d.statements(s.Dialect(), literal) {
 		what, _, _ := strings.Cut(statement, " ")
 		if err := s.Execute(ctx, statement); err != nil {
 			return fmt.Errorf("making the database and its owner (spec.bootstrap.initdb): %s: %w", what, err)

@@ -22,6 +22,7 @@ const stopTime = 10 * time.Second
 //
 // The volume stays locked until Release or the end of the process.
 func Ensure(ctx context.Context, p Plan) (*Volume, error) {
+	p.Dialect = p.Dialect.OrDefault()
 	if p.FirstBackoff == 0 {
 		p.FirstBackoff = time.Second
 	}
@@ -264,7 +265,7 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 	}
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
-	if err := Initialise(ctx, m.p.Reaper, c, m.p.Layout.Data, accounts, m.p.Log); err != nil {
+	if err := m.p.initialise(ctx, c, accounts); err != nil {
 		return err
 	}
 	m.p.Log.Info("initialised an empty server", "took", time.Since(started).Round(time.Millisecond).String())

@@ -1,6 +1,10 @@
 package provision
 
-import "context"
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/flavor"
+)
 
 // For tests of the parts.
 var (
@@ -20,10 +24,10 @@ func (l Layout) Wipe() error { return l.wipe() }
 func (a Accounts) Validate() error { return a.validate() }
 
 // Statements is statements.
-func (a Accounts) Statements() []string { return a.statements() }
+func (a Accounts) Statements() []string { return a.statements(flavor.Default()) }
 
 // Statements is statements.
-func (d Database) Statements(literal bool) []string { return d.statements(literal) }
+func (d Database) Statements(literal bool) []string { return d.statements(flavor.Default(), literal) }
 
 // Insist is insist.
 func (p Plan) Insist(ctx context.Context, step func() error) error {

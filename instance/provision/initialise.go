@@ -10,59 +10,50 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-// initialiseOptions go at the end of the command line, where they win over my.cnf. Without flushing after
-// each step it is quicker by what a flush costs times some 250; flush follows.
-var initialiseOptions = []string{
-	"--initialize-insecure", // the accounts file gives root its password
-	"--super-read-only=OFF",
-	"--read-only=OFF",
-	"--autocommit=ON", // else MySQL 8.0 fails in a transaction that its own statements leave open
-	"--skip-log-bin",
-	"--performance-schema=OFF",
-	"--innodb-flush-method=nosync",
-	"--innodb-doublewrite=OFF",
-	"--innodb-flush-log-at-trx-commit=0",
-}
-
 // Initialise makes an empty server with its accounts in the data directory that the command's my.cnf names,
 // which must be empty, and returns when it is on the disk. When ctx ends first, the server is killed and
-// what it made is worthless.
+// what it made is worthless. The server is of the default flavor.
 func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
+	return Plan{Dialect: flavor.Default(), Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.initialise(ctx, c, a)
+}
+
+func (p Plan) initialise(ctx context.Context, c mysqld.Command, a Accounts) error {
 	if err := a.validate(); err != nil {
 		return err
 	}
-	secret, err := file.InMemory(strings.Join(a.statements(), ";\n") + ";\n")
+	secret, err := file.InMemory(strings.Join(a.statements(p.Dialect), ";\n") + ";\n")
 	if err != nil {
 		return err
 	}
 	defer secret.Close()
-	lines := mysqld.NewServerLog(log)
+	lines := mysqld.NewServerLogFor(p.Dialect, p.Log)
 	forget, err := loosen(&c)
 	if err != nil {
 		return err
 	}
 	defer forget()
-	c.Args = slices.Concat(c.Args, initialiseOptions, []string{fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
+	c.Args = slices.Concat(c.Args, p.Dialect.Programs.Initialize, []string{fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
 	c.Files = append(slices.Clone(c.Files), secret)
 	c.Output = lines.Take
-	p, err := reaper.Start(c)
+	process, err := p.Reaper.Start(c)
 	if err != nil {
 		return fmt.Errorf("initialising the server: %w", err)
 	}
-	exit, err := p.Wait(ctx)
+	exit, err := process.Wait(ctx)
 	if err != nil {
-		_ = p.Kill()
-		<-p.Gone()
+		_ = process.Kill()
+		<-process.Gone()
 		return fmt.Errorf("initialising the server: %w", context.Cause(ctx))
 	}
 	if exit.Code != 0 {
 		return fmt.Errorf("initialising the server: %s: %w", exit, errors.New(orUnknown(lines.FirstError())))
 	}
-	return flush(dataDir)
+	return flush(p.Layout.Data)
 }
 
 // loosen makes the command read a copy of its option file in which an option that the server does not know is

@@ -59,6 +59,9 @@ func (m *maker) remedy(exit string) string {
 // join makes this server a clone of the primary. A try that failed before it dropped anything is repeated on
 // the same server; another error means that the data are worthless.
 func (m *maker) join(ctx context.Context) error {
+	if m.p.Copy != nil {
+		return m.joinByCopy(ctx)
+	}
 	if err := m.startServer(ctx); err != nil {
 		return err
 	}
@@ -86,6 +89,28 @@ func (m *maker) join(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// joinByCopy gets the data from Plan.Copy and starts the server on it.
+func (m *maker) joinByCopy(ctx context.Context) error {
+	donor, err := m.p.Donor(ctx)
+	if err != nil {
+		return fmt.Errorf("finding the primary to clone: %w", err)
+	}
+	if err := m.p.Layout.wipeData(); err != nil {
+		return err
+	}
+	m.tell(protocol.StepCloning, 0)
+	if err := m.p.Copy(ctx, donor, m.progress); err != nil {
+		return fmt.Errorf("cloning from %s: %w", donor.Host, err)
+	}
+	for _, dir := range m.p.Layout.directories() {
+		if err := m.insist(ctx, func() error { return flush(dir) }); err != nil {
+			return err
+		}
+	}
+	m.tell(protocol.StepRestarting, 100)
+	return m.startServer(ctx)
 }
 
 // clone copies the donor's data, telling the progress. One that stands still is ended.

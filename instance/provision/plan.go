@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -39,6 +40,8 @@ type Layout struct {
 type Plan struct {
 	ClusterUID, Instance string
 	Layout               Layout
+	// Dialect is that of the server's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Fenced tells that no server is to be started on data that are complete, and none are to be made. Default: no.
 	Fenced func(context.Context) bool
 	// Origin tells where new data come from, by what the Cluster says.
@@ -48,6 +51,9 @@ type Plan struct {
 	Database func(context.Context) (Database, error)
 	// Donor is the current primary, with the replication account. It is asked again for each try.
 	Donor func(context.Context) (mysql.Source, error)
+	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
+	// emptied and it is called again. Nil means CLONE, which runs inside a server.
+	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
 	// Recovery is required for the origin Recover.
 	Recovery *Recovery
 	// Command is mysqld with its my.cnf, which the function has written: the same as the Supervisor's. To

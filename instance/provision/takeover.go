@@ -28,12 +28,11 @@ func (m *maker) takeOver(ctx context.Context, s *isolated.Server) error {
 		}
 	}
 	// The rows carry the source's generations, which would outrank this Cluster's.
-	const unknownDatabase, noSuchTable = 1049, 1146
-	err := s.Exec(ctx, "DELETE FROM heartbeat.heartbeat")
-	if n := isolated.ErrorNumber(err); err != nil && n != unknownDatabase && n != noSuchTable {
+	err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
+	if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
 		return fmt.Errorf("emptying the heartbeat table: %w", err)
 	}
-	prepared, err := s.Rows(ctx, "XA RECOVER")
+	prepared, err := s.Rows(ctx, m.p.Dialect.Accounts.PreparedXA)
 	if len(prepared) > 0 {
 		m.p.Log.Info("XA transactions were prepared at the recovery target and keep their locks; list them with XA RECOVER, then commit or roll back each",
 			"count", len(prepared))
@@ -65,9 +64,9 @@ func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
 	if err != nil {
 		return err
 	}
-	statements := accounts.resetStatements()
+	statements := accounts.resetStatements(m.p.Dialect)
 	if owner.User != "" {
-		hosts, err := s.Rows(ctx, "SELECT Host AS host FROM mysql.user WHERE User = "+flavor.Quote(owner.User))
+		hosts, err := s.Rows(ctx, m.p.Dialect.Accounts.Hosts(owner.User))
 		if err != nil {
 			return fmt.Errorf("reading the accounts of %s: %w", owner.User, err)
 		}
@@ -75,7 +74,7 @@ func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
 			return fmt.Errorf("the recovered data has no account named %q: %w", owner.User, errNoOwner)
 		}
 		for _, h := range hosts {
-			statements = append(statements, newPassword(user(owner.User, h["host"]), identified(owner.Password))...)
+			statements = append(statements, m.p.Dialect.Accounts.ResetOwner(user(owner.User, h["host"]), owner.Password)...)
 		}
 	}
 	if err := s.Exec(ctx, statements...); err != nil {
@@ -86,23 +85,16 @@ func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
 
 // resetStatements give a recovered server the accounts of a new one, whatever the source had done to them. Root is not
 // dropped, because views, routines and events may have it as their definer; a locked account still serves as one.
-func (a Accounts) resetStatements() []string {
-	list := append([]string{a.control().Drop(), a.replication().Drop()}, a.operatorStatements()...)
+func (a Accounts) resetStatements(d *flavor.Dialect) []string {
+	list := append([]string{a.control().Drop(d), a.replication().Drop(d)}, a.operatorStatements(d)...)
 	roots := []string{user("root", "localhost")}
 	if everywhere := user("root", "%"); a.RootEverywhere {
 		roots = append(roots, everywhere)
 	} else {
-		list = append(list, "ALTER USER IF EXISTS "+everywhere+flavor.Identified(rand.Text())+" ACCOUNT LOCK")
+		list = append(list, d.Accounts.LockRoot(everywhere, rand.Text()))
 	}
 	for _, root := range roots {
-		list = append(list, "CREATE USER IF NOT EXISTS "+root+flavor.Identified(a.Root))
-		list = append(list, newPassword(root, flavor.Identified(a.Root))...)
-		list = append(list, "ALTER USER "+root+" ACCOUNT UNLOCK", "GRANT ALL ON *.* TO "+root+" WITH GRANT OPTION")
+		list = append(list, d.Accounts.ResetRoot(root, a.Root)...)
 	}
 	return list
-}
-
-// newPassword leaves an account no other password, also no secondary one.
-func newPassword(account, identified string) []string {
-	return []string{"ALTER USER " + account + identified, "ALTER USER " + account + " DISCARD OLD PASSWORD"}
 }

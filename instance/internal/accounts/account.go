@@ -9,9 +9,6 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// maxConnections exempts the accounts from the server's max_user_connections.
-const maxConnections = "100000"
-
 // Account is an internal account as it should be.
 type Account struct {
 	User, Password string
@@ -33,43 +30,16 @@ func (a Account) host() string {
 func (a Account) name() string { return flavor.Account(a.User, a.host()) }
 
 // Create returns the statements that create the account.
-func (a Account) Create() []string {
-	create := "CREATE USER " + a.name() + flavor.Identified(a.Password)
-	if !a.control() {
-		create += a.require()
-	}
-	return []string{create + " WITH MAX_USER_CONNECTIONS " + maxConnections + " PASSWORD EXPIRE NEVER", a.grant()}
-}
+func (a Account) Create(d *flavor.Dialect) []string { return d.Accounts.Create(a.internal()) }
 
 // Drop returns the statement that drops the account, if it exists.
-func (a Account) Drop() string { return "DROP USER IF EXISTS " + a.name() }
+func (a Account) Drop(d *flavor.Dialect) string { return d.Accounts.Drop(a.name()) }
 
-// restore returns statements that succeed whether the account exists or not, so they stop no replica. A new account is
-// locked until it has its privileges: a session would keep the lack of them.
-func (a Account) restore() []string {
-	return []string{
-		"CREATE USER IF NOT EXISTS " + a.name() + flavor.Identified(a.Password) + " ACCOUNT LOCK",
-		a.grant(),
-		"ALTER USER " + a.name() + flavor.Identified(a.Password) + a.require() +
-			" WITH MAX_QUERIES_PER_HOUR 0 MAX_UPDATES_PER_HOUR 0 MAX_CONNECTIONS_PER_HOUR 0 MAX_USER_CONNECTIONS " + maxConnections +
-			" PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY PASSWORD REQUIRE CURRENT OPTIONAL" +
-			" FAILED_LOGIN_ATTEMPTS 0 PASSWORD_LOCK_TIME 0 ACCOUNT UNLOCK",
-	}
-}
+// restore returns statements that succeed whether the account exists or not, so they stop no replica.
+func (a Account) restore(d *flavor.Dialect) []string { return d.Accounts.Restore(a.internal()) }
 
-func (a Account) require() string {
-	if a.control() {
-		return " REQUIRE NONE"
-	}
-	return " REQUIRE SUBJECT " + flavor.Quote(a.Subject)
-}
-
-func (a Account) grant() string {
-	if a.control() {
-		return "GRANT ALL ON *.* TO " + a.name() + " WITH GRANT OPTION"
-	}
-	// CONNECTION_ADMIN: replicas keep reading from a server that refuses clients or has no connection left.
-	return "GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO " + a.name()
+func (a Account) internal() flavor.InternalAccount {
+	return flavor.InternalAccount{Name: a.name(), Password: a.Password, Replication: a.Replication, Subject: a.Subject}
 }
 
 // Validate returns an error that names the account if the server or replication cannot use its credentials.

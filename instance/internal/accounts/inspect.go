@@ -37,7 +37,7 @@ func inspect(ctx context.Context, server *mysql.Server, all []Account) ([]findin
 	for i, a := range all {
 		row, err := server.Account(ctx, a.User, a.host())
 		switch {
-		case mysql.Denied(err):
+		case server.Denied(err):
 			return []finding{deniedBy(all[0], err)}, nil
 		case mysql.MissingTable(err):
 			findings[i] = finding{Account: a, fault: "cannot be read: a grant table is missing"}
@@ -92,7 +92,7 @@ func lacksPrivileges(a Account, row map[string]string) bool {
 }
 
 func limited(row map[string]string) bool {
-	return row["max_user_connections"] != maxConnections ||
+	return row["max_user_connections"] != flavor.InternalMaxConnections ||
 		slices.ContainsFunc([]string{"max_questions", "max_updates", "max_connections", "restricted"}, func(c string) bool { return row[c] != "0" })
 }
 
@@ -108,15 +108,15 @@ func problems(findings []finding) []string {
 }
 
 // repairs returns the statements for the accounts that need a repair or another plugin.
-func repairs(findings []finding) []string {
+func repairs(d *flavor.Dialect, findings []finding) []string {
 	var out []string
 	for _, f := range findings {
 		if f.missing {
 			// After a dump has replaced the grant tables, the copy in memory keeps CREATE USER from writing a row.
-			out = append(out, f.Drop())
+			out = append(out, f.Drop(d))
 		}
 		if f.fault != "" || f.deprecated {
-			out = append(out, f.restore()...)
+			out = append(out, f.restore(d)...)
 		}
 	}
 	return out

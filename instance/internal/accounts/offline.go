@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -19,16 +20,6 @@ import (
 
 // stopTime bounds the clean shutdown of a server that has had no clients.
 const stopTime = time.Minute
-
-// repairOptions follow the option file, so they win over it. Durability and the binary log stay as configured: this run
-// may have to do crash recovery, and may be killed.
-var repairOptions = []string{
-	"--skip-networking", "--event-scheduler=DISABLED", "--super-read-only=OFF", "--read-only=OFF", "--autocommit=ON",
-	"--general-log=OFF", "--slow-query-log=OFF", "--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",
-	// A password policy must not reject the passwords in the Secrets.
-	"--loose-validate-password.policy=LOW", "--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
-	"--loose-validate-password.mixed-case-count=0", "--loose-validate-password.special-char-count=0",
-}
 
 // AwaitLogin waits until a server that was just started lets the manager in. If its accounts are damaged, it restarts
 // the server for a repair instead, and returns when ctx ends. answered is called once the server is known to start.
@@ -38,7 +29,7 @@ func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
 	k.mu.Unlock()
 	for {
 		login := k.o.Server.WaitAnswer(ctx)
-		if login != nil && !mysql.Denied(login) {
+		if login != nil && !k.o.Server.Denied(login) {
 			return login
 		}
 		answered()
@@ -104,6 +95,7 @@ func (k *Keeper) BeforeStart(ctx context.Context, c mysqld.Command) {
 
 // repairOffline runs mysqld once on a socket of its own, with an init file that recreates the accounts.
 func (k *Keeper) repairOffline(ctx context.Context, c mysqld.Command, all []Account) error {
+	d := k.o.Server.Dialect()
 	socket := filepath.Join(k.o.RunDir, "repair.sock")
 	// The lock of a killed server may name a process ID that is in use again.
 	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -111,21 +103,21 @@ func (k *Keeper) repairOffline(ctx context.Context, c mysqld.Command, all []Acco
 	}
 	statements := []string{"SET SESSION sql_log_bin = 0", "SET NAMES utf8mb4", "SET SESSION sql_mode = ''"}
 	for _, a := range all {
-		statements = append(append(statements, a.Drop()), a.Create()...)
+		statements = append(append(statements, a.Drop(d)), a.Create(d)...)
 	}
 	script, err := file.InMemory(strings.Join(statements, ";\n") + ";\n")
 	if err != nil {
 		return err
 	}
 	defer script.Close()
-	lines := mysqld.NewServerLog(k.o.Log)
-	c.Args = slices.Concat(c.Args, repairOptions, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
+	lines := mysqld.NewServerLogFor(d, k.o.Log)
+	c.Args = slices.Concat(c.Args, d.Programs.Repair, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
 	c.Files, c.Output = append(slices.Clone(c.Files), script), lines.Take
 	p, err := k.o.Reaper.Start(c)
 	if err != nil {
 		return fmt.Errorf("starting mysqld: %w", err)
 	}
-	login := awaitRepaired(ctx, p, socket, all[0])
+	login := awaitRepaired(ctx, d, p, socket, all[0])
 	stopping, cancel := context.WithTimeout(ctx, stopTime)
 	defer cancel()
 	exit, err := p.Stop(stopping)
@@ -136,7 +128,7 @@ func (k *Keeper) repairOffline(ctx context.Context, c mysqld.Command, all []Acco
 }
 
 // awaitRepaired logs in to the repairing server, which accepts connections once it has run the init file.
-func awaitRepaired(ctx context.Context, p *mysqld.Process, socket string, control Account) error {
+func awaitRepaired(ctx context.Context, d *flavor.Dialect, p *mysqld.Process, socket string, control Account) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -146,7 +138,7 @@ func awaitRepaired(ctx context.Context, p *mysqld.Process, socket string, contro
 		case <-ctx.Done():
 		}
 	}()
-	server := mysql.Open(mysql.Options{Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }})
+	server := mysql.Open(mysql.Options{Dialect: d, Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }})
 	defer server.Close()
 	return server.WaitAnswer(ctx)
 }

@@ -103,7 +103,7 @@ func (w *watch) look(ctx context.Context, all []Account, primary bool) ([]findin
 	if control.denied || unchanged && w.checks%loginEvery != 0 {
 		return findings, nil
 	}
-	if err := w.o.Server.Login(ctx); mysql.Denied(err) {
+	if err := w.o.Server.Login(ctx); w.o.Server.Denied(err) {
 		control.denied = true
 		if control.fault == "" {
 			control.fault = deniedBy(control.Account, err).fault
@@ -147,13 +147,13 @@ func (w *watch) reconnect(ctx context.Context) {
 
 // maintain takes the next step on a writable primary.
 func (w *watch) maintain(ctx context.Context, all []Account, findings []finding) error {
-	if len(repairs(findings)) > 0 {
+	if len(repairs(w.o.Server.Dialect(), findings)) > 0 {
 		if err := w.repair(ctx, all, findings); err != nil {
 			return err
 		}
 	}
 	if len(w.unlogged) > 0 {
-		err := w.o.Server.ChangeAccounts(ctx, repairs(w.unlogged)...)
+		err := w.o.Server.ChangeAccounts(ctx, repairs(w.o.Server.Dialect(), w.unlogged)...)
 		if errors.Is(err, mysql.ErrUnacknowledged) {
 			w.unlogged = nil // with semi-sync, each replica repairs itself
 			return nil
@@ -172,7 +172,7 @@ func (w *watch) maintain(ctx context.Context, all []Account, findings []finding)
 }
 
 func (w *watch) repair(ctx context.Context, all []Account, findings []finding) error {
-	err := w.o.Server.ChangeAccountsLocally(ctx, repairs(findings)...)
+	err := w.o.Server.ChangeAccountsLocally(ctx, repairs(w.o.Server.Dialect(), findings)...)
 	if err == nil {
 		err = w.verify(ctx, all)
 	}
@@ -213,7 +213,7 @@ func (w *watch) migrateRoot(ctx context.Context) error {
 	defer root.Close()
 	switch err := root.Login(ctx); {
 	case err == nil, mysql.PluginNotLoaded(err):
-	case mysql.Denied(err):
+	case w.o.Server.Denied(err):
 		w.o.Log.Info("root keeps a deprecated authentication plugin, because it cannot log in with the password in its Secret", "plugin", local["plugin"])
 		return nil
 	default:
@@ -223,12 +223,13 @@ func (w *watch) migrateRoot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	statement := "ALTER USER IF EXISTS " + flavor.Account("root", "localhost") + flavor.Identified(password)
+	roots := []string{flavor.Account("root", "localhost")}
 	// Only the native hash is unsalted, and shows that the user gave the two accounts different passwords.
 	differs := local["plugin"] == "mysql_native_password" && remote["authentication_string"] != local["authentication_string"]
 	if remote["plugin"] == local["plugin"] && !differs {
-		statement += ", " + flavor.Account("root", "%") + flavor.Identified(password)
+		roots = append(roots, flavor.Account("root", "%"))
 	}
+	statement := w.o.Server.Dialect().Accounts.MigrateRoot(password, roots...)
 	if err := w.o.Server.ChangeAccounts(ctx, statement); !errors.Is(err, mysql.ErrUnacknowledged) {
 		return err
 	}

@@ -1,0 +1,179 @@
+package flavor
+
+import "time"
+
+// Never is the age, in microseconds, that FactsSQL.Read returns for something that has not happened.
+const Never = "4611686018427387903"
+
+// FactsSQL reads the state that the role of an instance depends on.
+type FactsSQL struct {
+	// Version returns the text that Detect reads, ServerUUID the server's identity in GTIDs.
+	Version, ServerUUID string
+	// Read has three results. The first is one row: uuid, ro, sro, offline, executed, purged. The second describes the
+	// receiver: state, received, beats, queued, queueing, age. The third is the replica status, with ReplicaColumns.
+	Read string
+	// SemiSyncStatus returns the semi-sync status variables.
+	SemiSyncStatus string
+	// Executed returns the executed GTIDs.
+	Executed string
+}
+
+// VariablesSQL reads server variables. Lists of variables have the columns Variable_name and Value.
+type VariablesSQL struct {
+	// Select lists global variables, and fails if one does not exist. Those among switches are ON or OFF.
+	Select func(names, switches []string) string
+	// Show lists those of the global variables that exist, Status likewise the status variables.
+	Show, Status func(names ...string) string
+	// SQLMode returns the session's sql_mode.
+	SQLMode string
+	// BinlogSettings returns the expiry in seconds and the maximum size of binary logs.
+	BinlogSettings string
+	// These return two columns, for the maps and lists of mysql.Settings. They override a user's sql_select_limit.
+	All, SetBy, Persisted, Plugins, Components string
+}
+
+// WritesSQL controls whether the server accepts writes and clients.
+type WritesSQL struct {
+	Close, Open                 string
+	RefuseClients, AdmitClients string
+	// ReadOnly returns two columns: whether clients cannot write, and whether administrators cannot. SuperReadOnly
+	// returns only the second.
+	ReadOnly, SuperReadOnly string
+}
+
+// ReplicationSQL controls and inspects replication.
+type ReplicationSQL struct {
+	// Start and Stop are followed by a Thread.
+	Start, Stop     string
+	Reset, ResetAll string
+	// ChangeSource takes a validated source. With reposition it also switches to GTID auto-positioning.
+	ChangeSource func(to Source, reposition bool) string
+	// StartRejected starts a receiver that no source lets in. EndDelay removes the delay of a stopped applier.
+	StartRejected, EndDelay string
+	// ShowReplicas lists the connected replicas, with their host names in Columns.ReplicaHost.
+	ShowReplicas string
+	// WorkerError returns the message of the first applier worker that failed.
+	WorkerError string
+	// ConnectingThreads returns the kernel's thread ids of receivers that are connecting.
+	ConnectingThreads string
+	// Acknowledgers returns the user and host of each connected semi-sync replica.
+	Acknowledgers string
+	// Purge deletes the binary logs before the named one.
+	Purge     func(before string) string
+	ReloadTLS string
+	Columns   ReplicaColumns
+}
+
+// ReplicaColumns are column names of the replica status.
+type ReplicaColumns struct {
+	Channel, SourceHost, SourceUUID   string
+	IORunning, IOErrno, IOError       string
+	SQLRunning, SQLErrno, SQLError    string
+	Delay, SecondsBehind, ReplicaHost string
+}
+
+// SessionsSQL inspects and kills sessions.
+type SessionsSQL struct {
+	// ID returns the session's id. IDAndServer adds the server_id.
+	ID, IDAndServer string
+	// List is the process list.
+	List string
+	Kill func(id uint64) string
+	// ServerUsers are the users of the server's own threads in the process list. ApplierUser is one of them.
+	ServerUsers []string
+	ApplierUser string
+	// WaitingForRows returns the ids of sessions that wait for a row lock.
+	WaitingForRows string
+	// RefusedWriters returns the ids of network sessions in which a recent statement failed on read_only.
+	RefusedWriters string
+	// BriefLocks limits the session's lock waits to a second.
+	BriefLocks string
+}
+
+// HeartbeatSQL writes and reads the heartbeat table.
+type HeartbeatSQL struct {
+	CreateDatabase, CreateTable string
+	// Probe succeeds if the table has pt-heartbeat's columns; AddGeneration adds ours.
+	Probe, AddGeneration string
+	// Read returns server id, time and generation of each row. Clear deletes all rows.
+	Read, Clear string
+	Write       func(serverID uint32, generation int64, at time.Time) string
+	// Session has the variables of a session that writes.
+	Session map[string]string
+	// Number assigns a GTID to the session's next transaction, and Automatic ends that. Commit writes an empty
+	// transaction under the GTID; Rollback releases it. They require Capabilities.Stamps.
+	Number                      func(number uint64) string
+	Automatic, Commit, Rollback string
+}
+
+// EventsSQL keeps scheduled events running across a change of primary. See the functions and constants in events.go.
+type EventsSQL struct {
+	List                                string
+	FindRecord, ReadRecord, CreateTable string
+	WriteRecord                         func(serverUUID, events string) string
+	Read                                func(schema, name string) string
+	Enable                              func(schema, name, definer string) string
+	Session                             func(client, collation string) string
+	InCharacterSet                      func(text, set string) string
+}
+
+// CloneSQL copies a donor into a running server. A flavor without it needs provision.Plan.Copy.
+type CloneSQL struct {
+	// Variables are set before Start, as strings.
+	Variables func(donor Source) []Setting
+	Start     func(donor Source) string
+	// Charsets returns the donor's collation_server and character_set_filesystem.
+	Charsets string
+	// Status returns the state, error number and error message of the last clone.
+	Status string
+	// Progress returns the number of copy stages, and their estimated and copied bytes.
+	Progress string
+	// Dropped returns more than 0 once the recipient has begun to drop its data.
+	Dropped string
+}
+
+// InternalAccount is an account that the operator manages.
+type InternalAccount struct {
+	// Name is what Account returns.
+	Name, Password string
+	// Replication is false for the control account. Subject is the certificate subject that replication requires.
+	Replication bool
+	Subject     string
+}
+
+// AccountsSQL manages accounts and initializes a database. An account argument is what Account returns.
+type AccountsSQL struct {
+	// Read returns an account's row in the grant tables. Hosts returns the column host for each account of a user.
+	Read  func(user, host string) string
+	Hosts func(user string) string
+	// Create creates an internal account. Restore repairs one, and succeeds whether or not it exists.
+	Create, Restore func(InternalAccount) []string
+	Drop            func(account string) string
+	// Initialize begins the init file of a new data directory, and sets the password of root@localhost.
+	Initialize func(rootPassword string) []string
+	// CreateRoot creates a further root account. ResetRoot also accepts an existing one in any state.
+	CreateRoot, ResetRoot func(account, password string) []string
+	// LockRoot locks a root account, if it exists, under a throwaway password.
+	LockRoot func(account, password string) string
+	// MigrateRoot moves the root accounts that exist to the authentication plugin of the internal accounts.
+	MigrateRoot func(password string, accounts ...string) string
+	// CreateOwner creates the application's account. ResetOwner leaves it this password and no other.
+	CreateOwner func(account, password string) string
+	ResetOwner  func(account, password string) []string
+	// CreateDatabase omits an empty character set or collation. GrantDatabase takes a name or a pattern.
+	CreateDatabase func(name, characterSet, collation string) string
+	GrantDatabase  func(database, account string) string
+	// LiteralGrants returns whether GRANT takes a database name literally rather than as a pattern.
+	LiteralGrants string
+	// PreparedXA lists the prepared XA transactions.
+	PreparedXA string
+}
+
+// MetricsSQL has the queries of package exporter.
+type MetricsSQL struct {
+	Ping, Status, Variables, Replica, Binlogs string
+	// InnoDB returns name, subsystem, type and count. Heartbeat returns server id, current time and stored time.
+	InnoDB, Heartbeat string
+	// Isolation is the name of the variable with the transaction isolation level.
+	Isolation string
+}

@@ -1,0 +1,94 @@
+package flavor_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+func TestTheMySQLTableIsComplete(t *testing.T) {
+	var check func(name string, v reflect.Value)
+	check = func(name string, v reflect.Value) {
+		switch {
+		case v.Kind() == reflect.Struct:
+			for field, value := range v.Fields() {
+				if field.IsExported() {
+					check(name+"."+field.Name, value)
+				}
+			}
+		case v.Kind() != reflect.Bool && v.IsZero():
+			t.Errorf("%s is not set", name)
+		}
+	}
+	check("Dialect", reflect.ValueOf(*server(t, "9.7.4").Dialect()))
+}
+
+func TestTheDefaultDialectIsMySQL(t *testing.T) {
+	var none *flavor.Dialect
+	if none.OrDefault() != flavor.Default() || (flavor.Server{}).Dialect() != flavor.Default() || flavor.Default().Name != "MySQL" {
+		t.Error("the default dialect is not MySQL's")
+	}
+}
+
+// inspect visits the syntax of the non-test Go files below directories of the module.
+func inspect(t *testing.T, dirs []string, visit func(path string, n ast.Node)) {
+	t.Helper()
+	for _, dir := range dirs {
+		err := filepath.WalkDir(filepath.Join("../..", dir), func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+			if err == nil {
+				for n := range ast.Preorder(file) {
+					visit(strings.TrimPrefix(path, "../../"), n)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// flavorName is X for the expression flavor.X, otherwise empty.
+func flavorName(n ast.Node) string {
+	if s, ok := n.(*ast.SelectorExpr); ok {
+		if pkg, ok := s.X.(*ast.Ident); ok && pkg.Name == "flavor" {
+			return s.Sel.Name
+		}
+	}
+	return ""
+}
+
+func TestOnlyValidationNamesMariaDB(t *testing.T) {
+	inspect(t, []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"}, func(path string, n ast.Node) {
+		if flavorName(n) == "MariaDB" && !strings.HasPrefix(path, "webhooks/validate/") {
+			t.Errorf("%s names flavor.MariaDB: add a field to flavor.Dialect instead", path)
+		}
+	})
+}
+
+func TestTheManagerTakesItsSQLFromTheDialect(t *testing.T) {
+	statement := regexp.MustCompile("^[\"`](ALTER|CHANGE|CLONE|CREATE|DELETE|DROP|FLUSH|GRANT|KILL|PURGE|RESET|SELECT|SET|SHOW|START|STOP) ")
+	constants := []string{"CloseForWrites", "OpenForWrites", "RefuseClients", "AdmitClients", "ShowReplicaStatus", "ShowReplicas", "ReloadTLS", "Identified"}
+	dirs := []string{"instance/exporter", "instance/manager", "instance/mysql", "instance/provision"}
+	inspect(t, dirs, func(path string, n ast.Node) {
+		if literal, ok := n.(*ast.BasicLit); ok && statement.MatchString(literal.Value) {
+			t.Errorf("%s has the statement %s: move it to flavor.Dialect", path, literal.Value)
+		}
+		if name := flavorName(n); slices.Contains(constants, name) {
+			t.Errorf("%s uses flavor.%s, which is MySQL's: read it from the flavor.Dialect", path, name)
+		}
+	})
+}

@@ -1,0 +1,180 @@
+package flavor
+
+// stopReplicaSeconds is how long STOP REPLICA waits. An applier may take a minute to stop, because it waits for the
+// rest of a partly received transaction. The manager retries instead.
+const stopReplicaSeconds = "5"
+
+var mysqlOptions = Options{
+	Startup: []Setting{
+		{"offline_mode", "ON"},
+		{"super_read_only", "ON"},
+		{"read_only", "ON"},
+		{"skip_replica_start", "ON"},
+		{"persisted_globals_load", "OFF"},
+	},
+	GTID: []Setting{{"gtid_mode", "ON"}, {"enforce_gtid_consistency", "ON"}},
+	Replica: []Setting{
+		{"relay_log_recovery", "OFF"},
+		{"relay_log_purge", "ON"},
+		{"replica_preserve_commit_order", "ON"},
+		{"rpl_stop_replica_timeout", stopReplicaSeconds},
+		// A former primary that lost the end of its binary log gets its own transactions back from its new source.
+		{"replicate_same_server_id", "ON"},
+	},
+	Network:           []Setting{{"mysqlx", "OFF"}},
+	Files:             []Setting{{"secure_file_priv", "NULL"}},
+	LogReplicaUpdates: "log_replica_updates",
+	NetTimeout:        "replica_net_timeout",
+	// Tables of these engines are empty in a clone, or differ between servers by nature: a MEMORY table is empty after a
+	// restart, and the server then logs a transaction of its own.
+	Defaults:  []Setting{{"disabled_storage_engines", "MyISAM,MRG_MyISAM,ARCHIVE,CSV,MEMORY,BLACKHOLE,FEDERATED"}},
+	Managed:   mysqlManaged,
+	OwnValues: mysqlOwnValues,
+}
+
+const (
+	leaveOut        = "remove it"
+	useStatus       = "remove it; kubectl cnmsql promote changes who accepts writes"
+	useCertificates = "remove it; spec.certificates takes your own"
+	useSemiSync     = "use spec.mysql.semiSync and minSyncReplicas"
+	usePlugins      = "remove it and list the libraries in spec.mysql.plugins, which every instance loads"
+	whoIsPrimary    = "the operator alone decides which instance accepts writes"
+	identityOf      = "it identifies the instance in replication and is different on each"
+	sameData        = "replicas would silently hold other data than the primary"
+	positions       = "replication and failover rely on GTIDs in every binary log"
+	received        = "transactions that were received and acknowledged would be lost"
+	where           = "paths are laid out by the operator, on the instance's volumes"
+	startsDiff      = "it makes mysqld do something else than serve"
+	reachable       = "the Services and the instance manager rely on it"
+	certificates    = "certificates are issued and rotated by the operator"
+	plugins         = "the list of plugins to load is managed, and a second list could replace it"
+)
+
+// mysqlManaged lists what a user may not set. It is one list for all versions: an option that a version does not know would
+// keep it from starting anyway.
+var mysqlManaged = []ManagedOption{
+	{Name: "server_id", Reason: identityOf, Remedy: leaveOut},
+	{Name: "server_id_bits", Reason: identityOf, Remedy: leaveOut},
+	{Name: "server_uuid", Reason: identityOf, Remedy: leaveOut},
+	{Name: "report_*", Reason: identityOf, Remedy: leaveOut},
+
+	{Name: "gtid_mode", Reason: positions, Remedy: leaveOut},
+	{Name: "enforce_gtid_consistency", Reason: positions, Remedy: leaveOut},
+	{Name: "log_bin", Reason: positions, Remedy: leaveOut},
+	{Name: "log_bin_index", Reason: positions, Remedy: leaveOut},
+	{Name: "log_replica_updates", Reason: positions, Remedy: leaveOut},
+	{Name: "binlog_error_action", Reason: "after an error on the binary log the server has to stop: it would go on, and no replica would have what it commits", Remedy: leaveOut, Harmless: "ABORT_SERVER"},
+	{Name: "binlog_format", Reason: "it has a field of its own", Remedy: "remove it and use spec.mysql.binlogFormat"},
+	{Name: "replica_preserve_commit_order", Reason: "a replica would show a state that the primary never had", Remedy: leaveOut},
+	{Name: "replica_parallel_type", Reason: "a replica would show a state that the primary never had", Remedy: leaveOut},
+	{Name: "rpl_stop_replica_timeout", Reason: "the instance manager is not to be held up by it", Remedy: leaveOut},
+	{Name: "binlog_do_db", Reason: sameData, Remedy: leaveOut},
+	{Name: "binlog_ignore_db", Reason: sameData, Remedy: leaveOut},
+	{Name: "replicate_*", Reason: sameData, Remedy: leaveOut},
+	{Name: "replica_skip_errors", Reason: sameData, Remedy: leaveOut},
+	{Name: "replica_exec_mode", Reason: sameData, Remedy: leaveOut},
+	{Name: "init_replica", Reason: sameData, Remedy: leaveOut},
+	{Name: "init_file", Reason: "its statements would run on replicas, too", Remedy: "remove it and run them once on the primary; a new Cluster takes them in spec.bootstrap.initdb.postInitSQL"},
+
+	{Name: "read_only", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "super_read_only", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "innodb_read_only", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "transaction_read_only", Reason: "it keeps everybody from writing, also the instance manager", Remedy: leaveOut, Harmless: "OFF,FALSE,0"},
+	{Name: "offline_mode", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "skip_replica_start", Reason: "the instance manager starts replication when it is safe", Remedy: leaveOut},
+	{Name: "persisted_globals_load", Reason: "persisted variables could make a restarted instance writable", Remedy: "remove it and use spec.mysql.parameters instead of SET PERSIST"},
+	{Name: "group_replication*", Reason: "group replication is not set up by parameters", Remedy: leaveOut},
+
+	{Name: "relay_log*", Reason: received, Remedy: leaveOut},
+	{Name: "rpl_semi_sync_*", Reason: "semi-synchronous replication is managed", Remedy: useSemiSync},
+	{Name: "rpl_semi_sync", Reason: "semi-synchronous replication is managed", Remedy: useSemiSync},
+	{Name: "sync_binlog", Reason: "with semi-sync an acknowledged commit must be on disk", Remedy: "remove it or set it to 1", SemiSync: true},
+	{Name: "innodb_flush_log_at_trx_commit", Reason: "with semi-sync an acknowledged commit must be on disk", Remedy: "remove it or set it to 1", SemiSync: true},
+	{Name: "innodb_force_recovery", Reason: "it hides damage and would be applied to all instances", Remedy: "remove it; kubectl cnmsql reinit makes the damaged instance anew from the primary"},
+	{Name: "tc_heuristic_recover", Reason: "it decides about prepared transactions on all instances", Remedy: "remove it; resolve prepared transactions with XA RECOVER on the primary, or re-clone a replica with kubectl cnmsql reinit"},
+
+	{Name: "datadir", Reason: where, Remedy: leaveOut},
+	{Name: "basedir", Reason: where, Remedy: leaveOut},
+	{Name: "tmpdir", Reason: where, Remedy: leaveOut},
+	{Name: "replica_load_tmpdir", Reason: where, Remedy: leaveOut},
+	{Name: "pid_file", Reason: where, Remedy: leaveOut},
+	{Name: "log_error", Reason: "the error log goes to the Pod's log", Remedy: leaveOut},
+	{Name: "secure_file_priv", Reason: "the server must not read or write files for its clients", Remedy: leaveOut},
+	{Name: "plugin_dir", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_data_home_dir", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_log_group_home_dir", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_undo_directory", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_doublewrite_dir", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_temp_tablespaces_dir", Reason: where, Remedy: leaveOut},
+	{Name: "innodb_directories", Reason: "data outside of the data directory is not copied to new instances", Remedy: leaveOut},
+	{Name: "chroot", Reason: where, Remedy: leaveOut},
+	{Name: "user", Reason: "the Pod's security context decides", Remedy: "use spec.podSecurityContext"},
+
+	{Name: "port", Reason: reachable, Remedy: leaveOut},
+	{Name: "bind_address", Reason: reachable, Remedy: leaveOut},
+	{Name: "socket", Reason: reachable, Remedy: leaveOut},
+	{Name: "networking", Reason: reachable, Remedy: leaveOut},
+	{Name: "skip_networking", Reason: reachable, Remedy: leaveOut},
+	{Name: "grant_tables", Reason: "everybody could log in without a password", Remedy: leaveOut},
+	{Name: "skip_grant_tables", Reason: "everybody could log in without a password", Remedy: leaveOut},
+	{Name: "mysqlx*", Reason: "the X protocol would be a way in that nothing watches", Remedy: leaveOut},
+
+	{Name: "ssl", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_ca", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_capath", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_cert", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_key", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_crl", Reason: certificates, Remedy: useCertificates},
+	{Name: "ssl_crlpath", Reason: certificates, Remedy: useCertificates},
+
+	{Name: "plugin_load", Reason: plugins, Remedy: usePlugins},
+	{Name: "plugin_load_add", Reason: plugins, Remedy: usePlugins},
+	{Name: "clone", Reason: "new instances are made with the clone plugin", Remedy: leaveOut},
+	{Name: "performance_schema", Reason: "without it nobody could tell whether a clone of a new instance is complete", Remedy: "remove it; to save memory set the performance_schema_* sizes"},
+	{Name: "innodb", Reason: "the operator relies on InnoDB", Remedy: leaveOut},
+	{Name: "terminology_use_previous", Reason: "the instance manager reads today's names", Remedy: leaveOut},
+
+	{Name: "initialize", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "initialize_insecure", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "validate_config", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "help", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "version", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "daemonize", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "gdb", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "no_defaults", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "print_defaults", Reason: startsDiff, Remedy: leaveOut},
+	{Name: "defaults_*", Reason: startsDiff, Remedy: leaveOut},
+}
+
+const (
+	on  = "ON,TRUE,1"
+	off = "OFF,FALSE,0"
+)
+
+// mysqlOwnValues omits options that change with the role, such as read_only, or that differ between instances.
+var mysqlOwnValues = map[string]string{
+	"gtid_mode":                            "ON",
+	"enforce_gtid_consistency":             on,
+	"log_replica_updates":                  on,
+	"replica_preserve_commit_order":        on,
+	"replica_parallel_type":                "LOGICAL_CLOCK",
+	"replica_exec_mode":                    "STRICT",
+	"replicate_same_server_id":             on,
+	"rpl_stop_replica_timeout":             stopReplicaSeconds,
+	"skip_replica_start":                   on,
+	"persisted_globals_load":               off,
+	"relay_log_recovery":                   off,
+	"relay_log_purge":                      on,
+	"rpl_semi_sync_source_wait_point":      "AFTER_SYNC",
+	"rpl_semi_sync_source_wait_no_replica": on,
+	"sync_binlog":                          "1",
+	"innodb_flush_log_at_trx_commit":       "1",
+	"innodb_force_recovery":                "0",
+	"innodb_read_only":                     off,
+	"port":                                 "3306",
+	"report_port":                          "3306",
+	"bind_address":                         "*",
+	"mysqlx":                               off,
+	"secure_file_priv":                     "NULL",
+	"performance_schema":                   on,
+}

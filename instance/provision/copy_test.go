@@ -1,0 +1,37 @@
+package provision_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+)
+
+func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
+	mysqltest.Extended(t)
+	s := mysqltest.New(t, "c1-2", mysqltest.Options{})
+	p, told := plan(t, s)
+	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
+	p.Donor = func(context.Context) (mysql.Source, error) { return mysql.Source{Host: "c1-1"}, nil }
+	var donors []string
+	p.Copy = func(ctx context.Context, donor mysql.Source, _ func(protocol.Provision)) error {
+		if found, err := s.Layout.Found(); found != "" || err != nil || s.Supervisor.State().Pid != 0 {
+			t.Errorf("the copy begins with %q (%v) and the server %+v", found, err, s.Supervisor.State())
+		}
+		if donors = append(donors, donor.Host); len(donors) == 1 {
+			return errors.Join(errors.New("the stream broke"), os.WriteFile(filepath.Join(s.Layout.Data, "part"), nil, 0o600))
+		}
+		return provision.Initialise(ctx, s.Reaper, s.Command(), s.Layout.Data, mysqltest.Accounts, p.Log)
+	}
+	ensure(t, p)
+	if !slices.Equal(donors, []string{"c1-1", "c1-1"}) || stage(t, s) != provision.Complete || read(t, s).Writable() {
+		t.Errorf("copied from %q in the steps %q", donors, told.names())
+	}
+}
