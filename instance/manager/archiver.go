@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"net"
 	"os"
 	"os/signal"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/repository"
@@ -76,21 +78,22 @@ type archiverProcess struct {
 
 // Run supervises until ctx ends. No failure of the archiver ends the manager.
 func (p *archiverProcess) Run(ctx context.Context) error {
-	backoff := archiverCheckEvery
-	for p.Archiver != nil && sleep(ctx, backoff) && p.finishedAt.Load() == nil {
+	first := wait.Backoff{Duration: archiverCheckEvery, Factor: 2, Cap: maxArchiverBackoff, Steps: math.MaxInt}
+	backoff := first
+	for p.Archiver != nil && sleep(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
 		generation := p.generation(p.cluster())
 		if generation == 0 || !p.writable() {
-			backoff = archiverCheckEvery
+			backoff = first
 			continue
 		}
 		started := time.Now()
 		err := p.runOnce(ctx, generation)
 		if err == nil || time.Since(started) > maxArchiverBackoff {
-			backoff = archiverCheckEvery
+			backoff = first
 		}
 		if err != nil {
-			backoff = min(2*backoff, maxArchiverBackoff)
-			p.log.Error(err, "restarting the archiver", "after", backoff.String())
+			backoff.Step()
+			p.log.Error(err, "restarting the archiver", "after", backoff.Duration.String())
 			p.update(func(r *protocol.Archive) {
 				if r.Failure == nil {
 					r.FailingSince = time.Now()

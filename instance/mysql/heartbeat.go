@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
@@ -40,7 +42,7 @@ type heartbeat struct {
 	// db is for the stamp under way, for the gap that is being filled, and for what else the manager writes on a primary.
 	db *sql.DB
 	// turn is held while any of that is written and needs no acknowledgement, and while commits are made to need them.
-	turn chan struct{}
+	turn *semaphore.Weighted
 
 	mu sync.Mutex
 	// sessions are the ids of those that write now.
@@ -241,12 +243,10 @@ func (s *Server) acknowledgeable(ctx context.Context) (leave func(), err error) 
 
 // alone waits until nobody else is between looking whether commits wait for acknowledgements and what follows from that.
 func (h *heartbeat) alone(ctx context.Context) (leave func(), err error) {
-	select {
-	case h.turn <- struct{}{}:
-		return func() { <-h.turn }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := h.turn.Acquire(ctx, 1); err != nil {
+		return nil, err
 	}
+	return func() { h.turn.Release(1) }, nil
 }
 
 func (h *heartbeat) stamp(ctx context.Context, conn *sql.Conn, server uint32, generation int64) error {

@@ -1,16 +1,20 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
 	"maps"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
 	driver "github.com/go-sql-driver/mysql"
+	"golang.org/x/sync/semaphore"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
 )
@@ -91,7 +95,7 @@ func Open(o Options) *Server {
 	return &Server{
 		d: d, accounts: accounts, login: l,
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
-		heartbeat: heartbeat{d: d, db: open(o, false, l, d.Heartbeat.Session), sessions: map[uint64]bool{}, turn: make(chan struct{}, 1)},
+		heartbeat: heartbeat{d: d, db: open(o, false, l, d.Heartbeat.Session), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
 	}
 }
 
@@ -166,7 +170,7 @@ func (s *Server) WaitAnswer(ctx context.Context) error { return s.wait(ctx, true
 
 func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 	s.forgetUnanswered(func(uint64) bool { return true }) // they ended with the server before
-	pause := 2 * time.Millisecond
+	backoff := wait.Backoff{Duration: 2 * time.Millisecond, Factor: 2, Cap: 50 * time.Millisecond, Steps: math.MaxInt}
 	var last error
 	for {
 		err := s.Ping(ctx)
@@ -188,18 +192,10 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waiting for the server to accept connections: %w (last try: %w)", ctx.Err(), orErr(last, err))
-		case <-time.After(pause):
+			return fmt.Errorf("waiting for the server to accept connections: %w (last try: %w)", ctx.Err(), cmp.Or(last, err))
+		case <-time.After(backoff.Step()):
 		}
-		pause = min(2*pause, 50*time.Millisecond)
 	}
-}
-
-func orErr(a, b error) error {
-	if a != nil {
-		return a
-	}
-	return b
 }
 
 // Ping makes sure that the server answers.

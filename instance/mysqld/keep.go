@@ -2,7 +2,10 @@ package mysqld
 
 import (
 	"context"
+	"math"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -13,24 +16,24 @@ const beforeStopTime = 5 * time.Second
 // keep runs one server after the other until it is told to stop.
 func (s *Supervisor) keep(ctx context.Context, k *keeper) {
 	defer close(k.done)
-	pause := s.o.FirstBackoff
+	first := wait.Backoff{Duration: s.o.FirstBackoff, Factor: 2, Cap: s.o.MaxBackoff, Steps: math.MaxInt}
+	backoff := first
 	for s.mayRun(ctx) {
 		ran, again := s.runOnce(ctx, k)
 		if ctx.Err() != nil {
 			break
 		}
 		if ran >= s.o.SteadyAfter {
-			pause = s.o.FirstBackoff
+			backoff = first
 		}
 		if again {
 			continue
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(backoff.Step()):
 		case <-s.held():
 		case <-ctx.Done():
 		}
-		pause = min(2*pause, s.o.MaxBackoff)
 	}
 	s.update(func(st *State) {
 		s.keeper = nil

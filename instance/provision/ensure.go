@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -38,7 +41,7 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 	if p.Standstill == 0 {
 		p.Standstill = time.Hour
 	}
-	m := &maker{p: p, backoff: p.FirstBackoff}
+	m := &maker{p: p, backoff: p.newBackoff()}
 	for {
 		v, err := m.lock(ctx)
 		if err != nil {
@@ -61,10 +64,14 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 	}
 }
 
+func (p Plan) newBackoff() wait.Backoff {
+	return wait.Backoff{Duration: p.FirstBackoff, Factor: 2, Cap: p.MaxBackoff, Steps: math.MaxInt}
+}
+
 // maker makes the data of one volume.
 type maker struct {
 	p         Plan
-	backoff   time.Duration
+	backoff   wait.Backoff
 	step      string
 	percent   int32
 	attempts  int32
@@ -85,7 +92,7 @@ func (m *maker) lock(ctx context.Context) (*Volume, error) {
 			m.p.Log.Info("waiting for the volume, which another manager holds")
 		})
 		if err == nil {
-			m.attempts, m.lastError, m.backoff = 0, "", m.p.FirstBackoff
+			m.attempts, m.lastError, m.backoff = 0, "", m.p.newBackoff()
 			return v, nil
 		}
 		if err := m.failed(ctx, err); err != nil {
@@ -124,11 +131,11 @@ func (m *maker) failed(ctx context.Context, err error) error {
 		m.cause = protocol.CauseOf(err)
 	}
 	m.tell(m.step, m.percent)
-	m.p.Log.Error(err, "provisioning", "attempt", m.attempts, "again in", m.backoff.String())
-	if err := sleep(ctx, m.backoff); err != nil {
+	pause := m.backoff.Step()
+	m.p.Log.Error(err, "provisioning", "attempt", m.attempts, "again in", pause.String())
+	if err := sleep(ctx, pause); err != nil {
 		return fmt.Errorf("provisioning: %w", err)
 	}
-	m.backoff = min(2*m.backoff, m.p.MaxBackoff)
 	return nil
 }
 
@@ -138,11 +145,13 @@ func (m *maker) refused(ctx context.Context, r *Refusal) error {
 	m.p.Log.Error(r, "the volume is refused; it is looked at again", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
 	m.tell(r.Reason, 0)
-	for pause := m.p.FirstBackoff; ; pause = min(2*pause, m.p.MaxBackoff) {
-		if err := sleep(ctx, pause); err != nil {
+	backoff := m.p.newBackoff()
+	for {
+		if err := sleep(ctx, backoff.Step()); err != nil {
 			return fmt.Errorf("provisioning: %w", r)
 		}
-		if _, err := m.look(); err == nil || err.Error() != r.Message {
+		_, err := m.look()
+		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r {
 			return nil
 		}
 	}

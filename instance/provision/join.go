@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/mysql"
@@ -43,14 +42,14 @@ func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State)
 		return fmt.Errorf("waiting for the server to start: %w", context.Cause(ctx))
 	}
 	if failed(st) {
-		return fmt.Errorf("the new server does not start: %s: %s%s", st.LastExit, orUnknown(st.LastError), m.remedy(st.LastExit))
+		return fmt.Errorf("the new server does not start: %s: %s%s", st.LastExit, orUnknown(st.LastError), m.remedy(st))
 	}
 	return nil
 }
 
 // remedy is what helps against most ends of a new server, but for one that was killed.
-func (m *maker) remedy(exit string) string {
-	if strings.HasPrefix(exit, "signal ") {
+func (m *maker) remedy(st mysqld.State) string {
+	if st.LastSignal != 0 {
 		return ""
 	}
 	return fmt.Sprintf(" (correct spec.mysql.parameters or spec.mysql.additionalConfigFiles; kubectl logs %s -c mysql tells more)", m.p.Instance)

@@ -183,5 +183,5 @@ func (m *maker) recoveryProgress(p protocol.Progress) {
 }
 
 func (m *maker) forgetFailure() {
-	m.attempts, m.lastError, m.cause, m.backoff = 0, "", "", m.p.FirstBackoff
+	m.attempts, m.lastError, m.cause, m.backoff = 0, "", "", m.p.newBackoff()
 }
