@@ -3,11 +3,11 @@
 //
 //	instance install PATH   copy this program to PATH
 //	instance run            be the instance manager, configured by the environment
-//	instance listening      wait until the manager hears that it is to end
-//	instance watchdog       kill the server when the manager, which starts this, stands still
+//	instance listening      wait until the manager handles SIGTERM
+//	instance watchdog       kill the server if the manager hangs; the manager starts this
 //	instance archive        upload the binary log; the manager starts this
 //	instance job            take, verify, prune or delete backups, in a Job
-//	instance query          answer the plugin's question about the archive
+//	instance query          answer the plugin's query about the archive
 //	instance store          serve a volume store; --read-only for a recovery source
 //	instance version        print the version
 package main

@@ -253,11 +253,11 @@ later:
 - {name: no volume any more, change: {spec: {storage: null}}, says: [spec.storage]}
 - {name: nobody left, change: {spec: {instances: 0}}, says: [spec.instances, "1"]}
 - {name: a managed parameter later, change: {spec: {mysql: {parameters: {server_id: "7"}}}}, says: ["spec.mysql.parameters[server_id]"]}
-- {name: other table names for what is initialised, change: {spec: {mysql: {parameters: {lower-case-table-names: "1"}}}}, says: ["spec.mysql.parameters[lower-case-table-names]", the data were initialised with 0]}
-- {name: another page size for what is initialised, change: {spec: {mysql: {parameters: {innodb_page_size: 8k}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data were initialised with 16384]}
-- {name: another page size in a file for what is initialised, change: {spec: {mysql: {additionalConfigFiles: {a.cnf: "innodb_page_size = 8k"}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data were initialised with 16384]}
-- {name: another system tablespace for what is initialised, change: {spec: {mysql: {parameters: {innodb_data_file_path: "ibdata1:1G:autoextend"}}}}, says: ["spec.mysql.parameters[innodb_data_file_path]", "the data were initialised with ibdata1:12M:autoextend"]}
-- {name: an image whose server does not take the data, change: {spec: {imageName: "mysql:8.4"}}, says: [spec.imageName, does not start on data of, or newer]}
+- {name: other table names for what is initialised, change: {spec: {mysql: {parameters: {lower-case-table-names: "1"}}}}, says: ["spec.mysql.parameters[lower-case-table-names]", the data directory was initialized with 0]}
+- {name: another page size for what is initialised, change: {spec: {mysql: {parameters: {innodb_page_size: 8k}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data directory was initialized with 16384]}
+- {name: another page size in a file for what is initialised, change: {spec: {mysql: {additionalConfigFiles: {a.cnf: "innodb_page_size = 8k"}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data directory was initialized with 16384]}
+- {name: another system tablespace for what is initialised, change: {spec: {mysql: {parameters: {innodb_data_file_path: "ibdata1:1G:autoextend"}}}}, says: ["spec.mysql.parameters[innodb_data_file_path]", "the data directory was initialized with ibdata1:12M:autoextend"]}
+- {name: an image whose server does not take the data, change: {spec: {imageName: "mysql:8.4"}}, says: [spec.imageName, cannot downgrade data from, or newer]}
 - {name: an issuer and a certificate later, change: {spec: {certificates: {serverTLSSecret: {name: a}, serverCASecret: {name: b}, issuerRef: {name: c}}}}, says: [mutually exclusive]}
 
 # Changes to that one which have to be taken: Pods can be made anew for them.

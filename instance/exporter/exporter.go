@@ -76,7 +76,7 @@ func New(o Options) *Exporter {
 var (
 	up       = prometheus.NewDesc("mysql_up", "Whether the MySQL server is up.", nil, nil)
 	success  = prometheus.NewDesc("mysql_exporter_collector_success", "Whether a collector succeeded.", []string{"collector"}, nil)
-	duration = prometheus.NewDesc("mysql_exporter_collector_duration_seconds", "How long a collector took.", []string{"collector"}, nil)
+	duration = prometheus.NewDesc("mysql_exporter_collector_duration_seconds", "Duration of the collector's last run, in seconds.", []string{"collector"}, nil)
 )
 
 // Describe implements prometheus.Collector. Which metrics there are only the server knows.
@@ -90,7 +90,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.o.Deadline)
 	defer cancel()
 	if err := e.prepare(ctx); err != nil {
-		e.o.Log.V(1).Info("the server is not asked for its metrics", "reason", err.Error())
+		e.o.Log.V(1).Info("skipping the mysqld metrics", "reason", err.Error())
 		ch <- prometheus.MustNewConstMetric(up, prometheus.GaugeValue, 0)
 		e.cut = e.cut || time.Since(began) >= e.o.Deadline
 		return
@@ -120,10 +120,10 @@ func (e *Exporter) prepare(ctx context.Context) error {
 	if e.cut {
 		left, err := e.o.Server.EndScrapes(ctx)
 		if err != nil {
-			return fmt.Errorf("ending what is left of the last scrape: %w", err)
+			return fmt.Errorf("killing the sessions of the last scrape: %w", err)
 		}
 		if left > 0 {
-			return fmt.Errorf("%d sessions of the last scrape do not end", left)
+			return fmt.Errorf("%d sessions of the last scrape are still running", left)
 		}
 		e.cut = false
 	}
@@ -149,7 +149,7 @@ func (e *Exporter) run(ctx context.Context, c collector, ch chan<- prometheus.Me
 		reading.end()
 	}
 	if err != nil {
-		e.o.Log.V(1).Info("a collector fails", "collector", c.name, "reason", err.Error())
+		e.o.Log.V(1).Info("a collector failed", "collector", c.name, "reason", err.Error())
 	}
 	label := "collect." + c.name
 	take(prometheus.MustNewConstMetric(success, prometheus.GaugeValue, truth(err == nil), label))

@@ -30,7 +30,7 @@ func innodbSeries(name, subsystem string, counts bool) *series {
 	if subsystem == "buffer_page_io" {
 		for _, how := range []string{"read", "written"} {
 			if value, is := strings.CutPrefix(name, "buffer_page_"+how+"_"); is {
-				return group(prefix+"buffer_page_"+how+"_total", "Pages of each type that were "+how+".", "type", value, prometheus.CounterValue)
+				return group(prefix+"buffer_page_"+how+"_total", "InnoDB buffer pages "+how+", by page type.", "type", value, prometheus.CounterValue)
 			}
 		}
 		return nil
@@ -40,9 +40,9 @@ func innodbSeries(name, subsystem string, counts bool) *series {
 		case "total":
 			return nil // the sum of the others
 		case "dirty":
-			return generic(prefix+"buffer_pool_dirty_pages", "Pages of the buffer pool that are to be written.", prometheus.GaugeValue)
+			return generic(prefix+"buffer_pool_dirty_pages", "Dirty pages in the InnoDB buffer pool.", prometheus.GaugeValue)
 		}
-		return group(prefix+"buffer_pool_pages", "Pages of the buffer pool by state.", "state", value, prometheus.GaugeValue)
+		return group(prefix+"buffer_pool_pages", "InnoDB buffer pool pages by state.", "state", value, prometheus.GaugeValue)
 	}
 	full := prefix + metricName(subsystem+"_"+name)
 	if counts {

@@ -9,11 +9,11 @@ import (
 
 // labelled are the groups of status variables that are one metric each, by what their names begin with.
 var labelled = []struct{ prefix, name, help, label string }{
-	{"com_", "commands_total", "Statements of each kind.", "command"},
-	{"handler_", "handlers_total", "Requests to the storage engines.", "handler"},
-	{"connection_errors_", "connection_errors_total", "Connections that failed, by the error.", "error"},
-	{"innodb_rows_", "innodb_row_ops_total", "Operations on rows in InnoDB.", "operation"},
-	{"performance_schema_", "performance_schema_lost_total", "What could not be instrumented for want of memory.", "instrumentation"},
+	{"com_", "commands_total", "Executed statements by command.", "command"},
+	{"handler_", "handlers_total", "Storage engine handler calls by type.", "handler"},
+	{"connection_errors_", "connection_errors_total", "Failed connections by error.", "error"},
+	{"innodb_rows_", "innodb_row_ops_total", "InnoDB row operations by type.", "operation"},
+	{"performance_schema_", "performance_schema_lost_total", "Performance Schema instrumentation lost to memory limits.", "instrumentation"},
 }
 
 const poolPages = "innodb_buffer_pool_pages_"
@@ -32,13 +32,13 @@ func statusSeries(called string) *series {
 	}
 	switch value {
 	case "data", "free", "misc", "old":
-		return group("global_status_buffer_pool_pages", "Pages of the buffer pool by state.", "state", value, prometheus.GaugeValue)
+		return group("global_status_buffer_pool_pages", "InnoDB buffer pool pages by state.", "state", value, prometheus.GaugeValue)
 	case "dirty":
-		return generic("global_status_buffer_pool_dirty_pages", "Pages of the buffer pool that are to be written.", prometheus.GaugeValue)
+		return generic("global_status_buffer_pool_dirty_pages", "Dirty pages in the InnoDB buffer pool.", prometheus.GaugeValue)
 	case "total":
 		return nil // the sum of the others
 	}
-	return group("global_status_buffer_pool_page_changes_total", "Changes of state of pages of the buffer pool.", "operation", value, prometheus.CounterValue)
+	return group("global_status_buffer_pool_page_changes_total", "InnoDB buffer pool page state changes by operation.", "operation", value, prometheus.CounterValue)
 }
 
 func group(name, help, label, value string, kind prometheus.ValueType) *series {

@@ -53,7 +53,7 @@ func Stamp(serverID uint32, generation int64, at time.Time) string {
 func ParseStamp(text string) (time.Time, error) {
 	at, err := time.Parse("2006-01-02T15:04:05", text) // a fraction of a second is accepted
 	if err != nil {
-		return time.Time{}, fmt.Errorf("the stamp %.40q is no time", text)
+		return time.Time{}, fmt.Errorf("invalid heartbeat timestamp %.40q", text)
 	}
 	return at, nil
 }

@@ -34,17 +34,17 @@ var mysqlOptions = Options{
 
 const (
 	leaveOut        = "remove it"
-	useStatus       = "remove it; kubectl cnmsql promote changes who accepts writes"
-	useCertificates = "remove it; spec.certificates takes your own"
+	useStatus       = "remove it; to change the primary, run kubectl cnmsql promote"
+	useCertificates = "remove it and provide your own certificates in spec.certificates"
 	useSemiSync     = "use spec.mysql.semiSync and minSyncReplicas"
 	usePlugins      = "remove it and list the libraries in spec.mysql.plugins, which every instance loads"
-	whoIsPrimary    = "the operator alone decides which instance accepts writes"
-	identityOf      = "it identifies the instance in replication and is different on each"
-	sameData        = "replicas would silently hold other data than the primary"
+	whoIsPrimary    = "the operator decides which instance accepts writes"
+	identityOf      = "it identifies the instance in replication, so the operator sets it"
+	sameData        = "replicas could silently diverge from the primary"
 	positions       = "replication and failover rely on GTIDs in every binary log"
-	received        = "transactions that were received and acknowledged would be lost"
-	where           = "paths are laid out by the operator, on the instance's volumes"
-	startsDiff      = "it makes mysqld do something else than serve"
+	received        = "the operator manages the relay log so that acknowledged transactions are not lost"
+	where           = "the operator manages the paths on the instance's volumes"
+	startsDiff      = "it changes how mysqld starts, which the operator manages"
 	reachable       = "the Services and the instance manager rely on it"
 	certificates    = "certificates are issued and rotated by the operator"
 	plugins         = "the list of plugins to load is managed, and a second list could replace it"
@@ -63,35 +63,35 @@ var mysqlManaged = []ManagedOption{
 	{Name: "log_bin", Reason: positions, Remedy: leaveOut},
 	{Name: "log_bin_index", Reason: positions, Remedy: leaveOut},
 	{Name: "log_replica_updates", Reason: positions, Remedy: leaveOut},
-	{Name: "binlog_error_action", Reason: "after an error on the binary log the server has to stop: it would go on, and no replica would have what it commits", Remedy: leaveOut, Harmless: "ABORT_SERVER"},
-	{Name: "binlog_format", Reason: "it has a field of its own", Remedy: "remove it and use spec.mysql.binlogFormat"},
-	{Name: "replica_preserve_commit_order", Reason: "a replica would show a state that the primary never had", Remedy: leaveOut},
-	{Name: "replica_parallel_type", Reason: "a replica would show a state that the primary never had", Remedy: leaveOut},
-	{Name: "rpl_stop_replica_timeout", Reason: "the instance manager is not to be held up by it", Remedy: leaveOut},
+	{Name: "binlog_error_action", Reason: "mysqld must stop after a binary log error, or its later commits would not replicate", Remedy: leaveOut, Harmless: "ABORT_SERVER"},
+	{Name: "binlog_format", Reason: "it has its own field in the spec", Remedy: "remove it and use spec.mysql.binlogFormat"},
+	{Name: "replica_preserve_commit_order", Reason: "replicas must commit in the primary's order", Remedy: leaveOut},
+	{Name: "replica_parallel_type", Reason: "replicas must commit in the primary's order", Remedy: leaveOut},
+	{Name: "rpl_stop_replica_timeout", Reason: "the operator sets it so that STOP REPLICA cannot delay a failover", Remedy: leaveOut},
 	{Name: "binlog_do_db", Reason: sameData, Remedy: leaveOut},
 	{Name: "binlog_ignore_db", Reason: sameData, Remedy: leaveOut},
 	{Name: "replicate_*", Reason: sameData, Remedy: leaveOut},
 	{Name: "replica_skip_errors", Reason: sameData, Remedy: leaveOut},
 	{Name: "replica_exec_mode", Reason: sameData, Remedy: leaveOut},
 	{Name: "init_replica", Reason: sameData, Remedy: leaveOut},
-	{Name: "init_file", Reason: "its statements would run on replicas, too", Remedy: "remove it and run them once on the primary; a new Cluster takes them in spec.bootstrap.initdb.postInitSQL"},
+	{Name: "init_file", Reason: "its statements would also run on replicas", Remedy: "remove it and run them once on the primary, or use spec.bootstrap.initdb.postInitSQL in a new Cluster"},
 
 	{Name: "read_only", Reason: whoIsPrimary, Remedy: useStatus},
 	{Name: "super_read_only", Reason: whoIsPrimary, Remedy: useStatus},
 	{Name: "innodb_read_only", Reason: whoIsPrimary, Remedy: useStatus},
-	{Name: "transaction_read_only", Reason: "it keeps everybody from writing, also the instance manager", Remedy: leaveOut, Harmless: "OFF,FALSE,0"},
+	{Name: "transaction_read_only", Reason: "it blocks all writes, including the instance manager's", Remedy: leaveOut, Harmless: "OFF,FALSE,0"},
 	{Name: "offline_mode", Reason: whoIsPrimary, Remedy: useStatus},
 	{Name: "skip_replica_start", Reason: "the instance manager starts replication when it is safe", Remedy: leaveOut},
 	{Name: "persisted_globals_load", Reason: "persisted variables could make a restarted instance writable", Remedy: "remove it and use spec.mysql.parameters instead of SET PERSIST"},
-	{Name: "group_replication*", Reason: "group replication is not set up by parameters", Remedy: leaveOut},
+	{Name: "group_replication*", Reason: "Group Replication cannot be configured through parameters", Remedy: leaveOut},
 
 	{Name: "relay_log*", Reason: received, Remedy: leaveOut},
 	{Name: "rpl_semi_sync_*", Reason: "semi-synchronous replication is managed", Remedy: useSemiSync},
 	{Name: "rpl_semi_sync", Reason: "semi-synchronous replication is managed", Remedy: useSemiSync},
 	{Name: "sync_binlog", Reason: "with semi-sync an acknowledged commit must be on disk", Remedy: "remove it or set it to 1", SemiSync: true},
 	{Name: "innodb_flush_log_at_trx_commit", Reason: "with semi-sync an acknowledged commit must be on disk", Remedy: "remove it or set it to 1", SemiSync: true},
-	{Name: "innodb_force_recovery", Reason: "it hides damage and would be applied to all instances", Remedy: "remove it; kubectl cnmsql reinit makes the damaged instance anew from the primary"},
-	{Name: "tc_heuristic_recover", Reason: "it decides about prepared transactions on all instances", Remedy: "remove it; resolve prepared transactions with XA RECOVER on the primary, or re-clone a replica with kubectl cnmsql reinit"},
+	{Name: "innodb_force_recovery", Reason: "it hides corruption and would apply to all instances", Remedy: "remove it and re-clone the damaged instance with kubectl cnmsql reinit"},
+	{Name: "tc_heuristic_recover", Reason: "it would commit or roll back prepared transactions on all instances", Remedy: "remove it; resolve prepared transactions with XA RECOVER on the primary, or re-clone a replica with kubectl cnmsql reinit"},
 
 	{Name: "datadir", Reason: where, Remedy: leaveOut},
 	{Name: "basedir", Reason: where, Remedy: leaveOut},
@@ -106,18 +106,18 @@ var mysqlManaged = []ManagedOption{
 	{Name: "innodb_undo_directory", Reason: where, Remedy: leaveOut},
 	{Name: "innodb_doublewrite_dir", Reason: where, Remedy: leaveOut},
 	{Name: "innodb_temp_tablespaces_dir", Reason: where, Remedy: leaveOut},
-	{Name: "innodb_directories", Reason: "data outside of the data directory is not copied to new instances", Remedy: leaveOut},
+	{Name: "innodb_directories", Reason: "data outside the data directory is not cloned to new instances", Remedy: leaveOut},
 	{Name: "chroot", Reason: where, Remedy: leaveOut},
-	{Name: "user", Reason: "the Pod's security context decides", Remedy: "use spec.podSecurityContext"},
+	{Name: "user", Reason: "the Pod's security context sets the user", Remedy: "use spec.podSecurityContext"},
 
 	{Name: "port", Reason: reachable, Remedy: leaveOut},
 	{Name: "bind_address", Reason: reachable, Remedy: leaveOut},
 	{Name: "socket", Reason: reachable, Remedy: leaveOut},
 	{Name: "networking", Reason: reachable, Remedy: leaveOut},
 	{Name: "skip_networking", Reason: reachable, Remedy: leaveOut},
-	{Name: "grant_tables", Reason: "everybody could log in without a password", Remedy: leaveOut},
-	{Name: "skip_grant_tables", Reason: "everybody could log in without a password", Remedy: leaveOut},
-	{Name: "mysqlx*", Reason: "the X protocol would be a way in that nothing watches", Remedy: leaveOut},
+	{Name: "grant_tables", Reason: "anyone could log in without a password", Remedy: leaveOut},
+	{Name: "skip_grant_tables", Reason: "anyone could log in without a password", Remedy: leaveOut},
+	{Name: "mysqlx*", Reason: "the operator does not manage X Protocol connections", Remedy: leaveOut},
 
 	{Name: "ssl", Reason: certificates, Remedy: useCertificates},
 	{Name: "ssl_ca", Reason: certificates, Remedy: useCertificates},
@@ -129,10 +129,10 @@ var mysqlManaged = []ManagedOption{
 
 	{Name: "plugin_load", Reason: plugins, Remedy: usePlugins},
 	{Name: "plugin_load_add", Reason: plugins, Remedy: usePlugins},
-	{Name: "clone", Reason: "new instances are made with the clone plugin", Remedy: leaveOut},
-	{Name: "performance_schema", Reason: "without it nobody could tell whether a clone of a new instance is complete", Remedy: "remove it; to save memory set the performance_schema_* sizes"},
+	{Name: "clone", Reason: "the operator needs the clone plugin to create replicas", Remedy: leaveOut},
+	{Name: "performance_schema", Reason: "the operator needs it to monitor clones and replication", Remedy: "remove it; to save memory set the performance_schema_* sizes"},
 	{Name: "innodb", Reason: "the operator relies on InnoDB", Remedy: leaveOut},
-	{Name: "terminology_use_previous", Reason: "the instance manager reads today's names", Remedy: leaveOut},
+	{Name: "terminology_use_previous", Reason: "the instance manager relies on the source and replica terminology", Remedy: leaveOut},
 
 	{Name: "initialize", Reason: startsDiff, Remedy: leaveOut},
 	{Name: "initialize_insecure", Reason: startsDiff, Remedy: leaveOut},

@@ -23,7 +23,7 @@ var oldest = Version{8, 0, 26}
 var ErrNotSupported = errors.New("not supported")
 
 // ErrUnknownVersion is the error for an image whose name does not tell the version of its server.
-var ErrUnknownVersion = errors.New("the image name does not tell the server's version")
+var ErrUnknownVersion = errors.New("cannot determine the server version from the image name")
 
 // HeartbeatPeriod is how often a source that has nothing to send tells its replicas that it is alive.
 const HeartbeatPeriod = 2 * time.Second

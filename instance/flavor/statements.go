@@ -94,7 +94,7 @@ func checkText(text string, limit int) error {
 	case len(text) > limit:
 		return fmt.Errorf("is longer than the %d bytes that the server accepts", limit)
 	case !utf8.ValidString(text) || strings.ContainsAny(text, "\x00\r\n"):
-		return errors.New("has a line break or is no UTF-8 text")
+		return errors.New("contains a line break or is not valid UTF-8")
 	}
 	return nil
 }

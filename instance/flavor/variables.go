@@ -9,7 +9,7 @@ type Removed struct {
 	Use string
 }
 
-const dropIt = "remove it: it has no successor"
+const dropIt = "remove it; there is no replacement"
 
 var (
 	v80 = Version{8, 0, 26} // gone before the oldest version that is supported

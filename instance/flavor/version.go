@@ -61,13 +61,13 @@ func (v Version) released() bool {
 func (v Version) OnDataOf(data Version) string {
 	for i := data.line(); i < v.line(); i++ {
 		if l := lines[i]; i > data.line() || data.Minor < l.last {
-			return fmt.Sprintf("MySQL %s does not start on data of %s: go to %d.%d first", v, data, l.major, l.last)
+			return fmt.Sprintf("MySQL %s cannot upgrade data from %s directly: upgrade to %d.%d first", v, data, l.major, l.last)
 		}
 	}
 	same := v.Major == data.Major && v.Minor == data.Minor
 	patches := same && (v.line() == len(lines) || v.Minor == lines[v.line()].last)
 	if v.Compare(data) < 0 && !patches {
-		return fmt.Sprintf("MySQL %s does not start on data of %s, which is later: use %s or newer", v, data, data)
+		return fmt.Sprintf("MySQL %s cannot downgrade data from %s: use %s or newer", v, data, data)
 	}
 	return ""
 }

@@ -69,9 +69,9 @@ func TestServersTakeTheDataOfWhatCameBefore(t *testing.T) {
 		{"8.0.43", "8.0.42", "use 8.0.43 or newer"},
 		{"9.2.1", "9.2.0", "use 9.2.1 or newer"},
 		{"26.10.0", "26.7.0", "use 26.10.0 or newer"},
-		{"8.0.42", "9.7.1", "go to 8.4 first"},
-		{"8.4.3", "26.7.0", "go to 9.7 first"},
-		{"9.6.0", "26.7.0", "go to 9.7 first"},
+		{"8.0.42", "9.7.1", "upgrade to 8.4 first"},
+		{"8.4.3", "26.7.0", "upgrade to 9.7 first"},
+		{"9.6.0", "26.7.0", "upgrade to 9.7 first"},
 	} {
 		if got := server(t, c.next).Version.OnDataOf(server(t, c.data).Version); (got == "") != (c.says == "") || !strings.Contains(got, c.says) {
 			t.Errorf("%s on the data of %s: %q, want %q", c.next, c.data, got, c.says)

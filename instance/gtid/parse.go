@@ -43,7 +43,7 @@ func parseElement(list []sequence, element string) ([]sequence, error) {
 		return nil, err
 	}
 	if !found {
-		return nil, errors.New("no interval after the server uuid")
+		return nil, errors.New("no interval after the server UUID")
 	}
 	current := sequence{source: source}
 	for part := range strings.SplitSeq(rest, ":") {
@@ -106,11 +106,11 @@ func joinIntervals(list []interval) []interval {
 func parseUUID(text string) (uuid, error) {
 	var u uuid
 	if len(text) != 36 || text[8] != '-' || text[13] != '-' || text[18] != '-' || text[23] != '-' {
-		return u, fmt.Errorf("%s is no server uuid", excerpt(text))
+		return u, fmt.Errorf("%s is not a server UUID", excerpt(text))
 	}
 	digits := []byte(text[:8] + text[9:13] + text[14:18] + text[19:23] + text[24:])
 	if _, err := hex.Decode(u[:], digits); err != nil {
-		return uuid{}, fmt.Errorf("%s is no server uuid", excerpt(text))
+		return uuid{}, fmt.Errorf("%s is not a server UUID", excerpt(text))
 	}
 	return u, nil
 }
@@ -156,7 +156,7 @@ func parseNumber(text string, limit uint64) (uint64, error) {
 	for i := range len(text) {
 		digit := uint64(text[i] - '0')
 		if digit > 9 {
-			return 0, fmt.Errorf("%s is no number", excerpt(text))
+			return 0, fmt.Errorf("%s is not a number", excerpt(text))
 		}
 		if n > (math.MaxUint64-digit)/10 || n*10+digit > limit {
 			return 0, fmt.Errorf("%s is above %d", excerpt(text), limit)

@@ -114,7 +114,7 @@ func (c *configurer) choose(ctx context.Context, before string, first bool) (str
 		err = c.refusal(ctx, text)
 	}
 	if err != nil && ctx.Err() == nil {
-		c.log.Error(err, "starting with the configuration of before")
+		c.log.Error(err, "starting with the previous configuration")
 		return before, nil
 	}
 	return text, err
@@ -125,7 +125,7 @@ func (c *configurer) choose(ctx context.Context, before string, first bool) (str
 func (c *configurer) present(ctx context.Context, first bool) (string, error) {
 	cluster, err := c.known(ctx)
 	if err != nil {
-		return "", fmt.Errorf("configuring the server: the Cluster is not known yet: %w", err)
+		return "", fmt.Errorf("configuring the server: the Cluster has not been read from the API server yet: %w", err)
 	}
 	wanted, err := c.wanted(ctx, cluster)
 	if err != nil {
@@ -133,7 +133,7 @@ func (c *configurer) present(ctx context.Context, first bool) (string, error) {
 	}
 	text, err := mycnf.Render(wanted)
 	if err != nil && first && cluster.Established() {
-		c.log.Error(err, "starting without the settings that are refused")
+		c.log.Error(err, "starting without the rejected settings")
 		text, err = mycnf.Render(wanted.Fit())
 	}
 	return text, err
@@ -161,7 +161,7 @@ func (c *configurer) fenced(ctx context.Context) bool {
 // by a number, which in this container may be any process: beside that one, a server would refuse to start. None runs now.
 func forgetSocket(path string) error {
 	if err := os.Remove(path + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing what a killed server left: %w", err)
+		return fmt.Errorf("removing a stale socket lock: %w", err)
 	}
 	return nil
 }
@@ -264,15 +264,15 @@ func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.In
 func (c *configurer) detect(ctx context.Context) (flavor.Server, error) {
 	exit, lines, err := c.ask(ctx, c.Dialect.OrDefault().Programs.Version...)
 	if err != nil {
-		return flavor.Server{}, fmt.Errorf("spec.imageName: asking the server for its version: %w", err)
+		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %w", err)
 	}
 	text := strings.Join(lines, " ")
 	if exit.Code != 0 {
-		return flavor.Server{}, fmt.Errorf("spec.imageName: asking the server for its version: %s: %s", exit, text)
+		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %s: %s", exit, text)
 	}
 	server, err := flavor.Detect(text)
 	if err != nil {
-		return flavor.Server{}, fmt.Errorf("spec.imageName: the image's server: %w", err)
+		return flavor.Server{}, fmt.Errorf("spec.imageName: %w", err)
 	}
 	return server, nil
 }

@@ -20,15 +20,15 @@ type lastWords struct{ file *os.File }
 // leaveWords begins them. What fails only costs time after a crash.
 func leaveWords(path string, pid int, boot string) (lastWords, error) {
 	if pid != 1 {
-		return lastWords{}, errors.New("the manager is not process 1 of its container")
+		return lastWords{}, errors.New("the instance manager is not PID 1 of its container")
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
-		return lastWords{}, fmt.Errorf("naming the manager in the termination message: %w", err)
+		return lastWords{}, fmt.Errorf("writing the termination message: %w", err)
 	}
 	w := lastWords{file}
 	if _, err := file.WriteString(protocol.EndedMessage(boot)); err != nil {
-		return w, fmt.Errorf("naming the manager in the termination message: %w", err)
+		return w, fmt.Errorf("writing the termination message: %w", err)
 	}
 	return w, nil
 }

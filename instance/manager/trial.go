@@ -36,7 +36,7 @@ func (c *configurer) tryLocked(text string) {
 	go func() {
 		refused, err := c.try(context.Background(), text)
 		if err != nil {
-			c.log.Error(err, "another configuration is not tried before it is used")
+			c.log.Error(err, "cannot validate the new configuration in advance")
 		}
 		c.mu.Lock()
 		c.trial = trial{of: hash(text), refused: refused}
@@ -50,7 +50,7 @@ func (c *configurer) tryLocked(text string) {
 func (c *configurer) refusal(ctx context.Context, text string) error {
 	refused, err := c.try(ctx, text)
 	if err == nil && refused != "" {
-		err = fmt.Errorf("the specification has what no server starts with: %s", refused)
+		err = fmt.Errorf("mysqld rejected the configuration: %s", refused)
 	}
 	return err
 }
@@ -61,12 +61,12 @@ func (c *configurer) try(ctx context.Context, text string) (refused string, err 
 	defer cancel()
 	f, err := os.CreateTemp(c.Paths.Run, "wanted-*.cnf")
 	if err != nil {
-		return "", fmt.Errorf("writing another configuration: %w", err)
+		return "", fmt.Errorf("writing the configuration to validate: %w", err)
 	}
 	defer func() { _ = os.Remove(f.Name()) }()
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return "", fmt.Errorf("writing another configuration: %w", err)
+		return "", fmt.Errorf("writing the configuration to validate: %w", err)
 	}
 	programs := c.Dialect.OrDefault().Programs
 	exit, lines, err := c.ask(ctx, append([]string{"--defaults-file=" + f.Name()}, programs.Validate...)...)

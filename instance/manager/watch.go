@@ -24,7 +24,7 @@ func newWatchdog(c Config, reaper *mysqld.Reaper, log logr.Logger) (*watchdog.Gu
 // mayOpen says why the server must not be opened for writes now.
 func (m *manager) mayOpen() error {
 	if m.holder.Remaining() <= 0 {
-		return errors.New("the primary lease is not in force")
+		return errors.New("this instance does not hold a valid primary lease")
 	}
 	if m.watchdog != nil {
 		return m.watchdog.Ready(m.supervisor.State().Pid)

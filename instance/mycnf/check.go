@@ -62,16 +62,16 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 		shown = strconv.QuoteToASCII(shown)
 	}
 	if len(key) > maxKey {
-		return Problem{shown, "no option has such a long name", "remove it"}, true
+		return Problem{shown, "the option name is too long", "remove it"}, true
 	}
 	if r, found := t.ruleFor(key); found && !r.allows(key, value) && !t.redundant(key, value) {
 		return Problem{shown, r.Reason, r.Remedy}, true
 	}
 	switch {
 	case !isKey(key):
-		return Problem{shown, "no option has such a name", "write it in lower case, with letters, digits, underscores, dashes and dots only"}, true
+		return Problem{shown, "the option name is invalid", "write it in lower case, with letters, digits, underscores, dashes and dots only"}, true
 	case badText(value):
-		return Problem{shown, "the value has line breaks, control characters or is no UTF-8 text", "write it on one line"}, true
+		return Problem{shown, "the value contains a line break, a control character or invalid UTF-8", "write it on one line"}, true
 	case len(line(key, value)) > maxLine:
 		return Problem{shown, "the value is too long for an option file", fmt.Sprintf("keep it below %d bytes", maxLine)}, true
 	}
@@ -88,7 +88,7 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 	}
 	if t.Server != (flavor.Server{}) {
 		if r, lacks := t.Server.Lacks(plainName(key)); lacks {
-			return Problem{shown, fmt.Sprintf("%s %s does not have it and would not start", t.Server.Dialect().Name, t.Server.Version), r.Use}, true
+			return Problem{shown, fmt.Sprintf("%s %s no longer has this option and would not start", t.Server.Dialect().Name, t.Server.Version), r.Use}, true
 		}
 	}
 	return Problem{}, false
@@ -107,7 +107,7 @@ type bound struct {
 // bounds are the limits of options that users may set, by name as spellings returns it.
 var bounds = map[string]bound{
 	// At least two of flavor.HeartbeatPeriod; at most the server's own default.
-	"replica_net_timeout": {4, 60, "replicas would notice a lost primary too late, or too early"},
+	"replica_net_timeout": {4, 60, "replicas would detect a failed primary too late or too early"},
 	"max_connections":     {20, 100_000, "the instance manager and the replicas need connections of their own"},
 }
 

@@ -32,7 +32,7 @@ func TestManagedOptionsAreRefusedInEverySpelling(t *testing.T) {
 			continue
 		}
 		p := problems[0]
-		if p.Key != key || p.Reason == "" || p.Remedy == "" || strings.Contains(p.Reason, "such a name") {
+		if p.Key != key || p.Reason == "" || p.Remedy == "" || strings.Contains(p.Reason, "the option name is") {
 			t.Errorf("%s: %+v", key, p)
 		}
 	}

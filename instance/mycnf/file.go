@@ -75,10 +75,10 @@ func (r *reader) refuses(text string) (Problem, bool) {
 	text = strings.Trim(text, blanks)
 	switch {
 	case badText(strings.ReplaceAll(text, "\t", " ")) || len(text) > maxLine:
-		return Problem{"", "the line has control characters, is no UTF-8 text or is too long", "rewrite it"}, true
+		return Problem{"", "the line is too long, or contains a control character or invalid UTF-8", "rewrite it"}, true
 	case text == "" || text[0] == '#' || text[0] == ';':
 	case text[0] == '!':
-		return Problem{"", "includes are not followed", "write the settings into this file"}, true
+		return Problem{"", "include directives are not supported", "write the settings into this file"}, true
 	case text[0] == '[':
 		section, closed := sectionName(text)
 		if r.server = !closed || isServerSection(section); !closed {

@@ -25,7 +25,7 @@ func CheckChange(before, after Input) []Problem {
 		_, was := lookup(then, name)
 		key, is := lookup(now, name)
 		if was, is = cmp.Or(was, otherwise), cmp.Or(is, otherwise); bytes(was) != bytes(is) && !stillFits(was, is) {
-			problems = append(problems, Problem{cmp.Or(key, name), fmt.Sprintf("the data were initialised with %s, and no server starts on them with %.80s", was, is), "set it back"})
+			problems = append(problems, Problem{cmp.Or(key, name), fmt.Sprintf("the data directory was initialized with %s, and mysqld cannot start on it with %.80s", was, is), "restore the previous value"})
 		}
 	}
 	slices.SortFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Key, b.Key) })

@@ -75,15 +75,15 @@ func (in Input) validate() error {
 		{"data directory", in.DataDir}, {"binary log directory", in.BinlogDir}, {"socket", in.SocketPath},
 		{"pid file", in.PidFile}, {"temporary directory", in.TmpDir},
 	} {
-		fail(!isPath(p.path), "the %s %q is no absolute path", p.what, p.path)
+		fail(!isPath(p.path), "the %s %q is not an absolute path", p.what, p.path)
 	}
-	fail(in.ErrorLog != "" && !isPath(in.ErrorLog), "the error log %q is no absolute path", in.ErrorLog)
+	fail(in.ErrorLog != "" && !isPath(in.ErrorLog), "the error log %q is not an absolute path", in.ErrorLog)
 	if in.TLS != (TLS{}) {
 		fail(!isPath(in.TLS.CA) || !isPath(in.TLS.Cert) || !isPath(in.TLS.Key), "TLS needs the absolute paths of CA, certificate and key, got %+v", in.TLS)
 	}
 	fail(in.SemiSync.TimeoutMillis < 1, "the semi-sync timeout is %d ms", in.SemiSync.TimeoutMillis)
 	fail(in.SemiSync.WaitForReplicaCount < 1, "semi-sync waits for %d replicas", in.SemiSync.WaitForReplicaCount)
-	fail(!slices.Contains(binlogFormats, in.BinlogFormat), "the binary log format %q is none of ROW, MIXED, STATEMENT", in.BinlogFormat)
+	fail(!slices.Contains(binlogFormats, in.BinlogFormat), "the binary log format %q is not ROW, MIXED or STATEMENT", in.BinlogFormat)
 	return errors.Join(errs...)
 }
 

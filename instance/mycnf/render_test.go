@@ -220,7 +220,7 @@ func TestAnInputThatMakesNoSenseIsRefused(t *testing.T) {
 		"x.cnf:1":       func(in *mycnf.Input) { in.AdditionalFiles = map[string]string{"x.cnf": "super_read_only=0"} },
 		"file name":     func(in *mycnf.Input) { in.AdditionalFiles = map[string]string{"x\nport=1": ""} },
 		"sync_binlog":   func(in *mycnf.Input) { semiSync(in); in.Parameters = map[string]string{"sync_binlog": "0"} },
-		"does not have": func(in *mycnf.Input) { in.Parameters = map[string]string{"expire_logs_days": "7"} },
+		"no longer has": func(in *mycnf.Input) { in.Parameters = map[string]string{"expire_logs_days": "7"} },
 	} {
 		text, err := mycnf.Render(healthy(t, "8.4.3", change))
 		if err == nil || !strings.Contains(err.Error(), strings.TrimSpace(says)) || text != "" {

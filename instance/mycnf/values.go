@@ -21,24 +21,24 @@ func (r valueRule) about(spellings []string) bool {
 
 var valueRules = []valueRule{
 	// With none of them the server starts, without TLS.
-	{"tls_version", regexp.MustCompile(`(?i)^ *TLSv1\.[23]( *, *TLSv1\.[23])* *$`).MatchString, "replicas reach the primary by TLS alone", "use TLSv1.2, TLSv1.3 or both, separated by a comma"},
-	{"tls_ciphersuites", func(v string) bool { return strings.TrimSpace(v) != "" }, "replicas reach the primary by TLS alone, and none of its ciphers would be left", "leave it out, or name some"},
-	{refusedEngines, func(v string) bool { return lists(v, notCloned...) }, "new replicas would have the tables of some engines empty", "keep " + strings.Join(notCloned, ", ") + " in the list"},
-	{"protocol_compression_algorithms", func(v string) bool { return lists(v, "uncompressed") }, "the instance manager does not compress, and would be refused", "keep uncompressed in the list"},
-	{"default_time_zone", regexp.MustCompile(`(?i)^ *(SYSTEM|[+-][0-9]{1,2}:[0-9]{2}) *$`).MatchString, "a server that is being made knows no names of time zones, and does not start", "use an offset like +02:00, or set TZ in spec.env"},
-	{"max_allowed_packet", atLeast(2 << 20), "no new instance could be cloned", "use 2M or more"},
-	{"replica_max_allowed_packet", atLeast(2 << 20), "replication would stop at the first event that is larger", "leave it out: the default is 1G, which is the most"},
-	{"default_storage_engine", isInnoDB, "the operator relies on InnoDB", "leave it out"},
-	{"default_tmp_storage_engine", regexp.MustCompile(`(?i)^ *(InnoDB|MEMORY) *$`).MatchString, "clients could make no temporary tables", "leave it out, or use MEMORY and take that out of " + refusedEngines},
-	{"thread_handling", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "no-threads") }, "nobody could connect beside the instance manager", "leave it out"},
-	{"innodb_flush_method", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "nosync") }, "nothing would be certain to be on disk", "leave it out"},
+	{"tls_version", regexp.MustCompile(`(?i)^ *TLSv1\.[23]( *, *TLSv1\.[23])* *$`).MatchString, "replication requires TLS", "use TLSv1.2, TLSv1.3 or both, separated by a comma"},
+	{"tls_ciphersuites", func(v string) bool { return strings.TrimSpace(v) != "" }, "replication requires TLS, and an empty list disables every TLS 1.3 cipher suite", "remove it or list at least one cipher suite"},
+	{refusedEngines, func(v string) bool { return lists(v, notCloned...) }, "CLONE copies only InnoDB data, so tables of other engines would be empty on new replicas", "keep " + strings.Join(notCloned, ", ") + " in the list"},
+	{"protocol_compression_algorithms", func(v string) bool { return lists(v, "uncompressed") }, "the instance manager connects without compression and would be refused", "keep uncompressed in the list"},
+	{"default_time_zone", regexp.MustCompile(`(?i)^ *(SYSTEM|[+-][0-9]{1,2}:[0-9]{2}) *$`).MatchString, "a new server has no time zone tables and cannot start with a named time zone", "use an offset like +02:00, or set TZ in spec.env"},
+	{"max_allowed_packet", atLeast(2 << 20), "cloning a new instance would fail", "use 2M or more"},
+	{"replica_max_allowed_packet", atLeast(2 << 20), "replication would stop at the first larger event", "remove it; the default, 1G, is the maximum"},
+	{"default_storage_engine", isInnoDB, "the operator relies on InnoDB", "remove it"},
+	{"default_tmp_storage_engine", regexp.MustCompile(`(?i)^ *(InnoDB|MEMORY) *$`).MatchString, "clients could not create temporary tables", "remove it, or use MEMORY and remove that engine from " + refusedEngines},
+	{"thread_handling", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "no-threads") }, "only the instance manager could connect", "remove it"},
+	{"innodb_flush_method", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "nosync") }, "commits would not be flushed to disk", "remove it"},
 	{"*_size", isSize, notASize, asASize},
 	{"innodb_redo_log_capacity", isSize, notASize, asASize},
 }
 
 const (
-	notASize = "the server reads no number there, and does not start"
-	asASize  = "use a whole number, if you like with K, M, G or T: 1536M, not 1.5G"
+	notASize = "mysqld cannot parse the value as a size and would not start"
+	asASize  = "use a whole number with an optional K, M, G or T, such as 1536M instead of 1.5G"
 )
 
 func atLeast(least uint64) func(value string) bool {

@@ -70,7 +70,7 @@ func (c *closing) end() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.s.o.Timeout)
 		defer cancel()
 		if err := c.s.kill(ctx, c.id); err != nil {
-			c.s.o.Log.Error(err, "taking back the unfinished closing for writes")
+			c.s.o.Log.Error(err, "cancelling the pending switch to read-only")
 		}
 		select {
 		case <-c.done:

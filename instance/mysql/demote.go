@@ -107,7 +107,7 @@ func (s *Server) endClients(ctx context.Context, c *closing) (released bool, err
 			}
 		}
 		if err := c.pause(ctx); err != nil {
-			return released, fmt.Errorf("making the server read-only: %d client sessions left, closed %t: %w", len(clients), closed, err)
+			return released, fmt.Errorf("making the server read-only: %d client sessions remain (read-only: %t): %w", len(clients), closed, err)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (s *Server) releaseWaiters(ctx context.Context) (bool, error) {
 	if m.SemiSync.Waiting == 0 {
 		return false, nil
 	}
-	s.o.Log.Info("commits still wait for acknowledgements and no client can be answered: letting them go", "waiting", m.SemiSync.Waiting)
+	s.o.Log.Info("all clients are disconnected; releasing commits that are waiting for a semi-sync acknowledgement", "waiting", m.SemiSync.Waiting)
 	return true, s.awaitAcknowledgements(ctx, false) // with an error, too, it may have happened
 }
 

@@ -49,15 +49,15 @@ func (s *Server) KeepEvents(ctx context.Context) error {
 		if err := s.enableEvents(ctx, pending); err != nil {
 			return err
 		}
-		s.o.Log.Info("the scheduled events of the former primary run here now", "events", len(pending))
+		s.o.Log.Info("enabled the scheduled events of the former primary", "events", len(pending))
 		disabled = slices.DeleteFunc(disabled, func(e event) bool { return slices.Contains(pending, e) })
 	}
 	if err := s.recordEvents(ctx, disabled); err != nil {
 		return fmt.Errorf("recording which scheduled events are disabled: %w", err)
 	}
 	if len(pending) > 0 && !last.exists {
-		s.o.Log.Info("scheduled events stay disabled: nobody has recorded which of them ran on the former primary. "+
-			"Those that are to run have to be enabled: ALTER EVENT ... ENABLE", "events", pending)
+		s.o.Log.Info("scheduled events stay disabled because there is no record of which ran on the former primary; "+
+			"enable them with ALTER EVENT ... ENABLE", "events", pending)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (s *Server) ForgetBinaryLogs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.short(ctx, "emptying the binary log", server.ResetBinaryLogs)
+	return s.short(ctx, "resetting the binary log", server.ResetBinaryLogs)
 }
 
 // PartialRevokes tells whether the server takes the name of a database in a GRANT literally, not as a pattern.

@@ -21,7 +21,7 @@ var (
 	// ErrReadOnly: the server is read-only.
 	ErrReadOnly = errors.New("the server is read-only")
 	// ErrUnacknowledged: commits would wait for replicas that are not attached.
-	ErrUnacknowledged = errors.New("there are fewer replicas than must acknowledge")
+	ErrUnacknowledged = errors.New("too few semi-sync replicas are connected to acknowledge a commit")
 )
 
 // A new primary leaves numbers out before its first stamp: others may have stamps that it lacks, those that its predecessor
@@ -198,7 +198,7 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 		err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Heartbeat.CreateTable)
 	case flavor.ErrnoUnknownColumn:
 		if err = run(ctx, conn, s.d.Heartbeat.Probe); err != nil {
-			return fmt.Errorf("the table heartbeat.heartbeat is not that of pt-heartbeat: rename it, or disable spec.replication.heartbeat: %w", err)
+			return fmt.Errorf("the table heartbeat.heartbeat lacks the columns of pt-heartbeat: rename it, or disable spec.replication.heartbeat: %w", err)
 		}
 		err = run(ctx, conn, s.d.Heartbeat.AddGeneration)
 	case flavor.ErrnoOptionPrevents:
@@ -210,7 +210,7 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("making the table of the heartbeat: %w", err)
+		return fmt.Errorf("creating the heartbeat table: %w", err)
 	}
 	if err := s.heartbeat.stamp(ctx, conn, server, generation); err != nil {
 		return fmt.Errorf("writing the heartbeat: %w", err)
@@ -318,18 +318,18 @@ func (s *Server) FillStamps(ctx context.Context) (int, error) {
 	defer end()
 	var executed string
 	if err := conn.QueryRowContext(ctx, s.d.Facts.Executed).Scan(&executed); err != nil {
-		return 0, fmt.Errorf("reading the numbers of the heartbeat: %w", err)
+		return 0, fmt.Errorf("reading the heartbeat GTIDs: %w", err)
 	}
 	all, err := s.d.ParseGTIDs(executed)
 	if err != nil {
-		return 0, fmt.Errorf("reading the numbers of the heartbeat: %w", err)
+		return 0, fmt.Errorf("reading the heartbeat GTIDs: %w", err)
 	}
 	all = all.BySource(flavor.HeartbeatSource)
 	gap := all.FirstGap(flavor.HeartbeatSource)
 	n := 0
 	for ; gap != 0; gap = all.FirstGap(flavor.HeartbeatSource) {
 		if err := s.heartbeat.fill(ctx, conn, gap); err != nil {
-			return n, fmt.Errorf("filling a gap in the numbers of the heartbeat: %w", err)
+			return n, fmt.Errorf("filling a gap in the heartbeat GTIDs: %w", err)
 		}
 		n++
 		filled, err := gtid.Parse(fmt.Sprintf("%s:%d", flavor.HeartbeatSource, gap))

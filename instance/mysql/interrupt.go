@@ -24,7 +24,7 @@ func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.
 	if s.o.Interrupt != nil {
 		hurrying.Go(func() {
 			if err := s.interruptConnecting(ctx); err != nil && ctx.Err() == nil {
-				s.o.Log.Error(err, "the receiver was not interrupted, and may take 2 s longer to stop")
+				s.o.Log.Error(err, "cannot interrupt the receiver; it may take 2 s longer to stop")
 			}
 		})
 	}

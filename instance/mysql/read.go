@@ -37,7 +37,7 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 		return s.readAll(rows, n)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("reading the facts: %w", err)
+		return nil, fmt.Errorf("reading the server state: %w", err)
 	}
 	if m.SemiSync.SourceEnabled {
 		if m.SemiSync.Outsiders, err = s.outsiders(ctx); err != nil {
@@ -66,7 +66,7 @@ func (s *Server) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL
 		return nil, err
 	}
 	if len(results) != 5 || len(results[0]) != 1 {
-		return nil, fmt.Errorf("the server gave %d results", len(results))
+		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
 	}
 	m, err := globals(s.d, results[0][0])
 	if err != nil {
@@ -114,7 +114,7 @@ func collect(rows *sql.Rows) ([][]map[string]string, error) {
 func globals(d *flavor.Dialect, r map[string]string) (*protocol.MySQL, error) {
 	m := &protocol.MySQL{ServerUUID: r["uuid"]}
 	if m.ServerUUID == "" {
-		return nil, errors.New("server_uuid: the server has none")
+		return nil, errors.New("server_uuid is empty")
 	}
 	var err error
 	if m.ReadOnly, err = flavor.IsReadOnly(r["ro"]); err != nil {
@@ -176,7 +176,7 @@ func (s *Server) replication(show, status map[string]string) (*protocol.Replicat
 	if text, known := show[columns.SecondsBehind]; known {
 		seconds, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
-			return nil, fmt.Errorf("the seconds behind the source: %w", err)
+			return nil, fmt.Errorf("the replication lag: %w", err)
 		}
 		r.SecondsBehind = &seconds
 	}
@@ -193,7 +193,7 @@ func runs(text string) (bool, error) {
 	case "No":
 		return false, nil
 	}
-	return false, fmt.Errorf("%.40q does not say whether it runs", text)
+	return false, fmt.Errorf("unknown thread state %.40q", text)
 }
 
 // semiSync reads what the server has of it: without a plugin its variables are not there, and its numbers 0.

@@ -32,14 +32,14 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	if err := s.sendInOrder(ctx, s.db, s.d.Writes.Open, s.o.MayOpen); err != nil {
-		return fmt.Errorf("opening for writes: %w", err)
+		return fmt.Errorf("making the server writable: %w", err)
 	}
 	ro, sro, err := s.readOnly(ctx)
 	if err != nil {
-		return fmt.Errorf("opening for writes: %w", err)
+		return fmt.Errorf("making the server writable: %w", err)
 	}
 	if ro || sro {
-		return errors.New("opening for writes: the server is read-only again")
+		return errors.New("making the server writable: it became read-only again")
 	}
 	// Only now: nobody gets a session here that met a read-only server.
 	return s.AdmitClients(ctx)

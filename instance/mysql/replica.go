@@ -42,7 +42,7 @@ func (s *Server) ResetReplicaAll(ctx context.Context) error {
 
 // ErrReceivedMore is the error of Follow where the former source has sent something that was not known, or that is
 // not applied and would be thrown away. The receiver is stopped then.
-var ErrReceivedMore = errors.New("more was received than is applied or known")
+var ErrReceivedMore = errors.New("the relay log has transactions that are unapplied or were received since the last check")
 
 // Follow replicates from a source, from where this server is. Where it replicates from another, it first stops
 // receiving. It does no more when the server then holds anything that is not in known.
@@ -70,7 +70,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 		rest = rest.Union(m.Unapplied())
 	}
 	if !rest.IsEmpty() {
-		return fmt.Errorf("leaving the former source: %w: %s", ErrReceivedMore, rest)
+		return fmt.Errorf("changing the replication source: %w: %s", ErrReceivedMore, rest)
 	}
 	change, err := server.ChangeSource(source)
 	if applying {
@@ -113,9 +113,9 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 		func(flavor.Server) string { return s.d.Replication.EndDelay },
 		func(d flavor.Server) string { return d.StartReplica(flavor.Applier) },
 	} {
-		err := s.replica(ctx, "ending the delay of the applier", statement)
+		err := s.replica(ctx, "removing the replication delay", statement)
 		if among(err, s.d.Errors.BackupLock) {
-			err = errors.Join(s.KillClients(ctx), s.replica(ctx, "ending the delay of the applier", statement))
+			err = errors.Join(s.KillClients(ctx), s.replica(ctx, "removing the replication delay", statement))
 		}
 		if err != nil {
 			return err
@@ -134,10 +134,10 @@ func (s *Server) followAnew(ctx context.Context, source Source) error {
 	if err != nil {
 		return err
 	}
-	s.o.Log.Info("the server has lost its relay log, and begins a new one", "source", source.Host)
+	s.o.Log.Info("the relay log is missing; starting a new one", "source", source.Host)
 	for _, q := range []string{server.ResetReplica(true), change, server.StartReplica(flavor.BothThreads)} {
 		if err := s.Execute(ctx, q); err != nil {
-			return fmt.Errorf("following %s with a new relay log: %w", source.Host, err)
+			return fmt.Errorf("replicating from %s with a new relay log: %w", source.Host, err)
 		}
 	}
 	return nil

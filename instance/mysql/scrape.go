@@ -32,12 +32,12 @@ func openScrapes(o Options, l *login) *sql.DB {
 func (s *Server) Ask(ctx context.Context, query string, row func(columns []string, values []sql.RawBytes)) error {
 	rows, err := s.scrapes.QueryContext(ctx, query)
 	if err != nil {
-		return fmt.Errorf("asking for metrics: %w", err)
+		return fmt.Errorf("querying metrics: %w", err)
 	}
 	defer rows.Close()
 	columns, err := rows.Columns()
 	if err != nil {
-		return fmt.Errorf("asking for metrics: %w", err)
+		return fmt.Errorf("querying metrics: %w", err)
 	}
 	values, into := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
 	for i := range values {
@@ -45,12 +45,12 @@ func (s *Server) Ask(ctx context.Context, query string, row func(columns []strin
 	}
 	for rows.Next() {
 		if err := rows.Scan(into...); err != nil {
-			return fmt.Errorf("asking for metrics: %w", err)
+			return fmt.Errorf("querying metrics: %w", err)
 		}
 		row(columns, values)
 	}
 	if err := rows.Err(); err != nil {
-		return fmt.Errorf("asking for metrics: %w", err)
+		return fmt.Errorf("querying metrics: %w", err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		// A stamp that is under way is not caught by it.
 		leave, err := s.heartbeat.alone(ctx)
 		if err != nil {
-			return fmt.Errorf("waiting for a stamp to be written: %w", err)
+			return fmt.Errorf("waiting for a heartbeat write: %w", err)
 		}
 		defer leave()
 	}
@@ -56,13 +56,13 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 func (s *Server) outsiders(ctx context.Context) (all []string, err error) {
 	rows, err := s.reader.QueryContext(ctx, s.d.Replication.Acknowledgers)
 	if err != nil {
-		return nil, fmt.Errorf("reading who acknowledges: %w", err)
+		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 	}
 	defer rows.Close()
 	for rows.Next() {
 		var user, host string
 		if err := rows.Scan(&user, &host); err != nil {
-			return nil, fmt.Errorf("reading who acknowledges: %w", err)
+			return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 		}
 		if !slices.Contains(s.o.KeepUsers, user) {
 			all = append(all, user+"@"+host)
@@ -156,7 +156,7 @@ func (s *Server) change(ctx context.Context, now map[string]string, name, value 
 	case !known && !needed:
 		return false, nil
 	case !known:
-		return false, fmt.Errorf("setting %s: the server does not have it, the plugin is not loaded", name)
+		return false, fmt.Errorf("setting %s: unknown variable; the plugin is not loaded", name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()

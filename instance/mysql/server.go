@@ -192,7 +192,7 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waiting for the server to accept connections: %w (last try: %w)", ctx.Err(), cmp.Or(last, err))
+			return fmt.Errorf("waiting for the server to accept connections: %w (last attempt: %w)", ctx.Err(), cmp.Or(last, err))
 		case <-time.After(backoff.Step()):
 		}
 	}
@@ -230,7 +230,7 @@ func (s *Server) detect(ctx context.Context) (flavor.Server, error) {
 	}
 	f, err := flavor.Detect(text)
 	if err != nil {
-		return flavor.Server{}, fmt.Errorf("recognising the server: %w", err)
+		return flavor.Server{}, fmt.Errorf("detecting the server version: %w", err)
 	}
 	s.mu.Lock()
 	s.flavor = &f

@@ -118,7 +118,7 @@ func (s *Server) end(ctx context.Context, id uint64) error {
 			return err
 		}
 		if err := pause(ctx); err != nil {
-			return fmt.Errorf("waiting for a killed session to end: %w", err)
+			return fmt.Errorf("waiting for a killed session to exit: %w", err)
 		}
 	}
 }
@@ -152,13 +152,13 @@ func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 
 // waitingForRows are the sessions that wait for a row which another has locked.
 func (s *Server) waitingForRows(ctx context.Context) ([]uint64, error) {
-	return s.sessionIDs(ctx, "who waits for rows", s.d.Sessions.WaitingForRows)
+	return s.sessionIDs(ctx, "row lock waits", s.d.Sessions.WaitingForRows)
 }
 
 // RefusedWriters are the sessions, of those that came over the network, of whose last statements (ten by default) one failed because
 // the server is read-only. There are none where the consumer events_statements_history is switched off.
 func (s *Server) RefusedWriters(ctx context.Context) ([]uint64, error) {
-	return s.sessionIDs(ctx, "whose writes were refused", s.d.Sessions.RefusedWriters)
+	return s.sessionIDs(ctx, "the sessions with rejected writes", s.d.Sessions.RefusedWriters)
 }
 
 // KillRefusedWriters ends the sessions of clients among RefusedWriters.
@@ -216,7 +216,7 @@ func cutOff(err error) bool {
 func (s *Server) endAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, endTime)
 	defer cancel()
-	if err := s.short(ctx, "refusing clients before the stop", s.d.Writes.RefuseClients); err != nil {
+	if err := s.short(ctx, "refusing clients before shutdown", s.d.Writes.RefuseClients); err != nil {
 		return err
 	}
 	s.keepIdle(0, 1) // one does the rest, and has time to see the others off
@@ -274,7 +274,7 @@ func (s *Server) killThose(ctx context.Context, chosen func(session) bool) error
 			return err
 		}
 		if err := pause(ctx); err != nil {
-			return fmt.Errorf("waiting for %d killed sessions to end: %w", len(left), err)
+			return fmt.Errorf("waiting for %d killed sessions to exit: %w", len(left), err)
 		}
 	}
 }

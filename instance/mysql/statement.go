@@ -41,7 +41,7 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 // withheld takes the quotation of the statement out of a syntax error: it may hold a password.
 func withheld(err error) error {
 	if number(err) == flavor.ErrnoSyntax {
-		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "the server does not understand the statement (its text is withheld)"}
+		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
 	}
 	return err
 }

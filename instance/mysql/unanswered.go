@@ -41,7 +41,7 @@ func (s *Server) endUnanswered(ctx context.Context) error {
 	s.mu.Unlock()
 	for _, id := range ids {
 		if err := s.end(ctx, id); err != nil {
-			return fmt.Errorf("ending a statement that was not answered: %w", err)
+			return fmt.Errorf("killing a statement that timed out: %w", err)
 		}
 	}
 	s.forgetUnanswered(func(id uint64) bool { return slices.Contains(ids, id) })

@@ -109,7 +109,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 	case !everAnswered:
 		s.failedToStart()
 	}
-	s.o.Log.Info("the server ended", "exit", exit.String(), "after", ran.Round(time.Millisecond).String(), "intended", intended)
+	s.o.Log.Info("mysqld exited", "exit", exit.String(), "after", ran.Round(time.Millisecond).String(), "intended", intended)
 	return ran, again
 }
 

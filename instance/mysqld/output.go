@@ -27,7 +27,7 @@ type outputReader struct {
 func openOutput(take func(string)) (*outputReader, *os.File, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
-		return nil, nil, fmt.Errorf("making a pipe for the output: %w", err)
+		return nil, nil, fmt.Errorf("creating a pipe for the output: %w", err)
 	}
 	return &outputReader{pipe: r, take: take, end: make(chan struct{})}, w, nil
 }

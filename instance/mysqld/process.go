@@ -140,7 +140,7 @@ func (p *Process) Wait(ctx context.Context) (Exit, error) {
 	select {
 	case <-p.gone:
 	case <-ctx.Done():
-		return Exit{}, fmt.Errorf("waiting for the end of process %d: %w", p.pid, ctx.Err())
+		return Exit{}, fmt.Errorf("waiting for process %d to exit: %w", p.pid, ctx.Err())
 	}
 	p.output.drain()
 	return p.exit, nil

@@ -156,7 +156,7 @@ func (s *Supervisor) Stop(ctx context.Context) error {
 	case <-k.done:
 		return nil
 	case <-time.After(killTime):
-		return errors.New("stopping the server: it is still there after SIGKILL")
+		return errors.New("stopping the server: the process still exists after SIGKILL")
 	}
 }
 

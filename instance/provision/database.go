@@ -65,12 +65,12 @@ func (d Database) fill(ctx context.Context, s *mysql.Server, root string) error 
 		return err
 	}
 	if err := s.Execute(ctx, s.Dialect().Writes.Open); err != nil {
-		return fmt.Errorf("opening the new server for its first statements: %w", err)
+		return fmt.Errorf("making the new server writable: %w", err)
 	}
 	for _, statement := range d.statements(s.Dialect(), literal) {
 		what, _, _ := strings.Cut(statement, " ")
 		if err := s.Execute(ctx, statement); err != nil {
-			return fmt.Errorf("making the database and its owner (spec.bootstrap.initdb): %s: %w", what, err)
+			return fmt.Errorf("creating the database and its owner (spec.bootstrap.initdb): %s: %w", what, err)
 		}
 	}
 	for _, statement := range mycnf.InstallComponents(d.Components) {

@@ -18,17 +18,17 @@ func decide(s *State, clusterUID, instance, found string) (todo, error) {
 		return prepare, nil
 	case s == nil:
 		return "", &Refusal{ReasonForeignData, fmt.Sprintf(
-			"the volume holds data that this operator did not put there (%s): empty it, or give the instance another volume", found)}
+			"the volume contains data that the operator did not create (%s): empty it or use another volume", found)}
 	case s.ClusterUID != clusterUID || s.Instance != instance:
 		return "", &Refusal{ReasonForeignVolume, fmt.Sprintf(
-			"the volume belongs to instance %q of the Cluster with UID %s, not to %q of %s: give the instance another volume",
+			"the volume belongs to instance %q of the Cluster with UID %s, not to %q of %s: use another volume",
 			s.Instance, s.ClusterUID, instance, clusterUID)}
 	case s.Stage == Complete && found != "":
 		return start, nil
 	case s.Stage == Complete:
-		return "", &Refusal{ReasonForeignData, "the volume's data were complete and are gone: re-initialise the instance with an empty volume"}
+		return "", &Refusal{ReasonForeignData, "the volume was provisioned, but its data directory is now empty: re-clone the instance with kubectl cnmsql reinit"}
 	case s.Stage == Initialising, s.Stage == Joining:
 		return prepare, nil
 	}
-	return "", &Refusal{ReasonUnreadableState, fmt.Sprintf("the volume is in state %q, which this version does not know", s.Stage)}
+	return "", &Refusal{ReasonUnreadableState, fmt.Sprintf("the volume is in state %q, which this version of the instance manager does not support", s.Stage)}
 }

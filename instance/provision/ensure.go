@@ -87,9 +87,9 @@ func (m *maker) lock(ctx context.Context) (*Volume, error) {
 	m.step = protocol.StepLocking
 	for {
 		v, err := lockVolume(ctx, m.p.Layout.State, func() {
-			m.lastError = "another manager holds the volume"
+			m.lastError = "another instance manager has locked the volume"
 			m.tell(protocol.StepLocking, 0)
-			m.p.Log.Info("waiting for the volume, which another manager holds")
+			m.p.Log.Info("waiting for another instance manager to unlock the volume")
 		})
 		if err == nil {
 			m.attempts, m.lastError, m.backoff = 0, "", m.p.newBackoff()
@@ -132,7 +132,7 @@ func (m *maker) failed(ctx context.Context, err error) error {
 	}
 	m.tell(m.step, m.percent)
 	pause := m.backoff.Step()
-	m.p.Log.Error(err, "provisioning", "attempt", m.attempts, "again in", pause.String())
+	m.p.Log.Error(err, "provisioning failed", "attempt", m.attempts, "retryIn", pause.String())
 	if err := sleep(ctx, pause); err != nil {
 		return fmt.Errorf("provisioning: %w", err)
 	}
@@ -142,7 +142,7 @@ func (m *maker) failed(ctx context.Context, err error) error {
 // refused tells why the volume is not used, and returns once there is no reason any more, or another one. Its own error is the
 // end of ctx.
 func (m *maker) refused(ctx context.Context, r *Refusal) error {
-	m.p.Log.Error(r, "the volume is refused; it is looked at again", "reason", r.Reason)
+	m.p.Log.Error(r, "cannot use the volume; waiting for it to be fixed", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
 	m.tell(r.Reason, 0)
 	backoff := m.p.newBackoff()
@@ -195,7 +195,7 @@ func (m *maker) awaitUnfenced(ctx context.Context) error {
 	for m.p.Fenced(ctx) {
 		m.tell(protocol.StepFenced, 0)
 		if err := sleep(ctx, lookAgain); err != nil {
-			return fmt.Errorf("waiting for the end of the fence: %w", err)
+			return fmt.Errorf("waiting for the instance to be unfenced: %w", err)
 		}
 	}
 	return nil
@@ -217,7 +217,7 @@ func (m *maker) makeData(ctx context.Context) error {
 	m.tell(protocol.StepWaiting, 0)
 	origin, err := m.p.Origin(ctx)
 	if err != nil {
-		return fmt.Errorf("finding out where the data come from: %w", err)
+		return fmt.Errorf("choosing between initdb, clone and recovery: %w", err)
 	}
 	if m.recovering && origin != Recover {
 		m.recovering = false
@@ -252,7 +252,7 @@ func (m *maker) insist(ctx context.Context, step func() error) error {
 		if err == nil {
 			return nil
 		}
-		m.p.Log.Error(err, "finishing the data; trying again")
+		m.p.Log.Error(err, "the last provisioning step failed; retrying")
 		if sleep(ctx, lookAgain) != nil {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
@@ -277,21 +277,21 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 	if err := m.p.initialise(ctx, c, accounts); err != nil {
 		return err
 	}
-	m.p.Log.Info("initialised an empty server", "took", time.Since(started).Round(time.Millisecond).String())
+	m.p.Log.Info("initialized the data directory", "took", time.Since(started).Round(time.Millisecond).String())
 	return nil
 }
 
 // limited bounds what a server may hang in: no probe ends the container while data are being made.
 func (m *maker) limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := m.p.Limit()
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("it has taken longer than %s (spec.maxStartDelay)", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s (spec.maxStartDelay)", limit))
 }
 
 func (m *maker) initDB(ctx context.Context, accounts Accounts) error {
 	m.tell(protocol.StepInitialising, 0)
 	database, err := m.p.Database(ctx)
 	if err != nil {
-		return fmt.Errorf("reading what the database contains: %w", err)
+		return fmt.Errorf("reading spec.bootstrap.initdb: %w", err)
 	}
 	if err := m.startServer(ctx); err != nil {
 		return err
@@ -307,7 +307,7 @@ func (m *maker) stopServer() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
 	if err := m.p.Supervisor.Stop(ctx); err != nil {
-		m.p.Log.Error(err, "stopping a server whose data are thrown away")
+		m.p.Log.Error(err, "stopping mysqld after a failed provisioning attempt")
 	}
 }
 

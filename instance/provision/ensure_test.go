@@ -308,7 +308,7 @@ func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *test
 		ended <- end{v, err}
 	}()
 	for says, state := range map[string]*provision.State{
-		"that this operator did not put there": nil,
+		"that the operator did not create": nil,
 		"the Cluster with UID another":         {ClusterUID: "another", Instance: "c1-1", Stage: provision.Initialising},
 		`belongs to instance "c1-2"`:           {ClusterUID: "cluster", Instance: "c1-2", Stage: provision.Complete},
 	} {
@@ -447,7 +447,7 @@ func TestACloneThatStandsStillIsBegunAnew(t *testing.T) {
 		}
 	}
 	ensure(t, p)
-	if !strings.Contains(said, "it has stood still at 0 percent for 15s") {
+	if !strings.Contains(said, "the clone stalled at 0 percent for 15s") {
 		t.Errorf("told %q", said)
 	}
 	if n := told.last().Attempts; n != 1 {

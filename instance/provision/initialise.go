@@ -42,16 +42,16 @@ func (p Plan) initialise(ctx context.Context, c mysqld.Command, a Accounts) erro
 	c.Output = lines.Take
 	process, err := p.Reaper.Start(c)
 	if err != nil {
-		return fmt.Errorf("initialising the server: %w", err)
+		return fmt.Errorf("initializing the data directory: %w", err)
 	}
 	exit, err := process.Wait(ctx)
 	if err != nil {
 		_ = process.Kill()
 		<-process.Gone()
-		return fmt.Errorf("initialising the server: %w", context.Cause(ctx))
+		return fmt.Errorf("initializing the data directory: %w", context.Cause(ctx))
 	}
 	if exit.Code != 0 {
-		return fmt.Errorf("initialising the server: %s: %w", exit, errors.New(orUnknown(lines.FirstError())))
+		return fmt.Errorf("initializing the data directory: %s: %w", exit, errors.New(orUnknown(lines.FirstError())))
 	}
 	return flush(p.Layout.Data)
 }
@@ -79,7 +79,7 @@ func loosen(c *mysqld.Command) (func(), error) {
 	}
 	loose := path + ".initialise"
 	if err := os.WriteFile(loose, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		return nil, fmt.Errorf("writing an option file to initialise with: %w", err)
+		return nil, fmt.Errorf("writing the option file for initialization: %w", err)
 	}
 	c.Args = slices.Clone(c.Args)
 	c.Args[i] = option + loose
@@ -88,7 +88,7 @@ func loosen(c *mysqld.Command) (func(), error) {
 
 func orUnknown(text string) string {
 	if text == "" {
-		return "its log has no error"
+		return "mysqld logged no error"
 	}
 	return text
 }

@@ -21,7 +21,7 @@ const stallAfter = 5 * time.Second
 const maxFailedStarts = 3
 
 // errStandstill tells that a clone was ended because it did not go on.
-var errStandstill = errors.New("it has stood still")
+var errStandstill = errors.New("the clone stalled")
 
 // startServer starts the server and waits until it answers.
 func (m *maker) startServer(ctx context.Context) error {
@@ -39,10 +39,10 @@ func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State)
 		return failed(st) || (st.Server == protocol.ServerRunning && want(st))
 	})
 	if err != nil {
-		return fmt.Errorf("waiting for the server to start: %w", context.Cause(ctx))
+		return fmt.Errorf("waiting for mysqld to start: %w", context.Cause(ctx))
 	}
 	if failed(st) {
-		return fmt.Errorf("the new server does not start: %s: %s%s", st.LastExit, orUnknown(st.LastError), m.remedy(st))
+		return fmt.Errorf("mysqld fails to start on the new data: %s: %s%s", st.LastExit, orUnknown(st.LastError), m.remedy(st))
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (m *maker) remedy(st mysqld.State) string {
 	if st.LastSignal != 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (correct spec.mysql.parameters or spec.mysql.additionalConfigFiles; kubectl logs %s -c mysql tells more)", m.p.Instance)
+	return fmt.Sprintf(" (check spec.mysql.parameters and spec.mysql.additionalConfigFiles; for details, run kubectl logs %s -c mysql)", m.p.Instance)
 }
 
 // join makes this server a clone of the primary. A try that failed before it dropped anything is repeated on
@@ -165,9 +165,9 @@ func (m *maker) finishClone(ctx context.Context, before mysqld.State) error {
 	case err != nil:
 		return err
 	case !known:
-		return errors.New("the server knows nothing of the clone")
+		return errors.New("mysqld has no record of the clone")
 	case !c.Completed:
-		return fmt.Errorf("the clone is %s: %d %s", c.State, c.Errno, c.Message)
+		return fmt.Errorf("the clone did not complete (state %s): error %d: %s", c.State, c.Errno, c.Message)
 	}
 	return nil
 }

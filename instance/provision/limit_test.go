@@ -66,7 +66,7 @@ func TestAnInitialisationThatHangsIsEndedAndSaid(t *testing.T) {
 	p, _ := scripted(t, "exec sleep 1000")
 	p.Limit = func() time.Duration { return 50 * time.Millisecond }
 	failed := untilAttempt(t, p, 2)
-	if failed.Step != protocol.StepInitialising || !strings.Contains(failed.LastError, "longer than 50ms (spec.maxStartDelay)") {
+	if failed.Step != protocol.StepInitialising || !strings.Contains(failed.LastError, "timed out after 50ms (spec.maxStartDelay)") {
 		t.Errorf("told %+v", failed)
 	}
 }
@@ -75,7 +75,7 @@ func TestANewServerThatNeverAnswersIsEndedAndSaid(t *testing.T) {
 	p, _ := scripted(t, `case "$*" in *initialize*) exit 0;; *) exec sleep 1000;; esac`)
 	p.Limit = func() time.Duration { return 2 * time.Second }
 	failed := untilAttempt(t, p, 1)
-	if failed.Step != protocol.StepInitialising || !strings.Contains(failed.LastError, "waiting for the server to start: it has taken longer than 2s") {
+	if failed.Step != protocol.StepInitialising || !strings.Contains(failed.LastError, "waiting for mysqld to start: timed out after 2s") {
 		t.Errorf("told %+v", failed)
 	}
 	if st := p.Supervisor.State(); st.Pid != 0 {
@@ -94,7 +94,7 @@ func TestParametersAreNotBlamedForANewServerThatIsKilled(t *testing.T) {
 func TestANewServerThatKeepsEndingIsSaidWithWhatHelps(t *testing.T) {
 	p, _ := scripted(t, `case "$*" in *initialize*) exit 0;; *) exit 1;; esac`)
 	failed := untilAttempt(t, p, 1)
-	for _, part := range []string{"the new server does not start", "spec.mysql.parameters", "kubectl logs c1-1 -c mysql"} {
+	for _, part := range []string{"mysqld fails to start on the new data", "spec.mysql.parameters", "kubectl logs c1-1 -c mysql"} {
 		if !strings.Contains(failed.LastError, part) {
 			t.Errorf("%q is not in %q", part, failed.LastError)
 		}

@@ -44,7 +44,7 @@ func ReadState(dir string) (*State, error) {
 	}
 	var s State
 	if err := json.Unmarshal(b, &s); err != nil {
-		return nil, &Refusal{ReasonUnreadableState, fmt.Sprintf("%s is damaged (%v): restore it, or re-initialise the instance with an empty volume", path, err)}
+		return nil, &Refusal{ReasonUnreadableState, fmt.Sprintf("%s is damaged (%v): restore it, or re-clone the instance with kubectl cnmsql reinit", path, err)}
 	}
 	return &s, nil
 }

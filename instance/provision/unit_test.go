@@ -142,7 +142,7 @@ func TestOneManagerHoldsTheVolume(t *testing.T) {
 	defer third.Release()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
-	if _, err := provision.LockVolume(ctx, dir, func() {}); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "another manager") {
+	if _, err := provision.LockVolume(ctx, dir, func() {}); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "another instance manager") {
 		t.Errorf("a held lock: %v", err)
 	}
 }

@@ -47,7 +47,7 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 		}
 		if err := sleep(ctx, lockPoll); err != nil {
 			_ = f.Close()
-			return nil, fmt.Errorf("locking the volume, which another manager holds: %w", err)
+			return nil, fmt.Errorf("waiting for another instance manager to unlock the volume: %w", err)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func (l Layout) found() (string, error) {
 	for _, dir := range l.directories() {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return "", fmt.Errorf("looking into the data directory: %w", err)
+			return "", fmt.Errorf("reading the data directory: %w", err)
 		}
 		for _, e := range entries {
 			if e.Name() != lostAndFound {
@@ -80,7 +80,7 @@ func (l Layout) found() (string, error) {
 func (l Layout) wipe() error {
 	for _, dir := range l.directories() {
 		if err := os.MkdirAll(dir, 0o750); err != nil {
-			return fmt.Errorf("making the data directory: %w", err)
+			return fmt.Errorf("creating the data directory: %w", err)
 		}
 		entries, err := os.ReadDir(dir)
 		if err != nil {

@@ -361,7 +361,7 @@ func TestTheSameFaultsAreAlwaysToldInTheSameWords(t *testing.T) {
 func TestAnImageIsRefusedWhoseServerDoesNotTakeTheData(t *testing.T) {
 	for _, tc := range []struct{ data, before, after, says string }{
 		{"9.7.1", "mysql:9.7", "mysql:8.4", "use 9.7.1 or newer"},
-		{"8.0.42", "mysql:8.0", "mysql:9.7", "go to 8.4 first"},
+		{"8.0.42", "mysql:8.0", "mysql:9.7", "upgrade to 8.4 first"},
 		{"9.7.1", "mysql:26.7", "mysql:9.7", ""},
 		{"9.7.1", "mysql:8.4", "mysql:8.4", ""}, // it was stored when nobody could be asked
 		{"9.7.1", "mysql:9.7", "registry.example.com/our-own:1", ""},

@@ -62,7 +62,7 @@ func CheckPassword(p string) error {
 	case p == "":
 		return errors.New("is empty")
 	case !utf8.ValidString(p):
-		return errors.New("is no UTF-8 text")
+		return errors.New("is not valid UTF-8")
 	case strings.ContainsAny(p, "\x00\r\n"):
 		return errors.New("has a line break or a zero byte: look for a newline at the end of the Secret's value")
 	}
