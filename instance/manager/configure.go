@@ -314,8 +314,8 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 			Key:  filepath.Join(c.Paths.MySQLTLS, "tls.key"),
 		},
 		// How many acknowledgements a commit waits for, and for how long, is set at run time: changing that needs no restart.
-		SemiSync:     mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
-		BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
+		SemiSync: mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
+		Mode:     mycnf.Mode(s.Replication.Mode), BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
 		Parameters: s.MySQL.Parameters, AdditionalFiles: s.MySQL.AdditionalConfigFiles,
 		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
 	}

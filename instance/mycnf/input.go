@@ -28,6 +28,7 @@ type Input struct {
 	// TLS may be left out as a whole, for a server that nobody reaches through the network.
 	TLS TLS
 
+	Mode     Mode
 	SemiSync SemiSync
 	// BinlogFormat is ROW, MIXED or STATEMENT; empty means ROW.
 	BinlogFormat string
@@ -81,6 +82,7 @@ func (in Input) validate() error {
 	if in.TLS != (TLS{}) {
 		fail(!isPath(in.TLS.CA) || !isPath(in.TLS.Cert) || !isPath(in.TLS.Key), "TLS needs the absolute paths of CA, certificate and key, got %+v", in.TLS)
 	}
+	fail(modeSections[in.Mode] == nil, "the replication mode %.40q is not supported", in.Mode)
 	fail(in.SemiSync.TimeoutMillis < 1, "the semi-sync timeout is %d ms", in.SemiSync.TimeoutMillis)
 	fail(in.SemiSync.WaitForReplicaCount < 1, "semi-sync waits for %d replicas", in.SemiSync.WaitForReplicaCount)
 	fail(!slices.Contains(binlogFormats, in.BinlogFormat), "the binary log format %q is not ROW, MIXED or STATEMENT", in.BinlogFormat)

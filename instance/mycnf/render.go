@@ -161,7 +161,7 @@ func (in Input) managed() []section {
 			{"report_port", strconv.Itoa(int(in.Port))},
 		}},
 		{"Replication.", in.replication()},
-		{"Semi-synchronous replication. Both sides are switched on at run time, according to the role.", in.semiSync()},
+		modeSections[in.Mode](in),
 		{"Network.", append([]setting{
 			{"port", strconv.Itoa(int(in.Port))},
 			{"bind_address", "*"},

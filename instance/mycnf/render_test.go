@@ -200,6 +200,7 @@ func TestTheBufferPoolFollowsTheMemoryLimit(t *testing.T) {
 
 func TestAnInputThatMakesNoSenseIsRefused(t *testing.T) {
 	for says, change := range map[string]func(*mycnf.Input){
+		"mode":          func(in *mycnf.Input) { in.Mode = "group" },
 		"version":       func(in *mycnf.Input) { in.Server = flavor.Server{} },
 		"server id":     func(in *mycnf.Input) { in.ServerID = 0 },
 		"port":          func(in *mycnf.Input) { in.Port = 0 },

@@ -309,8 +309,8 @@ func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *test
 	}()
 	for says, state := range map[string]*provision.State{
 		"that the operator did not create": nil,
-		"the Cluster with UID another":         {ClusterUID: "another", Instance: "c1-1", Stage: provision.Initialising},
-		`belongs to instance "c1-2"`:           {ClusterUID: "cluster", Instance: "c1-2", Stage: provision.Complete},
+		"the Cluster with UID another":     {ClusterUID: "another", Instance: "c1-1", Stage: provision.Initialising},
+		`belongs to instance "c1-2"`:       {ClusterUID: "cluster", Instance: "c1-2", Stage: provision.Complete},
 	} {
 		if state != nil {
 			g.Expect(provision.WriteState(s.Layout.State, *state)).To(gomega.Succeed())
