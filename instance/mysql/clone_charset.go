@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"time"
 
 	driver "github.com/go-sql-driver/mysql"
 
@@ -19,7 +20,7 @@ import (
 // differ while a changed spec waits for the primary's restart, which in turn waits for this replica. They are only
 // defaults for new objects, and the restart that ends the clone restores the configured ones.
 func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
-	db, err := s.openDonor(donor)
+	db, err := openDonor(donor, s.o.Timeout)
 	if err != nil {
 		return fmt.Errorf("connecting to the donor: %w", err)
 	}
@@ -38,7 +39,7 @@ func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
 }
 
 // openDonor connects as replication does: with the client certificate, and verifying the server's.
-func (s *Server) openDonor(donor Source) (*sql.DB, error) {
+func openDonor(donor Source, timeout time.Duration) (*sql.DB, error) {
 	certificate, err := tls.LoadX509KeyPair(donor.Cert, donor.Key)
 	if err != nil {
 		return nil, err
@@ -54,7 +55,7 @@ func (s *Server) openDonor(donor Source) (*sql.DB, error) {
 	c := driver.NewConfig()
 	c.Net, c.Addr = "tcp", net.JoinHostPort(donor.Host, strconv.Itoa(int(donor.Port)))
 	c.User, c.Passwd = donor.User, donor.Password
-	c.Timeout, c.Logger = s.o.Timeout, &driver.NopLogger{}
+	c.Timeout, c.Logger = timeout, &driver.NopLogger{}
 	c.TLS = &tls.Config{ServerName: donor.Host, RootCAs: roots, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
 	one, err := driver.NewConnector(c)
 	if err != nil {

@@ -22,10 +22,10 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	// An opening that was allowed before it became forbidden has to be over, or it would come last.
 	s.opening.Lock()
 	s.opening.Unlock() //nolint:staticcheck // the wait is the purpose
-	if err := s.endUnanswered(ctx); err != nil {
+	if err := s.ordered.killUnanswered(ctx); err != nil {
 		return nil, err
 	}
-	conn, id, err := s.ownSession(ctx, s.db)
+	conn, id, err := s.sessions.Connect(ctx, s.db)
 	if err != nil {
 		return nil, fmt.Errorf("making the server read-only: %w", err)
 	}
@@ -69,7 +69,7 @@ func (c *closing) end() {
 	if !c.finished() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.s.o.Timeout)
 		defer cancel()
-		if err := c.s.kill(ctx, c.id); err != nil {
+		if err := c.s.sessions.Kill(ctx, c.id); err != nil {
 			c.s.o.Log.Error(err, "cancelling the pending switch to read-only")
 		}
 		select {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
 // DemoteOptions bound the parts of a step-down.
@@ -62,13 +63,13 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 			return fmt.Errorf("refusing clients: %w", err)
 		}
 	}
-	released, err := s.endClients(ctx, c)
+	released, err := c.endClients(ctx)
 	if err != nil {
 		if released {
 			// Before the closing is taken back: whoever waited behind it would commit without an acknowledgement.
 			again, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.o.Timeout)
 			defer cancel()
-			err = errors.Join(err, s.awaitAcknowledgements(again, true))
+			err = errors.Join(err, c.awaitAcknowledgements(again, true))
 		}
 		return err
 	}
@@ -77,31 +78,31 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 
 // endClients returns when the closing has succeeded and no client can be answered that was connected before. It tells
 // whether the wait for acknowledgements was ended for that.
-func (s *Server) endClients(ctx context.Context, c *closing) (released bool, err error) {
+func (c *closing) endClients(ctx context.Context) (released bool, err error) {
 	var upTo uint64 // sessions begun later met the closed door
 	for {
 		closed := c.finished()
 		if closed && c.err != nil {
 			return released, fmt.Errorf("making the server read-only: %w", c.err)
 		}
-		list, err := s.sessions(ctx)
+		list, err := c.s.sessions.Read(ctx)
 		if err != nil {
 			return released, err
 		}
 		waits := closed || c.waits(list)
 		if waits && upTo == 0 {
-			upTo = highest(list)
+			upTo = processlist.Highest(list)
 		}
-		clients := living(list, highest(list), s.isClient)
-		if err := s.killAll(ctx, clients); err != nil {
+		clients := processlist.Living(list, processlist.Highest(list), c.s.sessions.IsClient)
+		if err := c.s.sessions.KillAll(ctx, clients); err != nil {
 			return released, err
 		}
-		if waits && len(living(list, upTo, s.isClient)) == 0 {
+		if waits && len(processlist.Living(list, upTo, c.s.sessions.IsClient)) == 0 {
 			if closed {
 				return released, nil
 			}
 			if !released {
-				if released, err = s.releaseWaiters(ctx); err != nil {
+				if released, err = c.releaseWaiters(ctx); err != nil {
 					return released, err
 				}
 			}
@@ -113,10 +114,10 @@ func (s *Server) endClients(ctx context.Context, c *closing) (released bool, err
 }
 
 // waits tells whether the statement was seen to wait for its locks.
-func (c *closing) waits(list []session) bool {
+func (c *closing) waits(list []processlist.Session) bool {
 	for _, other := range list {
-		if other.id == c.id {
-			return strings.HasPrefix(other.state, "Waiting for ")
+		if other.ID == c.id {
+			return strings.HasPrefix(other.State, "Waiting for ")
 		}
 	}
 	return false
@@ -124,11 +125,11 @@ func (c *closing) waits(list []session) bool {
 
 func (c *closing) pause(ctx context.Context) error {
 	if c.finished() {
-		return pause(ctx)
+		return processlist.Pause(ctx)
 	}
 	select {
 	case <-c.done:
-	case <-time.After(sessionPoll):
+	case <-time.After(processlist.Poll):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -137,25 +138,25 @@ func (c *closing) pause(ctx context.Context) error {
 
 // releaseWaiters ends the wait for acknowledgements, if somebody waits. The caller made sure that no client
 // can be answered.
-func (s *Server) releaseWaiters(ctx context.Context) (bool, error) {
-	m, err := s.Read(ctx)
+func (c *closing) releaseWaiters(ctx context.Context) (bool, error) {
+	m, err := c.s.Read(ctx)
 	if err != nil {
 		return false, err
 	}
 	if m.SemiSync.Waiting == 0 {
 		return false, nil
 	}
-	s.o.Log.Info("all clients are disconnected; releasing commits that are waiting for a semi-sync acknowledgement", "waiting", m.SemiSync.Waiting)
-	return true, s.awaitAcknowledgements(ctx, false) // with an error, too, it may have happened
+	c.s.o.Log.Info("all clients are disconnected; releasing commits that are waiting for a semi-sync acknowledgement", "waiting", m.SemiSync.Waiting)
+	return true, c.awaitAcknowledgements(ctx, false) // with an error, too, it may have happened
 }
 
 // awaitAcknowledgements lets commits wait for acknowledgements, or ends that.
-func (s *Server) awaitAcknowledgements(ctx context.Context, wait bool) error {
-	server, err := s.detect(ctx)
+func (c *closing) awaitAcknowledgements(ctx context.Context, wait bool) error {
+	server, err := c.s.detect(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.sendInOrder(ctx, s.reader, flavor.SetGlobal(server.SemiSync.SourceEnabled, onOff(wait)), nil); err != nil {
+	if err := c.s.ordered.send(ctx, c.s.reader, flavor.SetGlobal(server.SemiSync.SourceEnabled, onOff(wait)), nil); err != nil {
 		return fmt.Errorf("setting whether commits wait for acknowledgements: %w", err)
 	}
 	return nil

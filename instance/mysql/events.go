@@ -33,11 +33,12 @@ type eventRecord struct {
 // by now. Each takes a transaction. Like a stamp, that is not begun where it would wait for replicas that are not there, and ends
 // when the server is closed for writes.
 func (s *Server) KeepEvents(ctx context.Context) error {
-	all, disabled, replicated, err := s.events(ctx)
+	store := eventStore{s}
+	all, disabled, replicated, err := store.events(ctx)
 	if err != nil {
 		return fmt.Errorf("reading the scheduled events: %w", err)
 	}
-	last, err := s.eventRecord(ctx)
+	last, err := store.eventRecord(ctx)
 	if err != nil {
 		return fmt.Errorf("reading which scheduled events were disabled: %w", err)
 	}
@@ -46,13 +47,13 @@ func (s *Server) KeepEvents(ctx context.Context) error {
 	}
 	pending := slices.DeleteFunc(replicated, func(e event) bool { return last.here || slices.Contains(last.disabled, e) })
 	if len(pending) > 0 && last.exists {
-		if err := s.enableEvents(ctx, pending); err != nil {
+		if err := store.enableEvents(ctx, pending); err != nil {
 			return err
 		}
 		s.o.Log.Info("enabled the scheduled events of the former primary", "events", len(pending))
 		disabled = slices.DeleteFunc(disabled, func(e event) bool { return slices.Contains(pending, e) })
 	}
-	if err := s.recordEvents(ctx, disabled); err != nil {
+	if err := store.recordEvents(ctx, disabled); err != nil {
 		return fmt.Errorf("recording which scheduled events are disabled: %w", err)
 	}
 	if len(pending) > 0 && !last.exists {
@@ -62,12 +63,15 @@ func (s *Server) KeepEvents(ctx context.Context) error {
 	return nil
 }
 
+// eventStore reads and changes the scheduled events and their record.
+type eventStore struct{ s *Server }
+
 // events reads how many scheduled events there are, which of them are disabled, and which of those are so because they came from
 // a source.
-func (s *Server) events(ctx context.Context) (all int, disabled, replicated []event, err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+func (k eventStore) events(ctx context.Context) (all int, disabled, replicated []event, err error) {
+	ctx, cancel := context.WithTimeout(ctx, k.s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, s.d.Events.List)
+	rows, err := k.s.reader.QueryContext(ctx, k.s.d.Events.List)
 	if err != nil {
 		return 0, nil, nil, err
 	}
@@ -89,16 +93,16 @@ func (s *Server) events(ctx context.Context) (all int, disabled, replicated []ev
 	return all, disabled, replicated, rows.Err()
 }
 
-func (s *Server) eventRecord(ctx context.Context) (eventRecord, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+func (k eventStore) eventRecord(ctx context.Context) (eventRecord, error) {
+	ctx, cancel := context.WithTimeout(ctx, k.s.o.Timeout)
 	defer cancel()
 	var r eventRecord
 	var text string
 	// A query for a table that is not there would count as an error of the server, each time.
-	if err := s.reader.QueryRowContext(ctx, s.d.Events.FindRecord).Scan(&r.exists); err != nil || !r.exists {
+	if err := k.s.reader.QueryRowContext(ctx, k.s.d.Events.FindRecord).Scan(&r.exists); err != nil || !r.exists {
 		return r, err
 	}
-	switch err := s.reader.QueryRowContext(ctx, s.d.Events.ReadRecord).Scan(&r.here, &text); {
+	switch err := k.s.reader.QueryRowContext(ctx, k.s.d.Events.ReadRecord).Scan(&r.here, &text); {
 	case errors.Is(err, sql.ErrNoRows):
 		return eventRecord{}, nil
 	case err != nil:
@@ -130,10 +134,10 @@ func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error
 
 // enableEvents enables one after the other. One that the server does not know, although it has told of it, does not keep the
 // others from running.
-func (s *Server) enableEvents(ctx context.Context, events []event) error {
+func (k eventStore) enableEvents(ctx context.Context, events []event) error {
 	var unknown error
 	for _, e := range events {
-		err := s.write(ctx, func(conn *sql.Conn) error { return s.enableEvent(ctx, conn, e) })
+		err := k.s.write(ctx, func(conn *sql.Conn) error { return k.enableEvent(ctx, conn, e) })
 		if err == nil {
 			continue
 		}
@@ -147,36 +151,36 @@ func (s *Server) enableEvents(ctx context.Context, events []event) error {
 }
 
 // enableEvent does nothing to an event that was dropped or altered meanwhile.
-func (s *Server) enableEvent(ctx context.Context, conn *sql.Conn, e event) error {
+func (k eventStore) enableEvent(ctx context.Context, conn *sql.Conn, e event) error {
 	var definer, client, collation, statement string
-	err := conn.QueryRowContext(ctx, s.d.Events.Read(e[0], e[1])).Scan(&definer, &client, &collation)
+	err := conn.QueryRowContext(ctx, k.s.d.Events.Read(e[0], e[1])).Scan(&definer, &client, &collation)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err := conn.QueryRowContext(ctx, s.d.Events.InCharacterSet(s.d.Events.Enable(e[0], e[1], definer), client)).Scan(&statement); err != nil {
+	if err := conn.QueryRowContext(ctx, k.s.d.Events.InCharacterSet(k.s.d.Events.Enable(e[0], e[1], definer), client)).Scan(&statement); err != nil {
 		return err
 	}
-	return run(ctx, conn, s.d.Events.Session(client, collation), statement)
+	return run(ctx, conn, k.s.d.Events.Session(client, collation), statement)
 }
 
 // recordEvents replaces the record, and makes its table when it is missing.
-func (s *Server) recordEvents(ctx context.Context, disabled []event) error {
+func (k eventStore) recordEvents(ctx context.Context, disabled []event) error {
 	text, err := json.Marshal(disabled)
 	if err != nil {
 		return err
 	}
-	return s.write(ctx, func(conn *sql.Conn) error {
+	return k.s.write(ctx, func(conn *sql.Conn) error {
 		var uuid string
-		if err := conn.QueryRowContext(ctx, s.d.Facts.ServerUUID).Scan(&uuid); err != nil {
+		if err := conn.QueryRowContext(ctx, k.s.d.Facts.ServerUUID).Scan(&uuid); err != nil {
 			return err
 		}
-		record := s.d.Events.WriteRecord(uuid, string(text))
+		record := k.s.d.Events.WriteRecord(uuid, string(text))
 		err := run(ctx, conn, record)
 		if n := number(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
-			err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Events.CreateTable, record)
+			err = run(ctx, conn, k.s.d.Heartbeat.CreateDatabase, k.s.d.Events.CreateTable, record)
 		}
 		return err
 	})

@@ -40,7 +40,7 @@ func (s *Server) interruptConnecting(ctx context.Context) error {
 			return ctx.Err()
 		case <-time.After(interruptEvery):
 		}
-		threads, err := s.sessionIDs(ctx, "whether the receiver is connecting", s.d.Replication.ConnectingThreads)
+		threads, err := s.sessions.IDs(ctx, "whether the receiver is connecting", s.d.Replication.ConnectingThreads)
 		if err != nil || len(threads) == 0 {
 			return err
 		}

@@ -19,7 +19,7 @@ import (
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.endUnanswered(ctx); err != nil {
+	if err := s.ordered.killUnanswered(ctx); err != nil {
 		return nil, err
 	}
 	server, err := s.detect(ctx)
@@ -34,33 +34,43 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 			return nil, err
 		}
 		defer rows.Close()
-		return s.readAll(rows, n)
+		return s.facts.readAll(rows, n)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading the server state: %w", err)
 	}
+	s.heartbeat.split(m)
 	if m.SemiSync.SourceEnabled {
-		if m.SemiSync.Outsiders, err = s.outsiders(ctx); err != nil {
+		if m.SemiSync.Outsiders, err = s.facts.outsiders(ctx); err != nil {
 			return nil, err
 		}
 	}
 	if r := m.Replication; r != nil && r.SQLErrno != 0 {
-		r.SQLError = cmp.Or(s.workersError(ctx), r.SQLError)
+		r.SQLError = cmp.Or(s.facts.workersError(ctx), r.SQLError)
 	}
 	return m, nil
 }
 
+// factsReader turns the server's result sets into facts.
+type factsReader struct {
+	d  *flavor.Dialect
+	db *sql.DB
+	// keepUsers are the accounts of the Cluster's own replicas.
+	keepUsers []string
+	beats     beats
+}
+
 // workersError is what the applier stopped at, from the worker that met it: the coordinator only says that there was
 // something. Empty where no worker has an error, or it cannot be read.
-func (s *Server) workersError(ctx context.Context) (text string) {
-	err := s.reader.QueryRowContext(ctx, s.d.Replication.WorkerError).Scan(&text)
+func (f *factsReader) workersError(ctx context.Context) (text string) {
+	err := f.db.QueryRowContext(ctx, f.d.Replication.WorkerError).Scan(&text)
 	if err != nil {
 		return ""
 	}
 	return text
 }
 
-func (s *Server) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL, error) {
+func (f *factsReader) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL, error) {
 	results, err := collect(rows)
 	if err != nil {
 		return nil, err
@@ -68,13 +78,13 @@ func (s *Server) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL
 	if len(results) != 5 || len(results[0]) != 1 {
 		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
 	}
-	m, err := globals(s.d, results[0][0])
+	m, err := globals(f.d, results[0][0])
 	if err != nil {
 		return nil, err
 	}
-	channel := defaultChannel(s.d.Replication.Columns, results[2])
+	channel := defaultChannel(f.d.Replication.Columns, results[2])
 	if channel != nil && len(results[1]) == 1 {
-		if m.Replication, err = s.replication(channel, results[1][0]); err != nil {
+		if m.Replication, err = f.replication(channel, results[1][0]); err != nil {
 			return nil, err
 		}
 	} else if channel != nil {
@@ -83,7 +93,6 @@ func (s *Server) readAll(rows *sql.Rows, names flavor.SemiSync) (*protocol.MySQL
 	if m.SemiSync, err = semiSync(names, results[3], results[4]); err != nil {
 		return nil, err
 	}
-	s.heartbeat.split(m)
 	return m, nil
 }
 
@@ -145,8 +154,8 @@ func defaultChannel(columns flavor.ReplicaColumns, list []map[string]string) map
 	return nil
 }
 
-func (s *Server) replication(show, status map[string]string) (*protocol.Replication, error) {
-	columns := s.d.Replication.Columns
+func (f *factsReader) replication(show, status map[string]string) (*protocol.Replication, error) {
+	columns := f.d.Replication.Columns
 	r := &protocol.Replication{
 		SourceHost: show[columns.SourceHost],
 		SourceUUID: show[columns.SourceUUID],
@@ -161,7 +170,7 @@ func (s *Server) replication(show, status map[string]string) (*protocol.Replicat
 	if r.SQLRunning, err = runs(show[columns.SQLRunning]); err != nil {
 		return nil, fmt.Errorf("the applier: %w", err)
 	}
-	if r.Received, err = s.d.ParseGTIDs(status["received"]); err != nil {
+	if r.Received, err = f.d.ParseGTIDs(status["received"]); err != nil {
 		return nil, fmt.Errorf("the received set: %w", err)
 	}
 	if r.IOErrno, err = strconv.Atoi(show[columns.IOErrno]); err != nil {
@@ -181,7 +190,7 @@ func (s *Server) replication(show, status map[string]string) (*protocol.Replicat
 		r.SecondsBehind = &seconds
 	}
 	r.Queueing = status["queueing"] == "1"
-	r.HeartbeatAgeMillis, err = s.beats.age(status["age"], status["beats"]+" "+status["queued"], time.Now())
+	r.HeartbeatAgeMillis, err = f.beats.age(status["age"], status["beats"]+" "+status["queued"], time.Now())
 	return r, err
 }
 

@@ -31,7 +31,7 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	defer s.opening.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.sendInOrder(ctx, s.db, s.d.Writes.Open, s.o.MayOpen); err != nil {
+	if err := s.ordered.send(ctx, s.db, s.d.Writes.Open, s.o.MayOpen); err != nil {
 		return fmt.Errorf("making the server writable: %w", err)
 	}
 	ro, sro, err := s.readOnly(ctx)

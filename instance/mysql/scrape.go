@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
 const (
@@ -59,24 +61,21 @@ func (s *Server) Ask(ctx context.Context, query string, row func(columns []strin
 // hung up. It returns how many are left nevertheless. Those wait for what nothing interrupts, such as room on a full volume.
 // Nothing may be asked meanwhile.
 func (s *Server) EndScrapes(ctx context.Context) (left int, err error) {
+	isScrape := func(c processlist.Session) bool { return c.User == s.o.User && c.Database == scrapeDatabase }
 	for until := time.Now().Add(scrapeUnwind); ; {
-		list, err := s.sessions(ctx)
+		list, err := s.sessions.Read(ctx)
 		if err != nil {
 			return 0, err
 		}
-		list = slices.DeleteFunc(list, func(c session) bool { return !s.isScrape(c) })
+		list = slices.DeleteFunc(list, func(c processlist.Session) bool { return !isScrape(c) })
 		if len(list) == 0 || time.Now().After(until) {
 			return len(list), nil
 		}
-		if err := s.killAll(ctx, living(list, highest(list), s.isScrape)); err != nil {
+		if err := s.sessions.KillAll(ctx, processlist.Living(list, processlist.Highest(list), isScrape)); err != nil {
 			return len(list), err
 		}
-		if err := pause(ctx); err != nil {
+		if err := processlist.Pause(ctx); err != nil {
 			return len(list), err
 		}
 	}
-}
-
-func (s *Server) isScrape(c session) bool {
-	return c.user == s.o.User && c.database == scrapeDatabase
 }

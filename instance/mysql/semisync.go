@@ -53,8 +53,8 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 
 // outsiders are the servers that acknowledge commits and are no instances: they replicate with an account of their own. What such a
 // one acknowledges alone may be lost with the primary.
-func (s *Server) outsiders(ctx context.Context) (all []string, err error) {
-	rows, err := s.reader.QueryContext(ctx, s.d.Replication.Acknowledgers)
+func (f *factsReader) outsiders(ctx context.Context) (all []string, err error) {
+	rows, err := f.db.QueryContext(ctx, f.d.Replication.Acknowledgers)
 	if err != nil {
 		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 	}
@@ -64,7 +64,7 @@ func (s *Server) outsiders(ctx context.Context) (all []string, err error) {
 		if err := rows.Scan(&user, &host); err != nil {
 			return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 		}
-		if !slices.Contains(s.o.KeepUsers, user) {
+		if !slices.Contains(f.keepUsers, user) {
 			all = append(all, user+"@"+host)
 		}
 	}
@@ -156,11 +156,11 @@ func (s *Server) change(ctx context.Context, now map[string]string, name, value 
 	case !known && !needed:
 		return false, nil
 	case !known:
-		return false, fmt.Errorf("setting %s: unknown variable; the plugin is not loaded", name)
+		return false, fmt.Errorf("setting %s: its plugin is not loaded", name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.sendInOrder(ctx, s.db, flavor.SetGlobal(name, value), nil); err != nil {
+	if err := s.ordered.send(ctx, s.db, flavor.SetGlobal(name, value), nil); err != nil {
 		return true, fmt.Errorf("setting %s: %w", name, err)
 	}
 	return true, nil

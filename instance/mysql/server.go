@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
 // Bounds of calls whose context has no earlier end.
@@ -64,7 +65,6 @@ type Server struct {
 	// needs besides its one waiting statement goes this way: where clients have used up all connections,
 	// there is one idle in each pool.
 	reader *sql.DB
-	beats  beats
 	// scrapes is for Ask.
 	scrapes *sql.DB
 	// accounts has the one session of accountSession.
@@ -72,6 +72,9 @@ type Server struct {
 	login    *login
 
 	heartbeat heartbeat
+	sessions  *processlist.List
+	ordered   orderedSender
+	facts     factsReader
 
 	// opening is held while writes are being opened.
 	opening sync.Mutex
@@ -80,8 +83,6 @@ type Server struct {
 
 	mu     sync.Mutex
 	flavor *flavor.Server
-	// unanswered are the sessions of statements that were given up and may still be carried out.
-	unanswered []uint64
 }
 
 // Open makes no connection yet.
@@ -92,11 +93,15 @@ func Open(o Options) *Server {
 	d, l := o.Dialect.OrDefault(), &login{}
 	accounts := open(o, false, l, accountSession)
 	accounts.SetMaxOpenConns(1)
-	return &Server{
+	s := &Server{
 		d: d, accounts: accounts, login: l,
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
 		heartbeat: heartbeat{d: d, db: open(o, false, l, d.Heartbeat.Session), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
 	}
+	s.sessions = &processlist.List{DB: s.reader, SQL: d.Sessions, Timeout: o.Timeout, User: o.User, KeepUsers: o.KeepUsers, Writes: s.heartbeat.writes}
+	s.ordered.sessions = s.sessions
+	s.facts = factsReader{d: d, db: s.reader, keepUsers: o.KeepUsers}
+	return s
 }
 
 // Dialect returns the table of the server's flavor.
@@ -169,7 +174,7 @@ func (s *Server) WaitReady(ctx context.Context) error { return s.wait(ctx, false
 func (s *Server) WaitAnswer(ctx context.Context) error { return s.wait(ctx, true) }
 
 func (s *Server) wait(ctx context.Context, untilDenied bool) error {
-	s.forgetUnanswered(func(uint64) bool { return true }) // they ended with the server before
+	s.ordered.forget(func(uint64) bool { return true }) // they ended with the server before
 	backoff := wait.Backoff{Duration: 2 * time.Millisecond, Factor: 2, Cap: 50 * time.Millisecond, Steps: math.MaxInt}
 	var last error
 	for {

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,7 +21,8 @@ type Settings struct {
 	Plugins, Components []string
 }
 
-// Settings reads the global variables and extensions.
+// Settings reads the global variables and extensions. It uses the metrics connection, so that a role change never
+// waits for it.
 func (s *Server) Settings(ctx context.Context) (Settings, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -37,7 +39,7 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 		{&components, s.d.Variables.Components},
 	} {
 		var err error
-		if *q.into, err = s.readAside(ctx, q.query); err != nil {
+		if *q.into, err = readPairs(ctx, s.scrapes, q.query); err != nil {
 			return Settings{}, fmt.Errorf("reading the server's settings: %w", err)
 		}
 	}
@@ -45,9 +47,9 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 	return out, nil
 }
 
-// readAside reads two columns on the metrics connection, so that a role change never waits for it.
-func (s *Server) readAside(ctx context.Context, query string) (map[string]string, error) {
-	rows, err := s.scrapes.QueryContext(ctx, query)
+// readPairs reads two columns.
+func readPairs(ctx context.Context, db *sql.DB, query string) (map[string]string, error) {
+	rows, err := db.QueryContext(ctx, query)
 	if err != nil {
 		return nil, err
 	}

@@ -5,16 +5,27 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
+	"sync"
+
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
-// sendInOrder sends a statement that must never be carried out late: one that opens for writes, or changes what commits wait for.
-// Where no answer comes the server may still carry it out, and the session is kept in mind. may can forbid it to the last moment; nil
-// for nothing that does.
-func (s *Server) sendInOrder(ctx context.Context, pool *sql.DB, statement string, may func() error) error {
-	if err := s.endUnanswered(ctx); err != nil {
+// orderedSender sends statements that must never run late: those that make the server writable or change what commits
+// wait for.
+type orderedSender struct {
+	sessions *processlist.List
+
+	mu sync.Mutex
+	// unanswered are the sessions of statements that timed out and may still run.
+	unanswered []uint64
+}
+
+// send remembers the session if no response arrives. may can forbid the statement at the last moment; nil allows it.
+func (o *orderedSender) send(ctx context.Context, pool *sql.DB, statement string, may func() error) error {
+	if err := o.killUnanswered(ctx); err != nil {
 		return err
 	}
-	conn, id, err := s.ownSession(ctx, pool)
+	conn, id, err := o.sessions.Connect(ctx, pool)
 	if err != nil {
 		return err
 	}
@@ -26,30 +37,30 @@ func (s *Server) sendInOrder(ctx context.Context, pool *sql.DB, statement string
 	}
 	_, err = conn.ExecContext(ctx, statement)
 	if err != nil && number(err) == 0 {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.unanswered = append(s.unanswered, id)
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.unanswered = append(o.unanswered, id)
 	}
 	return err
 }
 
-// endUnanswered ends the sessions of such statements. Before that, nobody may rely on how the server is, neither who reads it nor who
-// changes it: the role could be elsewhere, or more acknowledgements promised, by the time at which one is carried out.
-func (s *Server) endUnanswered(ctx context.Context) error {
-	s.mu.Lock()
-	ids := slices.Clone(s.unanswered)
-	s.mu.Unlock()
+// killUnanswered kills the remembered sessions. It must precede every read or change of the server's state: by the time
+// such a statement runs, the primary role may have moved, or more acknowledgements may have been promised.
+func (o *orderedSender) killUnanswered(ctx context.Context) error {
+	o.mu.Lock()
+	ids := slices.Clone(o.unanswered)
+	o.mu.Unlock()
 	for _, id := range ids {
-		if err := s.end(ctx, id); err != nil {
+		if err := o.sessions.KillAndWait(ctx, id); err != nil {
 			return fmt.Errorf("killing a statement that timed out: %w", err)
 		}
 	}
-	s.forgetUnanswered(func(id uint64) bool { return slices.Contains(ids, id) })
+	o.forget(func(id uint64) bool { return slices.Contains(ids, id) })
 	return nil
 }
 
-func (s *Server) forgetUnanswered(ended func(id uint64) bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unanswered = slices.DeleteFunc(s.unanswered, ended)
+func (o *orderedSender) forget(gone func(id uint64) bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.unanswered = slices.DeleteFunc(o.unanswered, gone)
 }

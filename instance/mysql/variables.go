@@ -12,7 +12,7 @@ import (
 func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	if err := s.endUnanswered(ctx); err != nil {
+	if err := s.ordered.killUnanswered(ctx); err != nil {
 		return nil, err
 	}
 	values, err := withVariables(s.d, n, names, func(statement string) (map[string]string, error) {

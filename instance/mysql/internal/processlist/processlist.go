@@ -1,0 +1,228 @@
+// Package processlist lists and kills the sessions of a server.
+package processlist
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Poll is how often the list is read while killed sessions exit.
+const Poll = 20 * time.Millisecond
+
+// Session is one entry of the process list. Its statement is not read.
+type Session struct {
+	ID                             uint64
+	User, Database, Command, State string
+}
+
+// killed reports whether the server has shut the session's socket down. No response reaches the client any more, even
+// if the thread is still waiting.
+func (c Session) killed() bool { return c.Command == "Killed" }
+
+// dumps reports whether the session reads the binary log.
+func (c Session) dumps() bool { return strings.HasPrefix(c.Command, "Binlog Dump") }
+
+// List is the process list of one server.
+type List struct {
+	DB  *sql.DB
+	SQL flavor.SessionsSQL
+	// Timeout bounds each statement.
+	Timeout time.Duration
+	// User is the manager's account. KeepUsers are the accounts of replicas.
+	User      string
+	KeepUsers []string
+	// Writes reports whether a session of the manager is writing.
+	Writes func(id uint64) bool
+}
+
+// Connect returns a connection of pool and the id by which its session can be killed.
+func (l *List) Connect(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id uint64, err error) {
+	if conn, err = pool.Conn(ctx); err != nil {
+		return nil, 0, fmt.Errorf("connecting: %w", err)
+	}
+	if err := conn.QueryRowContext(ctx, l.SQL.ID).Scan(&id); err != nil {
+		_ = conn.Close()
+		return nil, 0, fmt.Errorf("connecting: %w", err)
+	}
+	return conn, id, nil
+}
+
+// Read returns all sessions.
+func (l *List) Read(ctx context.Context) ([]Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
+	defer cancel()
+	rows, err := l.DB.QueryContext(ctx, l.SQL.List)
+	if err != nil {
+		return nil, fmt.Errorf("reading the process list: %w", err)
+	}
+	defer rows.Close()
+	var out []Session
+	for rows.Next() {
+		c, err := scan(rows)
+		if err != nil {
+			return nil, fmt.Errorf("reading the process list: %w", err)
+		}
+		out = append(out, c)
+	}
+	if err := rows.Err(); err != nil {
+		return nil, fmt.Errorf("reading the process list: %w", err)
+	}
+	return out, nil
+}
+
+// scan finds the columns by name, because their number differs between servers.
+func scan(rows *sql.Rows) (Session, error) {
+	names, err := rows.Columns()
+	if err != nil {
+		return Session{}, err
+	}
+	var id, user, database, command, state, other sql.NullString
+	wanted := map[string]*sql.NullString{"Id": &id, "User": &user, "db": &database, "Command": &command, "State": &state}
+	into := make([]any, len(names))
+	for i, name := range names {
+		into[i] = cmp.Or(wanted[name], &other)
+	}
+	if err := rows.Scan(into...); err != nil {
+		return Session{}, err
+	}
+	c := Session{User: user.String, Database: database.String, Command: command.String, State: state.String}
+	c.ID, err = strconv.ParseUint(id.String, 10, 64)
+	return c, err
+}
+
+// IDs returns the numbers that a query selects. what names them in an error.
+func (l *List) IDs(ctx context.Context, what, query string) (ids []uint64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
+	defer cancel()
+	rows, err := l.DB.QueryContext(ctx, query)
+	if err != nil {
+		return nil, fmt.Errorf("reading %s: %w", what, err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var id uint64
+		if err := rows.Scan(&id); err != nil {
+			return nil, fmt.Errorf("reading %s: %w", what, err)
+		}
+		ids = append(ids, id)
+	}
+	return ids, rows.Err()
+}
+
+// IsClient reports whether a session must be killed when the primary steps down. That excludes the server's threads,
+// replicas, and the manager's own sessions unless they are writing.
+func (l *List) IsClient(c Session) bool {
+	if l.Writes(c.ID) {
+		return true
+	}
+	if c.User == l.User || slices.Contains(l.SQL.ServerUsers, c.User) {
+		return false
+	}
+	return !l.IsReplica(c) && c.Command != "Daemon"
+}
+
+// IsReplica reports whether a session reads the binary log, or belongs to a replica that is about to. An
+// unauthenticated session is not one: it may be the manager's.
+func (l *List) IsReplica(c Session) bool { return c.dumps() || slices.Contains(l.KeepUsers, c.User) }
+
+// Living returns the chosen sessions up to an id that have not been killed.
+func Living(list []Session, upTo uint64, chosen func(Session) bool) []Session {
+	var out []Session
+	for _, c := range list {
+		if c.ID <= upTo && chosen(c) && !c.killed() {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// Highest returns the id of the newest session.
+func Highest(list []Session) uint64 {
+	var id uint64
+	for _, c := range list {
+		id = max(id, c.ID)
+	}
+	return id
+}
+
+// Kill kills a session. One that no longer exists is no error.
+func (l *List) Kill(ctx context.Context, id uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
+	defer cancel()
+	_, err := l.DB.ExecContext(ctx, l.SQL.Kill(id))
+	if e, ok := errors.AsType[*driver.MySQLError](err); err == nil || ok && e.Number == flavor.ErrnoUnknownThread {
+		return nil
+	}
+	return fmt.Errorf("killing a session: %w", err)
+}
+
+// KillAndWait kills a session and waits until it is gone: a killed session may still be running its statement.
+func (l *List) KillAndWait(ctx context.Context, id uint64) error {
+	for {
+		if err := l.Kill(ctx, id); err != nil {
+			return err
+		}
+		list, err := l.Read(ctx)
+		if err != nil || !slices.ContainsFunc(list, func(c Session) bool { return c.ID == id }) {
+			return err
+		}
+		if err := Pause(ctx); err != nil {
+			return fmt.Errorf("waiting for a killed session to exit: %w", err)
+		}
+	}
+}
+
+// KillAll kills these sessions without waiting.
+func (l *List) KillAll(ctx context.Context, list []Session) error {
+	for _, c := range list {
+		if err := l.Kill(ctx, c.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Disconnect kills the chosen sessions that exist now, and waits until no response can reach their clients.
+func (l *List) Disconnect(ctx context.Context, chosen func(Session) bool) error {
+	var upTo uint64
+	for first := true; ; first = false {
+		list, err := l.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if first {
+			upTo = Highest(list)
+		}
+		left := Living(list, upTo, chosen)
+		if len(left) == 0 {
+			return nil
+		}
+		if err := l.KillAll(ctx, left); err != nil {
+			return err
+		}
+		if err := Pause(ctx); err != nil {
+			return fmt.Errorf("waiting for %d killed sessions to exit: %w", len(left), err)
+		}
+	}
+}
+
+// Pause waits for Poll, or until ctx ends.
+func Pause(ctx context.Context) error {
+	select {
+	case <-time.After(Poll):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
