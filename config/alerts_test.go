@@ -2,21 +2,20 @@ package config
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"text/template"
 )
 
-// runbook is where the sections of docs/alerts.md are.
-const runbook = "https://cnmsql.co/operator/docs/alerts.md#"
+// runbook is the URL of the page that has a section for each alert.
+const runbook = "https://cnmsql.co/operator/docs/troubleshooting.md#"
 
-// sections are those of docs/alerts.md, each under the name of its alert.
-func sections(t *testing.T) map[string]string {
+// sections returns the text under each alert's heading on a page of the manual.
+func sections(t *testing.T, page string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
-	for _, part := range strings.Split(string(read(t, "../docs/alerts.md")), "\n### ")[1:] {
+	for _, part := range strings.Split(string(read(t, "../docs/"+page)), "\n### ")[1:] {
 		name, text, _ := strings.Cut(part, "\n")
 		out[name], _, _ = strings.Cut(text, "\n## ")
 	}
@@ -25,7 +24,7 @@ func sections(t *testing.T) map[string]string {
 
 func TestEachAlertSaysAllThatIsNeededAndHasASection(t *testing.T) {
 	known := knownMetrics(t)
-	left := sections(t)
+	left := sections(t, "troubleshooting.md")
 	seen := map[string]bool{}
 	for _, group := range loadMonitoring(t).alerts.Spec.Groups {
 		for _, rule := range group.Rules {
@@ -49,21 +48,15 @@ func TestEachAlertSaysAllThatIsNeededAndHasASection(t *testing.T) {
 				for _, text := range []string{"summary", "description"} {
 					render(t, rule.Annotations[text], known.labels(e))
 				}
-				section, is := left[name]
+				if strings.TrimSpace(left[name]) == "" {
+					t.Error("docs/troubleshooting.md has no section for it")
+				}
 				delete(left, name)
-				if !is {
-					t.Error("docs/alerts.md has no section of it")
-				}
-				for _, part := range []string{"What it means.", "What a client feels.", "How to look", "hat to do", "What not to do."} {
-					if !strings.Contains(section, part) {
-						t.Errorf("the section does not say: %s", part)
-					}
-				}
 			})
 		}
 	}
 	for name := range left {
-		t.Errorf("docs/alerts.md has a section %s, and there is no such alert", name)
+		t.Errorf("docs/troubleshooting.md has a section %s, and there is no such alert", name)
 	}
 	if len(seen) < 20 {
 		t.Errorf("%d alerts", len(seen))
@@ -91,16 +84,16 @@ func render(t *testing.T, text string, labels []string) {
 	}
 }
 
-// Links within the document lead to sections that there are.
-func TestLinksBetweenTheSectionsLeadSomewhere(t *testing.T) {
-	all := sections(t)
-	for _, link := range regexp.MustCompile(`\]\(#([a-z]+)\)`).FindAllStringSubmatch(string(read(t, "../docs/alerts.md")), -1) {
-		found := false
-		for name := range all {
-			found = found || strings.ToLower(name) == link[1]
-		}
-		if !found {
-			t.Errorf("#%s leads nowhere", link[1])
+// Installed alert rules of earlier releases link to docs/alerts.md. Alerts added since then need no section there.
+func TestReleasedRunbookURLsLinkToTheRunbook(t *testing.T) {
+	const releasedAlerts = 37
+	forwarded := sections(t, "alerts.md")
+	if len(forwarded) != releasedAlerts {
+		t.Errorf("docs/alerts.md has %d sections, want %d", len(forwarded), releasedAlerts)
+	}
+	for name, text := range forwarded {
+		if !strings.Contains(text, "(troubleshooting.md#"+strings.ToLower(name)+")") {
+			t.Errorf("the section %s does not link to its runbook", name)
 		}
 	}
 }

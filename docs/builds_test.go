@@ -35,7 +35,7 @@ func TestTheGoThatPagesAskForIsNewEnough(t *testing.T) {
 	}
 	for page, needs := range map[string]string{
 		"../README.md": lab, "../CONTRIBUTING.md": lab, "quickstart.md": lab, "../e2e/lab/README.md": lab,
-		"install.md": slices.MaxFunc([]string{goOf(t, "."), goOf(t, "config/helm")}, version.Compare),
+		"installation.md": slices.MaxFunc([]string{goOf(t, "."), goOf(t, "config/helm")}, version.Compare),
 	} {
 		asked := goWanted.FindStringSubmatch(read(t, page))
 		if asked == nil {

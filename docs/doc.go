@@ -1,3 +1,3 @@
-// Package docs has no code: its tests hold the documents in this folder, and the
-// borders between packages that they describe, to what the code is.
+// Package docs has only tests. They generate the manual's reference tables and chart (go test ./docs -update), check its
+// links, and enforce the import rules and size limits that architecture.md describes.
 package docs

@@ -17,7 +17,7 @@ var (
 
 // Every page is in the table of contents, and no link of a page leads nowhere.
 func TestLinksLeadSomewhere(t *testing.T) {
-	pages := glob(t, "*.md", "adr/*.md", "../*.md")
+	pages := glob(t, "*.md", "adr/*.md", "../*.md", "../e2e/lab/README.md")
 	contents := read(t, "README.md")
 	for _, page := range pages {
 		text := read(t, page)
@@ -25,15 +25,15 @@ func TestLinksLeadSomewhere(t *testing.T) {
 			if strings.Contains(m[1], "://") {
 				continue
 			}
-			path, anchor, _ := strings.Cut(m[1], "#")
+			path, fragment, _ := strings.Cut(m[1], "#")
 			to := page
 			if path != "" {
 				to = filepath.Join(filepath.Dir(page), path)
 			}
 			if _, err := os.Stat(to); err != nil {
 				t.Errorf("%s: %s leads nowhere", page, m[1])
-			} else if anchor != "" && !anchors(read(t, to))[anchor] {
-				t.Errorf("%s: %s has no heading #%s", page, m[1], anchor)
+			} else if fragment != "" && !anchors(read(t, to))[fragment] {
+				t.Errorf("%s: %s has no heading #%s", page, m[1], fragment)
 			}
 		}
 		if filepath.Dir(page) == "." && page != "README.md" && !strings.Contains(contents, "("+page+")") {
@@ -46,10 +46,14 @@ func TestLinksLeadSomewhere(t *testing.T) {
 func anchors(text string) map[string]bool {
 	out := map[string]bool{}
 	for _, m := range heading.FindAllStringSubmatch(text, -1) {
-		name := link.ReplaceAllString(m[1], "]")
-		out[strings.ReplaceAll(unspoken.ReplaceAllString(strings.ToLower(name), ""), " ", "-")] = true
+		out[anchor(m[1])] = true
 	}
 	return out
+}
+
+func anchor(title string) string {
+	name := strings.ToLower(link.ReplaceAllString(title, "]"))
+	return strings.ReplaceAll(unspoken.ReplaceAllString(name, ""), " ", "-")
 }
 
 func glob(t *testing.T, patterns ...string) []string {

@@ -1,34 +1,72 @@
 package docs
 
 import (
-	"fmt"
-	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	_ "cnmsql.co/operator/controllers" // registers the operator's metrics
+	"cnmsql.co/operator/instance/server"
 )
 
-// described matches the place where an instance's metric gets its name, its meaning and its labels.
-var (
-	described = regexp.MustCompile(`(description|ofCluster)\("([a-z_]+)", "([^"]+)"((?:, "[a-z]+")*)\)`)
-	label     = regexp.MustCompile(`"([a-z]+)"`)
-)
+// descFields matches Desc.String, which is the only way to read a Desc.
+var descFields = regexp.MustCompile(`fqName: "(cnmsql_\w+)", help: ("(?:[^"\\]|\\.)*").*variableLabels: \{(.*?)\}`)
 
-func TestTheDocumentListsTheMetricsOfAnInstance(t *testing.T) {
-	source, err := os.ReadFile("../instance/server/metrics.go")
-	if err != nil {
-		t.Fatal(err)
+// metricsTable lists a collector's cnmsql_ metrics by name.
+func metricsTable(t *testing.T, collector prometheus.Collector) string {
+	t.Helper()
+	descs := make(chan *prometheus.Desc)
+	go func() {
+		collector.Describe(descs)
+		close(descs)
+	}()
+	var found [][]string
+	for d := range descs {
+		if m := descFields.FindStringSubmatch(d.String()); m != nil {
+			found = append(found, m[1:])
+		}
 	}
-	found := described.FindAllStringSubmatch(string(source), -1)
-	if made := strings.Count(string(source), "= description(") + strings.Count(string(source), "= ofCluster("); len(found) != made || made == 0 {
-		t.Fatalf("%d of %d metrics are understood", len(found), made)
+	if len(found) == 0 {
+		t.Fatal("the collector describes no cnmsql_ metric")
 	}
-	var b strings.Builder
-	b.WriteString("| | labels | |\n| --- | --- | --- |\n")
+	slices.SortFunc(found, slices.Compare)
+	out := newTable("Metric", "Labels", "Meaning")
 	for _, m := range found {
-		prefix := map[string]string{"description": "cnmsql_instance_", "ofCluster": "cnmsql_"}[m[1]]
-		labels := label.ReplaceAllString(strings.TrimPrefix(m[4], ", "), "`$1`")
-		fmt.Fprintf(&b, "| `%s%s` | %s | %s |\n", prefix, m[2], labels, m[3])
+		help, err := strconv.Unquote(m[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		labels := strings.FieldsFunc(m[2], func(r rune) bool { return r == ',' })
+		labels = slices.DeleteFunc(labels, func(l string) bool { return l == "namespace" || l == "cluster" })
+		out.row(codeList(m[0]), codeList(labels...), help)
 	}
-	generated(t, "metrics.md", "metrics", b.String())
+	return out.String()
+}
+
+func TestTheMetricsPageListsTheInstanceMetrics(t *testing.T) {
+	generated(t, "metrics.md", "instance metrics", metricsTable(t, server.Reported(nil)))
+}
+
+func TestTheMetricsPageListsTheOperatorMetrics(t *testing.T) {
+	registry, ok := metrics.Registry.(prometheus.Collector)
+	if !ok {
+		t.Fatal("the registry cannot describe its metrics")
+	}
+	generated(t, "metrics.md", "operator metrics", metricsTable(t, registry))
+}
+
+func TestTheMetricsPageListsThePromotionCauses(t *testing.T) {
+	var causes []string
+	for _, v := range clusterSchema(t).Properties["status"].Properties["primaryTransition"].Properties["cause"].Enum {
+		causes = append(causes, strings.Trim(string(v.Raw), `"`))
+	}
+	if len(causes) == 0 {
+		t.Fatal("the CRD lists no causes")
+	}
+	generated(t, "metrics.md", "causes", codeList(causes...)+"\n")
 }

@@ -190,7 +190,7 @@ func correctedStepByStep(t *testing.T) {
 	t.Run("deleted", func(t *testing.T) { deletedClusterLeavesNothing(t, e, key) })
 }
 
-// A generated password that somebody has deleted is still in the Pods. The commands of the runbook make the Secret again, and give
+// A generated password that somebody has deleted is still in the Pods. The commands in troubleshooting.md make the Secret again, and give
 // root another password.
 func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
@@ -201,7 +201,7 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	wrong{condition: api.ConditionCredentialsReady, event: api.EventCredentialsIncomplete, words: []string{secret.Name, "/etc/cnmsql/credentials/control"}}.tells(t, e, key)
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())
 	must(t, err)
-	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/runbook.md"), "\n"), "demo", key.Name), "\n")
+	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/troubleshooting.md"), "\n"), "demo", key.Name), "\n")
 	run(t, shell, lines[0]+"\n"+lines[1])
 	must(t, e.Client.Get(t.Context(), secret, again))
 	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it is nobody's

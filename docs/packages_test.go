@@ -1,0 +1,113 @@
+package docs
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	maxPackageLines = 3000
+	maxMethods      = 70
+)
+
+// shipped returns the packages of this module that the three programs are built from, without the module's prefix.
+func shipped(t *testing.T) []string {
+	t.Helper()
+	packages, found := list(t), map[string]bool{}
+	for _, program := range []string{"cmd/operator", "cmd/instance", "cmd/kubectl-cnmsql"} {
+		p, ok := packages[module+program]
+		if !ok {
+			t.Fatalf("there is no package %s", program)
+		}
+		found[program] = true
+		for _, d := range p.Deps {
+			if ours, is := strings.CutPrefix(d, module); is {
+				found[ours] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
+}
+
+// parseSources parses a package's non-test files, for all platforms.
+func parseSources(t *testing.T, fset *token.FileSet, pkg string) []*ast.File {
+	t.Helper()
+	var files []*ast.File
+	for _, path := range glob(t, "../"+pkg+"/*.go") {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(fset, path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	return files
+}
+
+func TestShippedPackagesStaySmall(t *testing.T) {
+	for _, pkg := range shipped(t) {
+		if within(pkg, "api") || pkg == "plugin/cmd" {
+			continue
+		}
+		fset, lines := token.NewFileSet(), 0
+		for _, file := range parseSources(t, fset, pkg) {
+			lines += fset.File(file.Pos()).LineCount()
+		}
+		if lines > maxPackageLines {
+			t.Errorf("%s has %d non-test lines, more than %d: split it by subject", pkg, lines, maxPackageLines)
+		}
+	}
+}
+
+func TestShippedTypesHaveFewMethods(t *testing.T) {
+	methods := map[string]int{}
+	for _, pkg := range shipped(t) {
+		for _, file := range parseSources(t, token.NewFileSet(), pkg) {
+			for _, decl := range file.Decls {
+				if f, ok := decl.(*ast.FuncDecl); ok && f.Recv != nil {
+					receiver, _, _ := strings.Cut(strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*"), "[")
+					methods[pkg+"."+receiver]++
+				}
+			}
+		}
+	}
+	if len(methods) == 0 {
+		t.Fatal("found no methods")
+	}
+	for name, n := range methods {
+		if n > maxMethods {
+			t.Errorf("%s has %d methods, more than %d", name, n, maxMethods)
+		}
+	}
+}
+
+// packageRow matches a row of the package tables, whose first cell is `dir` or `dir/{a,b}`.
+var packageRow = regexp.MustCompile("(?m)^\\| `([a-z0-9/-]+)(?:\\{([a-z0-9,-]+)\\})?`")
+
+func TestTheArchitecturePageMatchesTheTree(t *testing.T) {
+	_, section, _ := strings.Cut(read(t, "architecture.md"), "\n## Packages\n")
+	listed := map[string]bool{}
+	for _, row := range packageRow.FindAllStringSubmatch(section, -1) {
+		for name := range strings.SplitSeq(row[2], ",") {
+			listed[row[1]+name] = true
+			if _, err := os.Stat("../" + row[1] + name); err != nil {
+				t.Errorf("architecture.md lists %s: %v", row[1]+name, err)
+			}
+		}
+	}
+	for _, pkg := range shipped(t) {
+		if !listed[pkg] {
+			t.Errorf("architecture.md does not list %s", pkg)
+		}
+	}
+}

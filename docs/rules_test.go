@@ -1,0 +1,62 @@
+package docs
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+
+	"cnmsql.co/operator/controllers/topology/core"
+)
+
+func TestTheRulesPageListsThePrimaryRulesInOrder(t *testing.T) {
+	rules := newTable("", "Code", "Name", "Action", "`status.phase`")
+	for n, r := range core.PrimaryRules {
+		rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, r.Does, codeList(r.Phases...))
+	}
+	generated(t, "rules.md", "rules", rules.String())
+}
+
+func TestTheRulesPageListsTheSignsOfAFailedPrimary(t *testing.T) {
+	signs := newTable("", "Source", "Observation", "Snapshot fields", "Conclusion")
+	for n, s := range core.PrimarySigns {
+		signs.row(strconv.Itoa(n+1), s.By, s.Seen, s.Field, s.Means)
+	}
+	generated(t, "rules.md", "signs", signs.String())
+}
+
+func TestTheRulesPageListsTheElectionCriteria(t *testing.T) {
+	eligibility := newTable("Verdict", "Until")
+	listed := map[string]bool{}
+	for _, check := range core.Bars() {
+		if !listed[check.Verdict] {
+			eligibility.row(check.Verdict, check.Ends)
+		}
+		listed[check.Verdict] = true
+	}
+	generated(t, "rules.md", "eligibility", eligibility.String())
+
+	var preferences strings.Builder
+	for n, p := range core.Preferences {
+		fmt.Fprintf(&preferences, "%d. %s\n", n+1, p.Says)
+	}
+	generated(t, "rules.md", "preferences", preferences.String())
+
+	durability := newTable("Check", "If not", "Reason", "Proceeds on")
+	for _, h := range core.Holdbacks {
+		durability.row(h.Asks, h.Waits, codeList(h.Reasons...), h.Ends)
+	}
+	generated(t, "rules.md", "durability", durability.String())
+}
+
+func TestTheRulesPageListsTheReinitRulesInOrder(t *testing.T) {
+	rules := newTable("", "Code", "Name", "The request", "Remedy")
+	for n, r := range core.ReinitRules {
+		result := "waits"
+		if r.Refuses {
+			result = "is refused"
+		}
+		rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, result, r.Does)
+	}
+	generated(t, "rules.md", "reinit rules", rules.String())
+}
