@@ -36,7 +36,7 @@ func TestAFencedPrimaryHandsOverAndStopsItsServer(t *testing.T) {
 		if w.api.Holder() != "" || handoff != uuidA+":1-100" {
 			t.Errorf("the lease is held by %q, with the handoff %q", w.api.Holder(), handoff)
 		}
-		if r := w.reporter.Report(); r.Server.State != protocol.ServerFenced || r.Role.Doing != "fenced: the server is stopped" {
+		if r := w.reporter.Report(); r.Server.State != protocol.ServerFenced || r.Role.Doing != "fenced: mysqld is stopped" {
 			t.Errorf("report %+v, %+v", r.Server, r.Role)
 		}
 		if s := w.api.Status(); s.CurrentPrimary != self || s.CurrentPrimaryGeneration != 3 {
