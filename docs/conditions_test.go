@@ -61,10 +61,10 @@ func stringConstant(group *ast.GenDecl, spec ast.Spec) (name, value, doc string)
 }
 
 // plainWord matches a first word that may be capitalized: not a field path or a program's name.
-var plainWord = regexp.MustCompile(`^[a-z]+[ ,]`)
+var plainWord = regexp.MustCompile(`^[a-z-]+[ ,]`)
 
 func capitalize(text string) string {
-	if !plainWord.MatchString(text) || strings.HasPrefix(text, "mysqld") {
+	if !plainWord.MatchString(text) || strings.HasPrefix(text, "mysqld") || strings.HasPrefix(text, "cert-manager") {
 		return text
 	}
 	return strings.ToUpper(text[:1]) + text[1:]
