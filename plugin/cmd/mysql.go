@@ -20,6 +20,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // The accounts that a person may log in with: their names are those of the folders with their credentials in the Pod.
@@ -31,13 +32,13 @@ const (
 // login starts the client inside the Pod. The password is read there and handed over in the client's environment: it is in no
 // argument, here or there, and does not leave the Pod. Newer clients take their own commands (\G, source) only if told to: they
 // are, for what a person types, and not for what comes out of a file.
-const login = `set -eu
+var login = `set -eu
 account=` + objects.PathCredentials + `/$1; shift
 user=root
 if [ "${account##*/}" != root ]; then user=$(cat "$account/username"); fi
 MYSQL_PWD=$(cat "$account/password"); export MYSQL_PWD
-case $1:$(mysql --no-defaults --help) in typed:*--commands*) commands=--commands ;; *) commands= ;; esac; shift
-exec mysql --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
+case $1:$(` + flavor.Default().Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; *) commands= ;; esac; shift
+exec ` + flavor.Default().Programs.Client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
 
 func mysqlCommand(o Options) *cobra.Command {
 	account := ""
