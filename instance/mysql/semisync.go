@@ -156,7 +156,7 @@ func (s *Server) change(ctx context.Context, now map[string]string, name, value 
 	case !known && !needed:
 		return false, nil
 	case !known:
-		return false, fmt.Errorf("setting %s: its plugin is not loaded", name)
+		return false, fmt.Errorf("setting %s: the plugin is not loaded", name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
