@@ -121,7 +121,7 @@ func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key
 		allFenced()
 
 		plugin(t, e, key, "fence", "off", key.Name, earliest)
-		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, readyWithin, "200ms").Should(ContainSubstring("end the fence of " + last))
+		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, readyWithin, "200ms").Should(ContainSubstring("unfence " + last))
 		plugin(t, e, key, "fence", "off", key.Name, last)
 		plugin(t, e, key, "fence", "off", key.Name, middle)
 	})

@@ -245,7 +245,7 @@ func TestInstanceThatDoesNotAnswerIsSilentToExplainAsToTheOperator(t *testing.T)
 	l := newLive(t)
 	l.reports["c1-3"] = nil
 	e := l.explained("c1")
-	if i := e.Instances[2]; i.Answers != "does not answer" || i.Switchover != "its instance manager does not answer" {
+	if i := e.Instances[2]; i.Answers != "does not answer" || i.Switchover != "its instance manager is unreachable" {
 		t.Errorf("%+v", i)
 	}
 	if len(e.Notes) != 1 || !strings.Contains(e.Notes[0], "c1-3 could not be queried: connection refused") {

@@ -108,13 +108,13 @@ func TestPromoteTellsWhatTheOperatorSaysOfIt(t *testing.T) {
 	w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 		err := c.SubResource(sub).Patch(ctx, o, p, opts...)
 		w.update("c1", func(c *api.Cluster) {
-			c.Status.PhaseReason = "the primary moves from c1-1 to c1-2 (asked for)"
+			c.Status.PhaseReason = "switching over from c1-1 to c1-2 (requested)"
 			c.Status.PrimaryTransition = &api.PrimaryTransition{From: "c1-1", To: "c1-2", Generation: 2}
 		})
 		return err
 	}
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "10ms")
-	if ExitCode(err) != ExitTimeUp || !strings.Contains(out, "\nthe primary moves from c1-1 to c1-2 (asked for)\n") {
+	if ExitCode(err) != ExitTimeUp || !strings.Contains(out, "\nswitching over from c1-1 to c1-2 (requested)\n") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

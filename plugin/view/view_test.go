@@ -382,7 +382,7 @@ func TestTheBrakeIsShownWhileItHolds(t *testing.T) {
 	in := afterFailover()
 	in.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MinTimeBetweenFailovers: &metav1.Duration{Duration: time.Hour}}
 	in.Now = now
-	const row = "Failover   held back until 2026-03-01T12:58:"
+	const row = "Failover   blocked until 2026-03-01T12:58:"
 	if got := New(in).Text(Screen{Now: now}); !strings.Contains(got, row) {
 		t.Errorf("no %q in\n%s", row, got)
 	}

@@ -27,7 +27,7 @@ func TestAnAcceptedLossBecomesATransition(t *testing.T) {
 	if got := d.Status.DivergedInstances; len(got) != 1 || got[0] != "c1-3" {
 		t.Errorf("diverged %v: the chosen one is the truth, and who holds more keeps its data aside", got)
 	}
-	says(t, d, "LossAccepted: c1-2 is promoted as was asked for")
+	says(t, d, "LossAccepted: c1-2 is being promoted as requested")
 	w.then(d)
 	if _, there := w.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
 		t.Error("the annotation stays, and would be followed again")
@@ -48,33 +48,33 @@ func TestAnAcceptedLossIsRefusedWithTheReasonAndTheAnnotationRemoved(t *testing.
 		world *world
 		says  string
 	}{
-		{"more would be lost", torn().accepting("c1-2", ""), "more than was accepted would be lost: " + set("3:1").String()},
-		{"another loss was stated", torn().accepting("c1-2", "3:2-9"), "all that would be lost is " + set("3:1").String()},
+		{"more would be lost", torn().accepting("c1-2", ""), "the loss would exceed the accepted set by " + set("3:1").String()},
+		{"another loss was stated", torn().accepting("c1-2", "3:2-9"), "the full loss is " + set("3:1").String()},
 		{"what the primary was known to have counts", torn().held(2, "1:1-90", "").held(3, "1:1-80", "").accepting("c1-2", "1:91-99"), set("1:100").String()},
 		{"no instance", torn().accepting("c1-9", "3:1"), `there is no instance "c1-9"`},
 		{"no set", torn().with(api.AnnotationAcceptLoss, "c1-2"), "<instance>=<GTID set>"},
-		{"no readable set", torn().with(api.AnnotationAcceptLoss, "c1-2=everything"), "is not followed"},
+		{"no readable set", torn().with(api.AnnotationAcceptLoss, "c1-2=everything"), "was refused"},
 		{"it does not answer", torn().silence(2).accepting("c1-2", "3:1"), "c1-2 does not answer"},
 		{"its applier is broken", func() *world {
 			w := torn().accepting("c1-2", "3:1")
 			w.i(2).Report.MySQL.Replication.SQLErrno = 1062
 			return w
 		}(), "error 1062"},
-		{"it does not reach the API server", func() *world {
+		{"it cannot reach the API server", func() *world {
 			w := torn().accepting("c1-2", "3:1")
 			w.transition(api.TransitionFailover, "c1-3")
 			w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-election.NoticeTimeout))
 			w.i(2).Report.Role.Attempt = new("an earlier one")
 			return w
-		}(), "c1-2 does not reach the API server"},
+		}(), "c1-2 cannot reach the API server"},
 		{"the primary may not have asked it", func() *world {
 			w := torn().accepting("c1-2", "3:1")
 			w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"}
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
 			return w
-		}(), "was made after the primary was last heard"},
+		}(), "was created after the last contact with the primary"},
 		{"the primary is well", sound().accepting("c1-2", ""), "the primary is writable"},
-		{"its numbers would be given out again", deadPrimary().held(3, "1:1-100, 2:1-3, 3:1", "").accepting("c1-2", "2:1-3, 3:1"), "a second time; name c1-3"},
+		{"its numbers would be given out again", deadPrimary().held(3, "1:1-100, 2:1-3, 3:1", "").accepting("c1-2", "2:1-3, 3:1"), "would be reused; promote c1-3"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)

@@ -26,15 +26,15 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 		says    string
 	}{
 		"asked for": {func(w *world) { w.Cluster.Status.TargetPrimary = "c1-3" }, true,
-			"the primary moves from c1-1 to c1-3; that is 1200 s behind, and nobody can write until it has applied what it lacks, for maxSwitchoverDelay (3600 s) at most"},
-		"the Pod is being stopped": {func(w *world) { w.i(1).Pod.Terminating = true }, true, "because its Pod is being stopped"},
+			"switching over from c1-1 to c1-3; the target is 1200 s behind, and writes are blocked until it has caught up, for up to maxSwitchoverDelay (3600 s)"},
+		"the Pod is being stopped": {func(w *world) { w.i(1).Pod.Terminating = true }, true, "because the primary's Pod is being stopped"},
 		"clients do not reach it": {func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			w.Cluster.Status.PrimaryUnroutedSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
-		}, true, "because no client reaches it"},
-		"the node is cordoned":       {func(w *world) { w.i(1).Pod.Cordoned = true }, false, "the primary's node is cordoned; the role moves once c1-2 or c1-3 has caught up"},
-		"the primary is to restart":  {func(w *world) { w.with(api.AnnotationRestart, "c1-1@now") }, false, "waiting: the role moves once c1-2 or c1-3 has caught up"},
-		"another is preferred to it": {func(w *world) { w.prefer("c1-3") }, false, "the role is to return to c1-3, which is preferred; waiting for it to catch up"},
+		}, true, "because -rw does not route to the primary"},
+		"the node is cordoned":       {func(w *world) { w.i(1).Pod.Cordoned = true }, false, "the primary's node is cordoned; the switchover starts once c1-2 or c1-3 has caught up"},
+		"the primary is to restart":  {func(w *world) { w.with(api.AnnotationRestart, "c1-1@now") }, false, "waiting: the switchover starts once c1-2 or c1-3 has caught up"},
+		"another is preferred to it": {func(w *world) { w.prefer("c1-3") }, false, "failback to the preferred instance c1-3 is pending; waiting for it to catch up"},
 	}
 	for name, m := range moves {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAKilledServerIsWaitedForWhereNobodyCouldOpenBefore(t *testing.T) {
 	killed := func() *world { return deadPrimary().late(2, late).lag(2, late).late(3, late).lag(3, late) }
 	w := killed()
 	d := Decide(w.Snapshot)
-	says(t, d, "it is started again, and waited for up to 45 s: c1-2 has to apply more than that first")
+	says(t, d, "it is restarting; waiting up to 45 s for it, because c1-2 needs longer to apply its relay log")
 	if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseFailingOver {
 		t.Errorf("phase %s, transition %+v", d.Status.Phase, d.Status.PrimaryTransition)
 	}

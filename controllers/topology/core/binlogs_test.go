@@ -118,7 +118,7 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	}
 	stops()
 	d := Decide(w.Snapshot)
-	says(t, d, "ReplicationBroken: c1-2 does not replicate: its applier stopped with error 1062 on table shop.t: Could not execute")
+	says(t, d, "ReplicationBroken: c1-2 is not replicating: its applier stopped with error 1062 on table shop.t: Could not execute")
 	says(t, d, "c1-2 does not replicate: error 1062 on table shop.t; if that does not pass, kubectl")
 	first := condition(d, api.ConditionReady)
 	for range 3 {

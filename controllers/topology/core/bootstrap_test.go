@@ -28,13 +28,13 @@ func TestNothingIsMadeBeforeWhatItNeeds(t *testing.T) {
 	w.SpecProblem = "spec.imageName: bad"
 	d = Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Blocked: the specification cannot be carried out: spec.imageName: bad")
+	says(t, d, "Blocked: the spec is invalid: spec.imageName: bad")
 	// The same after the transition was written.
 	w = bootstrapping()
 	w.SpecProblem = "spec.imageName: bad"
 	d = Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Blocked: the specification cannot be carried out: spec.imageName: bad")
+	says(t, d, "Blocked: the spec is invalid: spec.imageName: bad")
 }
 
 func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
@@ -44,10 +44,10 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 	}{
 		"volumes exist": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1"}}}}
-		}, "BootstrapRefused: volume claims of an earlier Cluster"},
+		}, "BootstrapRefused: PVCs of an earlier Cluster"},
 		"only some of them go": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1", Terminating: true}, {Name: "c1-1-binlog"}}}}
-		}, "BootstrapRefused: volume claims of an earlier Cluster"},
+		}, "BootstrapRefused: PVCs of an earlier Cluster"},
 		"the lease is held":     {func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "is held by c1-1/pod-1"},
 		"it was established":    {func(w *world) { at := *sound().Cluster.Status.EstablishedAt; w.Cluster.Status.EstablishedAt = &at }, "names no primary although"},
 		"a generation is known": {func(w *world) { w.Cluster.Status.CurrentPrimaryGeneration = 4 }, "(generation 4)"},
@@ -82,7 +82,7 @@ func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 			w.then(Decide(w.Snapshot)).Instances = nil
 			d := Decide(w.Snapshot)
 			does(t, d)
-			says(t, d, "BootstrapRefused: the annotations tell of a failover")
+			says(t, d, "BootstrapRefused: the annotations record a failover")
 			for key := range annotations {
 				says(t, d, " "+key+"-")
 			}
@@ -105,7 +105,7 @@ func TestVolumeClaimsOfAnEarlierClusterThatAreOnTheirWayOutAreWaitedFor(t *testi
 	}
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Provisioning: waiting for volume claims that are being deleted (c1-1, c1-2)")
+	says(t, d, "Provisioning: waiting for PVCs that are being deleted (c1-1, c1-2)")
 	if d.Status.PrimaryTransition != nil || len(d.Events) > 0 {
 		t.Errorf("transition %+v, events %q", d.Status.PrimaryTransition, events(d))
 	}

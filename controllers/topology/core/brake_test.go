@@ -86,7 +86,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 			tc.world.Now = now.Add(tc.left - time.Second)
 			tc.world.Fresh = true
 			again := Decide(tc.world.Snapshot)
-			if !strings.Contains(again.Status.PhaseReason, "held back until") || len(again.Events) > 0 {
+			if !strings.Contains(again.Status.PhaseReason, "blocked until") || len(again.Events) > 0 {
 				t.Errorf("a second before: %s, events %q", again.Status.PhaseReason, events(again))
 			}
 		})
@@ -112,7 +112,7 @@ func TestABrakedFailoverIsToldOnceWithTheMessageThatIsKept(t *testing.T) {
 	w := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3).annotated(time.Minute, 3)
 	d := Decide(w.Snapshot)
 	says(t, d, "FailoverBlocked: the primary c1-1 has failed")
-	says(t, d, "held back until 2030-01-02T03:13:05Z by failoverPolicy.minTimeBetweenFailovers")
+	says(t, d, "blocked until 2030-01-02T03:13:05Z by failoverPolicy.minTimeBetweenFailovers")
 	if len(d.Logs) != 1 || d.Logs[0].Message != "failover blocked by anti-flap cooldown" || d.Logs[0].Fields[0] != "lastFailover" || d.Logs[0].Fields[2] != "cooldown" {
 		t.Errorf("logs %+v", d.Logs)
 	}
@@ -186,7 +186,7 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 	if d.Status.PrimaryTransition != nil || d.Recheck != 7*time.Second || d.Status.Phase != api.PhaseReady {
 		t.Errorf("transition %+v, recheck %s, phase %s", d.Status.PrimaryTransition, d.Recheck, d.Status.Phase)
 	}
-	says(t, d, "the role is to return to c1-2, which is preferred; waiting for its time, held back until")
+	says(t, d, "failback to the preferred instance c1-2 is pending; waiting for the failover cooldown: blocked until")
 	w.Now = now.Add(7 * time.Second)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
 		t.Error("it does not follow")
@@ -201,7 +201,7 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("transition %+v", d.Status.PrimaryTransition)
 		}
-		says(t, d, "moving it away is held back until")
+		says(t, d, "replacing it is blocked until")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestAHistoryThatCannotBeReadBrakesUntilSomebodyCorrectsIt(t *testing.T) {
 	if c := condition(d, api.ConditionFailoverBlocked); d.Status.PrimaryTransition != nil || c.Reason != api.ReasonHistoryUnreadable {
 		t.Fatalf("transition %+v, condition %+v", d.Status.PrimaryTransition, c)
 	}
-	for _, say := range []string{"has no lastFailoverTarget", "have no " + api.AnnotationLastFailoverTarget, "remove status.lastFailoverTimestamp"} {
+	for _, say := range []string{"has no lastFailoverTarget", "has no " + api.AnnotationLastFailoverTarget, "remove status.lastFailoverTimestamp"} {
 		says(t, d, say)
 	}
 	if d.Status.LastFailoverTimestamp == nil {

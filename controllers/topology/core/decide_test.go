@@ -48,7 +48,7 @@ var situations = []struct {
 	{"a preferred instance is fit", "another instance is preferred", func() *world { return sound().prefer("c1-3") }, api.PhaseSwitchover},
 	{"nobody may be promoted, and a loss was accepted", "a loss was accepted", func() *world { return torn().with(api.AnnotationAcceptLoss, "c1-2="+set("3:1").String()) }, api.PhaseFailingOver},
 	{"nobody may be promoted", "the primary has failed", func() *world { return deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "") }, api.PhaseBlocked},
-	{"no client reaches the primary", "no client is led to the primary", func() *world { return unrouted(time.Minute) }, api.PhaseSwitchover},
+	{"-rw does not route to the primary", "no client is led to the primary", func() *world { return unrouted(time.Minute) }, api.PhaseSwitchover},
 	{"no client reaches the primary, which cannot hand over", "no client is led to the primary", func() *world { return byTheirWord(time.Minute) }, api.PhaseFailingOver},
 	{"the primary has still to stop", "a failover is running", func() *world { w := byTheirWord(0); w.transition(api.TransitionFailover, ""); return w }, api.PhaseFailingOver},
 	{"a replica is lost", "the primary is healthy", func() *world { return sound().lose(3) }, api.PhaseDegraded},
@@ -280,11 +280,11 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		after time.Duration
 		says  string
 	}{
-		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, "because no client reaches it"},
+		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, "because -rw does not route to the primary"},
 		{"a primary that has failed", failed, 30 * time.Second, "c1-2 is promoted"},
 		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, "it has not been writable for 45 s"},
 		{"a switchover", switching, time.Minute, "it did not finish within maxSwitchoverDelay (60 s)"},
-		{"a failover", promoting, election.NoticeTimeout, "it does not reach the API server"},
+		{"a failover", promoting, election.NoticeTimeout, "it cannot reach the API server"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := tc.world()

@@ -15,7 +15,7 @@ func TestTheRoleLeavesACordonedNode(t *testing.T) {
 		to     string
 		says   string
 	}{
-		{"a replica on another node", func(*world) {}, "c1-2", "because its node is cordoned"},
+		{"a replica on another node", func(*world) {}, "c1-2", "because the primary's node is cordoned"},
 		{"only one is on another node", func(w *world) { w.i(2).Pod.Cordoned = true }, "c1-3", ""},
 		{"the preferred of equals", func(w *world) { w.prefer("c1-3") }, "c1-3", ""},
 		{"the primary is the preferred one", func(w *world) { w.prefer("c1-1") }, "c1-2", ""},
@@ -55,7 +55,7 @@ func TestAMoveFromACordonedNodeThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.
 	if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseReady {
 		t.Errorf("transition %+v, phase %s", d.Status.PrimaryTransition, d.Status.Phase)
 	}
-	says(t, d, "because the last try was ended: it cannot")
+	says(t, d, "because the last attempt was aborted: it cannot")
 	w.Now = now.Add(primary.FirstFailbackPause)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
 		t.Error("never again")

@@ -21,20 +21,20 @@ func TestElection(t *testing.T) {
 		winner string
 		says   string
 	}{
-		{"equals: the lowest ordinal", func(*world) {}, "c1-2", "holds everything"},
-		{"who holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", "holds everything"},
+		{"equals: the lowest ordinal", func(*world) {}, "c1-2", "holds all known transactions"},
+		{"who holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", "holds all known transactions"},
 		{"what was received counts as held", func(w *world) { w.held(2, "1:1-100", "").held(3, "1:1-90", "1:91-102") }, "c1-3", ""},
 		{"between equals who has less to apply", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", ""},
 		{"the largest set is found wherever it stands", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", ""},
 		{"neither holds all", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-98:100", "") }, "", "each hold transactions that the other does not"},
 		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", "misses 4 transactions"},
 		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", ""},
-		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", "not asked, because they do not answer: c1-3"},
+		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", "unreachable and not checked: c1-3"},
 		{"an acknowledged commit may be with who does not answer", func(w *world) {
 			w.away(3, snapshot.ReturnTimeout)
 			w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 		}, "c1-2", "an acknowledged commit may exist only there"},
-		{"errant transactions", func(w *world) { w.held(2, "1:1-100, 2:1-3", "") }, "c1-3", "holds everything"},
+		{"errant transactions", func(w *world) { w.held(2, "1:1-100, 2:1-3", "") }, "c1-3", "holds all known transactions"},
 		{"only errant candidates", func(w *world) { w.held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "") }, "", "that the primary did not have"},
 		{"a mark persists", func(w *world) {
 			w.Cluster.Status.DivergedInstances = []string{"c1-2"}
@@ -49,13 +49,13 @@ func TestElection(t *testing.T) {
 		}, "c1-2", ""},
 		{"no data yet", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: "cloning"} }, "c1-3", ""},
 		{"a Pod that is being stopped", func(w *world) { w.i(2).Pod.Terminating = true }, "c1-3", ""},
-		{"a server that is not read", func(w *world) { w.i(2).Report.MySQL = nil }, "c1-3", "do not answer: c1-2"},
+		{"a server that is not read", func(w *world) { w.i(2).Report.MySQL = nil }, "c1-3", "unreachable and not checked: c1-2"},
 		{"who was removed", func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-3"} }, "c1-3", ""},
 		{"who was made after the primary was last heard", func(w *world) {
 			w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"}
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
-		}, "c1-3", "holds everything"},
-		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds everything"},
+		}, "c1-3", "holds all known transactions"},
+		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds all known transactions"},
 		{"nobody answers", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 does not answer; c1-3 does not answer"},
 		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", "promotionGTIDExecuted cannot be read"},
 		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not recorded"},
@@ -239,7 +239,7 @@ func TestRunningFailover(t *testing.T) {
 			w.lose(2)
 			w.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: time.Second}
 		}, "c1-2", "waiting until the lease of c1-2/pod-2"},
-		{"the target's server hangs", func(w *world) { w.hang(2) }, "c1-3", "does not answer its manager"},
+		{"the target's server hangs", func(w *world) { w.hang(2) }, "c1-3", "does not respond to its instance manager"},
 		{"the target's server hangs for a moment, while it has much to apply", func(w *world) {
 			w.i(2).Report.MySQL = nil
 			w.Now = now.Add(time.Hour)
@@ -287,7 +287,7 @@ func TestOldPrimaryThatHoldsMoreThanAnyReplacementResumes(t *testing.T) {
 	if d.Status.PrimaryTransition != nil || d.Status.TargetPrimary != "c1-1" {
 		t.Errorf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, "c1-1 came back and resumes")
+	says(t, d, "c1-1 came back and resumes as primary")
 }
 
 func TestOnlyInstanceWhoseDataIsGoneIsNotMadeAnew(t *testing.T) {

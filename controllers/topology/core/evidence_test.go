@@ -103,7 +103,7 @@ func TestUnreachablePrimaryIsToldOnceAndKeepsItsLabel(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
 	d := Decide(w.Snapshot)
-	says(t, d, "PrimaryUnreachable: the operator gets no answer from the primary c1-1")
+	says(t, d, "PrimaryUnreachable: the operator cannot reach the primary c1-1")
 	does(t, d)
 	if d = Decide(w.then(d).Snapshot); len(d.Events) > 0 {
 		t.Errorf("told again: %q", events(d))

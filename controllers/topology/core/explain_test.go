@@ -146,7 +146,7 @@ func TestWaysOnAreOnlyToldWhereSomethingIsWaitedFor(t *testing.T) {
 		"a fenced primary":                {sound().fence(1), "once the server has stopped"},
 		"failoverDelay":                   {delayed, ""},
 		"the only instance has failed":    {alone(), "there is no other"},
-		"the lease of the failed primary": {func() *world { w := sound().crash(1); w.Lease.Holder = "c1-1/pod-1"; return w }(), "once the lease is given back"},
+		"the lease of the failed primary": {func() *world { w := sound().crash(1); w.Lease.Holder = "c1-1/pod-1"; return w }(), "once the lease is released"},
 	} {
 		if o := Explain(tc.w.Snapshot).Decision; (tc.want == "") != (o.WaysOn == "") || !strings.Contains(o.WaysOn, tc.want) {
 			t.Errorf("%s: %q, want %q; %s (%s)", name, o.WaysOn, tc.want, o.Phase, o.Reason)

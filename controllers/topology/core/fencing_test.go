@@ -222,7 +222,7 @@ func TestAFencedReplicaIsAWitnessThatIsMissing(t *testing.T) {
 	if d.Status.PrimaryTransition != nil {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, "instances that do not answer (c1-2 (fenced))")
+	says(t, d, "unreachable instances (c1-2 (fenced))")
 }
 
 // The wait for a primary that is being started ends in time, whatever comes and goes beside it and whoever's clock its
@@ -234,7 +234,7 @@ func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 		failed := metav1.NewMicroTime(w.Now.Add(-time.Hour))
 		w.Cluster.Status.PrimaryFailingSince, w.Fresh, w.Lease.Holder = &failed, true, ""
 		d := Decide(w.Snapshot)
-		says(t, d, "c1-1 is being started, and waited for up to 45 s")
+		says(t, d, "c1-1 is starting; waiting up to 45 s for it")
 		return w.then(d)
 	}
 	t.Run("another restarts again and again", func(t *testing.T) {
@@ -269,7 +269,7 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing
 	w := sound().held(2, "1:1-80", "").held(3, "1:1-80", "").lose(1).free()
 	w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync, w.Fresh = nil, nil, true
 	d := Decide(w.Snapshot)
-	says(t, d, "lacks 20 transactions that c1-1 had, and commits did not wait until a replica held them: the Pod of c1-1 is made again, and waited for up to 45 s")
+	says(t, d, "is missing 20 transactions that c1-1 had, and commits did not wait for a replica's acknowledgement; the Pod of c1-1 is being recreated; waiting up to 45 s for it")
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
@@ -283,7 +283,7 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing
 // A person has fenced the primary and a replica that may alone hold an acknowledged commit. Nothing is lost as long as their
 // data are not left behind, also where availability goes first: the person has but to end a fence.
 func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testing.T) {
-	const lacks = "c1-2 lacks 20 transactions that c1-1 had, and an acknowledged commit among them may exist only on instances that do not answer (c1-3 (fenced)): end the fence of c1-1, or let one of them answer"
+	const lacks = "c1-2 is missing 20 transactions that c1-1 had, and an acknowledged commit among them may exist only on unreachable instances (c1-3 (fenced)); unfence c1-1, or bring back one of them"
 	behind := func(durability api.DataDurability) *world {
 		w := sound().acknowledged(1, durability).fence(1, 3).halt(3).held(2, "1:1-80", "").halt(1)
 		w.Fresh = true
@@ -299,8 +299,8 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		t.Errorf("condition %+v", c)
 	}
 	for name, change := range map[string]func(*world){
-		"it holds everything":        func(w *world) { w.held(2, "1:1-100", "") },
-		"it has received everything": func(w *world) { w.held(2, "1:1-80", "1:81-100") },
+		"it holds all known transactions": func(w *world) { w.held(2, "1:1-100", "") },
+		"it has received everything":      func(w *world) { w.held(2, "1:1-80", "1:81-100") },
 		"another handed more over before": func(w *world) {
 			older := set("1:1-100, 3:1-5")
 			w.held(2, "1:1-100", "").Lease.Handoff = &older
@@ -331,7 +331,7 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		w.i(3).Report.Server, w.i(3).Report.MySQL = w.i(2).Report.Server, w.i(2).Report.MySQL
 		change(w)
 		d := Decide(w.Snapshot)
-		says(t, d, "lacks 20 transactions that c1-1 had, and commits did not wait until a replica held them: end the fence of c1-1")
+		says(t, d, "is missing 20 transactions that c1-1 had, and commits did not wait for a replica's acknowledgement; unfence c1-1")
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("%s: %+v", name, d.Status.PrimaryTransition)
 		}
@@ -350,7 +350,7 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 	for _, state := range []protocol.ServerState{protocol.ServerFenced, protocol.ServerStarting} {
 		w.i(1).Report.Server.State = state
 		d = Decide(w.Snapshot)
-		says(t, d, "c1-1 is being started, and waited for up to 45 s")
+		says(t, d, "c1-1 is starting; waiting up to 45 s for it")
 		if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 			t.Fatalf("%s: transition %+v, looked at again after %s", state, d.Status.PrimaryTransition, d.Recheck)
 		}
@@ -362,5 +362,5 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
 	}
 	// Where durability goes first it is the witness that is missing, as for any primary.
-	says(t, Decide(behind(api.DurabilityRequired).Snapshot), "one of them must answer before c1-2 is promoted")
+	says(t, Decide(behind(api.DurabilityRequired).Snapshot), "one of them must come back before c1-2 is promoted")
 }

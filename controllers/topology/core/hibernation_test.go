@@ -143,7 +143,7 @@ func TestNobodyIsPromotedWhileAClusterSleeps(t *testing.T) {
 	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
 	does(t, d, "clear accept-loss c1")
 	says(t, d, "SwitchoverRefused: c1-3 cannot become the primary: the Cluster is hibernated")
-	says(t, d, "is not followed: the Cluster is hibernated")
+	says(t, d, "was refused: the Cluster is hibernated")
 
 	// The primary's machine is lost in the middle, and another operator looks.
 	w = ofSecond().with(api.AnnotationHibernation, "on")

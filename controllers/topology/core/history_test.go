@@ -58,17 +58,17 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 		{"the annotations of before the status was lost", sound().remember(time.Minute, 2).annotated(time.Hour, 7), kept{time.Minute, 2}, ""},
 		{"a status from when no generation was kept", sound().remember(time.Hour, 0), kept{time.Hour, 0}, ""},
 		{"the annotations are no time", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailover, "yesterday"), kept{time.Hour, 3}, "in the annotations is dropped"},
-		{"the annotations are half", sound().remember(time.Hour, 3).annotated(time.Minute, 9).without(api.AnnotationLastFailoverTarget), kept{time.Hour, 3}, "have no " + api.AnnotationLastFailoverTarget},
-		{"the annotations lack the generation", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailoverGeneration), none, "have no " + api.AnnotationLastFailoverGeneration},
-		{"the annotations lack the time", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailover), none, "have no " + api.AnnotationLastFailover},
-		{"the generation is no number", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverGeneration, "nine"), kept{time.Hour, 3}, "give no number"},
+		{"the annotations are half", sound().remember(time.Hour, 3).annotated(time.Minute, 9).without(api.AnnotationLastFailoverTarget), kept{time.Hour, 3}, "has no " + api.AnnotationLastFailoverTarget},
+		{"the annotations lack the generation", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailoverGeneration), none, "has no " + api.AnnotationLastFailoverGeneration},
+		{"the annotations lack the time", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailover), none, "has no " + api.AnnotationLastFailover},
+		{"the generation is no number", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverGeneration, "nine"), kept{time.Hour, 3}, "has an invalid number"},
 		{"the target is of another Cluster", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverTarget, "c2-1"), kept{time.Hour, 3}, `names no instance of this Cluster: "c2-1"`},
 		{"the status is half", func() *world {
 			w := sound().remember(time.Minute, 9).annotated(time.Hour, 3)
 			w.Cluster.Status.LastFailoverTarget = ""
 			return w
 		}(), kept{time.Hour, 3}, "has no lastFailoverTarget"},
-		{"the status is far ahead", sound().remember(-6*time.Hour, 9).annotated(time.Hour, 3), kept{time.Hour, 3}, "in the status is dropped: it is 6h0m0s in the future"},
+		{"the status is far ahead", sound().remember(-6*time.Hour, 9).annotated(time.Hour, 3), kept{time.Hour, 3}, "in the status: it is 6h0m0s in the future"},
 		{"the status alone, far ahead", sound().remember(-6*time.Hour, 3), none, "in the future"},
 		{"both are far ahead, as a clock that was wrong leaves them", sound().remember(-6*time.Hour, 3).annotated(-6*time.Hour, 3), none, "in the future"},
 		{"a little ahead", sound().remember(-4*time.Minute, 3), kept{-4 * time.Minute, 3}, ""},

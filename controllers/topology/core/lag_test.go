@@ -113,9 +113,9 @@ func TestHowFarBehindAWinnerMayHaveBeenIsBounded(t *testing.T) {
 		{"within the bound when the primary failed", func(w *world) *world { return w.lag(2, ago+30*time.Second).lag(3, time.Hour) }, "c1-2", ""},
 		{
 			"beyond it", func(w *world) *world { return w.lag(2, ago+45*time.Second).lag(3, time.Hour) }, "",
-			"c1-2 misses transactions and was 45s behind the primary when that failed, more than maxReplicationLag (30s)",
+			"c1-2 is missing transactions and was 45s behind the primary at the failure, more than maxReplicationLag (30s)",
 		},
-		{"nobody knows", func(w *world) *world { return w.lag(2, -1) }, "", "no heartbeat tells how far behind it was, which maxReplicationLag (30s) bounds"},
+		{"nobody knows", func(w *world) *world { return w.lag(2, -1) }, "", "no heartbeat to check its lag against maxReplicationLag (30s)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := deadPrimary().held(2, "1:1-90", "").held(3, "1:1-80", "")

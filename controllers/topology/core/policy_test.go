@@ -30,13 +30,13 @@ func TestLossIsBounded(t *testing.T) {
 	}{
 		{"no bound: the loss is told", far(), "c1-2", "misses 20 transactions"},
 		{"more than the bound: the closest is named with its gap", far().loseAtMost(10), "",
-			"c1-2 misses 20 transactions that the primary was last known to have, more than maxTransactionsBehind (10); c1-3 misses 21"},
-		{"and what would let it go on", far().loseAtMost(10), "", "c1-2 is the closest: to lose its 20 transactions set failoverPolicy.maxTransactionsBehind to that"},
+			"c1-2 is missing 20 of the primary's last known transactions, more than maxTransactionsBehind (10); c1-3 is missing 21"},
+		{"and what would let it go on", far().loseAtMost(10), "", "c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that"},
 		{"exactly the bound", far().loseAtMost(20), "c1-2", "misses 20 transactions"},
-		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", "holds everything"},
+		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", "holds all known transactions"},
 		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", "misses 1 transactions"},
 		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", "misses 5 transactions"},
-		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", "holds everything"},
+		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", "holds all known transactions"},
 		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", "misses 1 transactions"},
 		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", "misses 20 transactions"},
 		{"what it had at its promotion counts where nothing was recorded", func() *world {
@@ -99,7 +99,7 @@ func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
 		}, "", ""},
 		{"another is still to be made", func(w *world) { w.prefer("c1-2"); w.Cluster.Spec.Instances = 4; w.i(3).Pod.Ready = false }, "", ""},
-		{"it is behind", func(w *world) { w.prefer("c1-2"); w.i(2).Report.MySQL.Replication.SecondsBehind = new(int64(11)) }, "", "the role is to return to c1-2, which is preferred; waiting for it to catch up"},
+		{"it is behind", func(w *world) { w.prefer("c1-2"); w.i(2).Report.MySQL.Replication.SecondsBehind = new(int64(11)) }, "", "failback to the preferred instance c1-2 is pending; waiting for it to catch up"},
 		{"somebody asks for another", func(w *world) { w.prefer("c1-2"); w.Cluster.Status.TargetPrimary = "c1-3" }, "c1-3", "from c1-1 to c1-3"},
 		{"the primary is not writable", func(w *world) { w.prefer("c1-2"); w.i(1).Report.MySQL.ReadOnly = true }, "", ""},
 	} {
@@ -139,7 +139,7 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 		if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseReady {
 			t.Fatalf("attempt %d: at once again: %+v (%s)", attempt, d.Status.PrimaryTransition, d.Status.Phase)
 		}
-		says(t, d, "because the last try was ended: it cannot")
+		says(t, d, "because the last attempt was aborted: it cannot")
 		w.then(d)
 		w.Now = w.Now.Add(pause)
 		pause *= 2

@@ -148,7 +148,7 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is not well (has failed): its Pod is gone"},
 		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is not well (cannot be reached)"},
 		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is not well (cannot write)"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the specification cannot be carried out: spec.imageName: bad"},
+		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
 		{"the primary runs another series of MySQL than the image has", "c1-3", func() *world {
 			w := sound()
 			w.Cluster.Spec.ImageName, w.Cluster.Status.ServerVersion = "mysql:9.7", "8.4.3"

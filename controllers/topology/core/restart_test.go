@@ -221,12 +221,12 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 				w.i(n).Report.MySQL.Replication.SecondsBehind = new(int64(1_000_000))
 			}
 			return w
-		}, "", api.ReasonRestartWaits, "no replica can take over its role"},
+		}, "", api.ReasonRestartWaits, "no replica can take over"},
 		{"the last try to move the role was ended", func() *world {
 			w := sound().with(api.AnnotationRestart, "c1-1@"+order)
 			w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Attempts: 1, Reason: "it did not catch up", EndedAt: metav1.NewTime(now)}
 			return w
-		}, "", api.ReasonRestartWaits, "the role moves to c1-2 at"},
+		}, "", api.ReasonRestartWaits, "the switchover to c1-2 starts at"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)

@@ -47,7 +47,7 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 		{"one does not answer", func(w *world) { w.silence(3) }, "", "c1-3 does not answer"},
 		{"one is still writable", func(w *world) { w.i(2).Report.MySQL.ReadOnly, w.i(2).Report.MySQL.SuperReadOnly = false, false }, "", "c1-2 is still writable"},
 		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "", "waiting until the lease is released"},
-		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", "volume claims of an earlier Cluster"},
+		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", "PVCs of an earlier Cluster"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := forgotten()
@@ -152,25 +152,25 @@ func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.
 		ends, says string
 	}{
 		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, "LossAccepted"},
-		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, "more than was accepted would be lost"},
+		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, "the loss would exceed the accepted set"},
 		{"a server that is down was recorded with more", func(w *world) {
 			st := &w.crash(1).Cluster.Status
 			st.InstanceNames, st.GTIDExecutedByInstance = []string{"c1-1", "c1-2", "c1-3"}, map[string]string{"c1-1": set("1:1-101").String()}
-		}, refused, "more than was accepted would be lost"},
+		}, refused, "the loss would exceed the accepted set"},
 		{"one goes on by the word of the others", func(w *world) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/pod-1", api.PrimaryLeaseTTL
 			w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
 			}
-		}, refused, "once it is fenced"},
-		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, "being deleted (c1-1), which go after their Pod"},
-		{"one is silent", func(w *world) { w.silence(1) }, refused, "c1-1 does not answer, and may be a primary that still writes"},
-		{"one has no Pod", func(w *world) { w.lose(1) }, refused, "c1-1 does not answer, and may be"},
-		{"a server hangs", func(w *world) { w.hang(1) }, refused, "c1-1 does not answer, and may be"},
-		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, "it closes by itself"},
-		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, "is not followed: c1-2 cannot write"},
-		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, "are not this Cluster's own"},
+		}, refused, "fence it"},
+		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, "being deleted (c1-1); a PVC is removed after its Pod"},
+		{"one is silent", func(w *world) { w.silence(1) }, refused, "c1-1 is unreachable and may still be a writable primary"},
+		{"one has no Pod", func(w *world) { w.lose(1) }, refused, "c1-1 is unreachable and may still be"},
+		{"a server hangs", func(w *world) { w.hang(1) }, refused, "c1-1 is unreachable and may still be"},
+		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, "it becomes read-only within a minute"},
+		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, "was refused: c1-2 cannot write"},
+		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, "do not belong to this Cluster"},
 		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, waits, "waiting until the lease is released"},
 		{"the facts are old", func(w *world) { w.Fresh = false }, waits, ""},
 		{"all vouch for a holder that has no volume any more", func(w *world) {
@@ -178,7 +178,7 @@ func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
 			}
-		}, waits, "nobody vouches"},
+		}, waits, "no peer confirms it"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := split().accepting("c1-2", "3:1")

@@ -18,7 +18,7 @@ func TestSwitchoverIsRefusedWithTheReason(t *testing.T) {
 		"it has no Pod":                        func(w *world) { w.lose(2) },
 		"its Pod is being deleted":             func(w *world) { w.i(2).Pod.Terminating = true },
 		"it has diverged":                      func(w *world) { w.held(2, "1:1-100, 2:1", "") },
-		"its instance manager does not answer": func(w *world) { w.away(2, protocol.SilentAfter) },
+		"its instance manager is unreachable":  func(w *world) { w.away(2, protocol.SilentAfter) },
 		"it does not have its data yet":        func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: "cloning"} },
 		"its server is not running":            func(w *world) { w.crash(2) },
 		"it is not a replica":                  func(w *world) { w.i(2).Report.MySQL.Replication = nil },

@@ -16,14 +16,14 @@ func TestASwitchoverTargetMustBeReady(t *testing.T) {
 		change     func(*world)
 		want, says string
 	}{
-		{"behind maxReadyLag", func(w *world) { w.lag(2, time.Minute) }, refused, "c1-2 cannot become the primary: it is not Ready, because it is behind maxReadyLag (30s)"},
+		{"exceeds maxReadyLag", func(w *world) { w.lag(2, time.Minute) }, refused, "c1-2 cannot become the primary: it is not Ready because its lag exceeds maxReadyLag (30s)"},
 		{"not Ready for another reason", func(w *world) { w.lag(2, time.Second) }, refused, "its Pod is not Ready"},
-		{"just started, and far behind", func(w *world) { w.lag(2, time.Hour).i(2).Report.Server.Since = now }, refused, "behind maxReadyLag"},
+		{"just started, and far behind", func(w *world) { w.lag(2, time.Hour).i(2).Report.Server.Since = now }, refused, "exceeds maxReadyLag"},
 		{"just started, and not probed yet", func(w *world) { w.lag(2, time.Second).i(2).Report.Server.Since = now }, waits, "its Pod is not Ready"},
 		{"the primary cannot write its heartbeat", func(w *world) {
 			w.lag(2, time.Minute).i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 60_000}
-		}, starts, "the primary moves"},
-		{"Ready", func(w *world) { w.lag(2, time.Second).i(2).Pod.Ready = true }, starts, "the primary moves"},
+		}, starts, "switching over"},
+		{"Ready", func(w *world) { w.lag(2, time.Second).i(2).Pod.Ready = true }, starts, "switching over"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound().readyWithin(30 * time.Second)
@@ -54,9 +54,9 @@ func TestAFailoverReportsItsRiskAsItsVerdictDoes(t *testing.T) {
 		risk  Risk
 		says  string
 	}{
-		{semiSync(), Risk{}, "it holds everything that is known of the primary"},
+		{semiSync(), Risk{}, "it holds all known transactions of the primary"},
 		{semiSync().away(3, time.Hour), Risk{UnreadAckers: true}, "an acknowledged commit may exist only there"},
-		{semiSync().lapse(3, "1:1-100"), Risk{Unacknowledged: true}, "in its last seconds may be lost"},
+		{semiSync().lapse(3, "1:1-100"), Risk{Unacknowledged: true}, "of its last seconds may be lost"},
 	} {
 		d := Decide(tc.world.Snapshot)
 		if d.Risk != tc.risk || d.Status.PrimaryTransition == nil {

@@ -59,7 +59,7 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyHasRoom(t *testing.T) {
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "its data volume is full, and nobody can take over")
+	says(t, d, "its data volume is full, and no replica can take over")
 	w.Cluster.Status.TargetPrimary = "c1-2"
 	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: its data volume is full")
 }
@@ -79,7 +79,7 @@ func TestAnElectedInstanceWhoseVolumeFillsIsReplacedIfAnotherHasRoom(t *testing.
 	does(t, Decide(w.Snapshot), "delete Pod c1-2")
 	d := Decide(w.room(0, 3).Snapshot)
 	does(t, d)
-	says(t, d, "c1-2 is being promoted in place of c1-1, and must wait: its data volume is full")
+	says(t, d, "c1-2 is being promoted in place of c1-1, but must wait: its data volume is full")
 	w.room(1<<29, 3).i(2).Pod.Terminating = true
 	if tr := Decide(w.free().Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
 		t.Errorf("transition %+v", tr)
@@ -115,11 +115,11 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyWouldTakeOver(t *testing.T) {
 		world func() *world
 		says  string
 	}{
-		{"the brake holds", func() *world { return sound().braked(10*time.Minute, 0).remember(time.Minute, 3) }, "a failover is held back until"},
+		{"the brake holds", func() *world { return sound().braked(10*time.Minute, 0).remember(time.Minute, 3) }, "a failover is blocked until"},
 		{"a witness is missing", func() *world { return sound().acknowledged(1, api.DurabilityRequired).silence(3) }, "an acknowledged commit may exist only on"},
 		{"a replica that is full holds more than one that is not", func() *world {
 			return sound().held(1, "1:1-105", "").held(2, "1:1-105", "1:90-105").room(0, 2)
-		}, "nobody can take over: "},
+		}, "no replica can take over: "},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := tc.world().room(0, 1)
@@ -139,7 +139,7 @@ func TestASwitchoverThatAFullVolumeKeepsFromEndingBecomesAFailover(t *testing.T)
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Minute)))
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-1")
-	says(t, d, "its data volume is full, so that it cannot hand over")
+	says(t, d, "its data volume is full, so it cannot hand over")
 }
 
 func TestALossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {

@@ -142,13 +142,13 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 		winner string
 		says   string
 	}{
-		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", "holds everything"},
+		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", "holds all known transactions"},
 		{"one acknowledges, one is silent, required", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3) }, "",
-			lost + " on instances that do not answer (c1-3): one of them must answer before c1-2 is promoted, or mysql.semiSync.dataDurability be set to preferred"},
+			lost + " on unreachable instances (c1-3); one of them must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred"},
 		{"one acknowledges, one has been silent for long, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout)
 		}, "c1-2", lost + " there"},
-		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", "not asked, because they do not answer: c1-3"},
+		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", "unreachable and not checked: c1-3"},
 		{"semi-sync is off, required", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil
@@ -169,36 +169,36 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
 			return w
 		}, "", lost},
-		{"the primary went on without acknowledgements, required", func() *world {
+		{"the primary committed without acknowledgements, required", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
-		}, "", "c1-2 lacks 17 transactions that it had: c1-1 must come back before c1-2 is promoted, or mysql.semiSync.dataDurability be set to preferred"},
+		}, "", "c1-2 is missing 17 of its transactions; c1-1 must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred"},
 		{"the same, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).lapse(3, "1:1-117")
-		}, "c1-2", "it misses 17 transactions that the primary was last known to have; c1-1 went on without acknowledgements"},
+		}, "c1-2", "it is missing 17 of the primary's last known transactions; c1-1 committed without acknowledgements"},
 		{"the same, and the winner has received all that was seen", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117").held(2, "1:1-100", "1:101-117")
-		}, "c1-2", "what it answered in its last seconds may be lost"},
+		}, "c1-2", "the commits of its last seconds may be lost"},
 		{"servers that are no instances acknowledged, required", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).outsiders()
-		}, "", "c1-1 took acknowledgements of servers that are no instances, and c1-2 may lack what it answered last: c1-1 must come back before c1-2 is promoted, or mysql.semiSync.dataDurability be set to preferred, or the loss be accepted"},
+		}, "", "c1-1 accepted acknowledgements from external replicas, and c1-2 may be missing its last commits; c1-1 must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss"},
 		{"the same, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).outsiders()
-		}, "c1-2", "c1-1 took acknowledgements of servers that are no instances, so that what it answered in its last seconds may be lost"},
+		}, "c1-2", "c1-1 accepted acknowledgements from external replicas, so the commits of its last seconds may be lost"},
 		{"the same, required, and the primary can be read again", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).outsiders()
 			report := sound().i(1).Report
 			report.MySQL.ReadOnly, report.MySQL.SuperReadOnly, report.Role.ResumeRefused = true, true, "its watchdog process does not run"
 			w.i(1).Report = report
 			return w
-		}, "c1-2", "holds everything"},
+		}, "c1-2", "holds all known transactions"},
 		{"an earlier primary did", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(2, "1:1-117")
-		}, "c1-2", "holds everything"},
+		}, "c1-2", "holds all known transactions"},
 		{"semi-sync is off, and the primary went on without before", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
 			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
 			return w
-		}, "c1-2", "holds everything"},
+		}, "c1-2", "holds all known transactions"},
 		{"what it had cannot be read", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).lapse(3, "").lapseText("garbage")
 		}, "", "status.semiSync.lapse.executed cannot be read"},
@@ -206,7 +206,7 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-3")
 			return w
-		}, "c1-2", "holds everything"},
+		}, "c1-2", "holds all known transactions"},
 		{"who lost its data and is made anew may have acknowledged", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
@@ -350,14 +350,14 @@ func TestThePrimaryThatCameBackNeedsNoWitnesses(t *testing.T) {
 		winner string
 		says   string
 	}{
-		{"it holds what all hold", func(*world) {}, "c1-1", "c1-1 came back and resumes"},
-		{"it holds more", func(w *world) { w.held(1, "1:1-120", "") }, "c1-1", "c1-1 came back and resumes"},
-		{"another is preferred", func(w *world) { w.prefer("c1-3") }, "c1-1", "c1-1 came back and resumes"},
-		{"it lost what it had", func(w *world) { w.held(1, "1:1-99", "").held(3, "1:1-99", "") }, "", "instances that do not answer (c1-2"},
-		{"another holds more of its own", func(w *world) { w.held(3, "1:1-101", "") }, "", "instances that do not answer (c1-2"},
-		{"its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, "c1-3", "and all that c1-1 holds, which committed"},
+		{"it holds what all hold", func(*world) {}, "c1-1", "c1-1 came back and resumes as primary"},
+		{"it holds more transactions", func(w *world) { w.held(1, "1:1-120", "") }, "c1-1", "c1-1 came back and resumes as primary"},
+		{"another is preferred", func(w *world) { w.prefer("c1-3") }, "c1-1", "c1-1 came back and resumes as primary"},
+		{"it lost what it had", func(w *world) { w.held(1, "1:1-99", "").held(3, "1:1-99", "") }, "", "unreachable instances (c1-2"},
+		{"another holds more of its own", func(w *world) { w.held(3, "1:1-101", "") }, "", "unreachable instances (c1-2"},
+		{"its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, "c1-3", "but it holds all transactions of c1-1, which committed"},
 		{"the same, and it holds more", func(w *world) { w.i(1).Pod.Terminating = true; w.held(1, "1:1-101", "") }, "", "c1-1 holds transactions that c1-3 does not"},
-		{"it has failed", func(w *world) { w.crash(1) }, "", "instances that do not answer (c1-2"},
+		{"it has failed", func(w *world) { w.crash(1) }, "", "unreachable instances (c1-2"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := lost()

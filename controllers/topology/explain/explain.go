@@ -117,7 +117,7 @@ func follow(s snapshot.Snapshot, assuming string) []Step {
 	advance(&s, d.Brake)
 	s.Cluster = s.Cluster.DeepCopy()
 	s.Cluster.Status = d.Status
-	assuming = fmt.Sprintf("the primary is not back when minTimeBetweenFailovers is over, at %s", primary.CeilSecond(s.Now).UTC().Format(time.RFC3339))
+	assuming = fmt.Sprintf("the primary is not back when minTimeBetweenFailovers expires, at %s", primary.CeilSecond(s.Now).UTC().Format(time.RFC3339))
 	return append(steps, Step{assuming, outcomeOf(&s, decide.Run(s))})
 }
 
@@ -145,7 +145,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 	if api.HolderInstance(s.Lease.Holder) == st.CurrentPrimary {
 		s.Lease.Unchanged = max(s.Lease.Unchanged, api.PrimaryLeaseTTL)
 	}
-	assuming = fmt.Sprintf("%s does not come back, its lease is free and failoverDelay (%d s) is over", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
+	assuming = fmt.Sprintf("%s does not come back, its lease is free and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
 	if v.State == health.Failed {
 		return s, assuming
 	}
@@ -164,7 +164,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 			i.Pod = &pod
 		}
 	}
-	return s, fmt.Sprintf("%s died now, its lease has expired and failoverDelay (%d s) is over", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
+	return s, fmt.Sprintf("%s fails now, its lease has expired and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
 }
 
 // withoutSource is the instance when its source is dead.
@@ -180,16 +180,16 @@ func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
 
 // waysOn are what lets a failover go on that is held back, by the condition's reason.
 var waysOn = map[string]string{
-	api.ReasonNoSafeCandidate:   "let the primary come back, or bring back the instances that are named, and it goes on by itself; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that is what holds it back; or accept a loss with kubectl cnmsql accept-loss",
-	api.ReasonWitnessesMissing:  "let the primary come back, or bring back (or unfence) as many of the named instances as it takes, and it goes on by itself; or set mysql.semiSync.dataDurability to preferred, and lose what only they have; or accept a loss with kubectl cnmsql accept-loss",
-	api.ReasonWitnessesAwaited:  "it goes on by itself, with the named instances or without them",
-	api.ReasonHistoryUnreadable: "correct or remove one copy of the last failover, as is said",
-	api.ReasonFailoverBraked:    "it goes on by itself at that time; or bring the primary back, ask for a switchover, or lower failoverPolicy.minTimeBetweenFailovers",
-	api.ReasonBootstrapRefused:  "bring back the instances or the volume that are named; an instance that still writes closes by itself within a minute; where they hold different transactions, choose one with kubectl cnmsql accept-loss. Only where no volume is left, delete the Cluster and make it again from a backup",
-	api.ReasonLeaseHeld:         "it goes on by itself once the lease is given back or was watched for its whole length",
-	api.ReasonVolumeNotWritable: "make room on the named volume, or make it larger; where it is read-only, fails or does not answer, see to its disk",
-	api.ReasonFenced:            "it goes on by itself once the server has stopped; where there is no other instance, end the fence with kubectl cnmsql fence off",
-	api.ReasonPrimaryFailed:     "bring the instance back: there is no other that could be promoted",
+	api.ReasonNoSafeCandidate:   "bring back the primary or the named instances, and the operator continues automatically; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that limit blocks the failover; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesMissing:  "bring back the primary, or bring back (or unfence) enough of the named instances, and the operator continues automatically; or set mysql.semiSync.dataDurability to preferred, and lose the transactions that only they have; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesAwaited:  "the failover continues automatically, with or without the named instances",
+	api.ReasonHistoryUnreadable: "correct or remove one copy of the last failover's record, as the message describes",
+	api.ReasonFailoverBraked:    "the failover continues automatically at that time; or bring the primary back, request a switchover, or lower failoverPolicy.minTimeBetweenFailovers",
+	api.ReasonBootstrapRefused:  "bring back the named instances or volume; an instance that is still writable becomes read-only within a minute; if the instances hold different transactions, choose one with kubectl cnmsql accept-loss. Only if no volume is left, delete the Cluster and recreate it from a backup",
+	api.ReasonLeaseHeld:         "the operator continues automatically once the lease is released or has not been renewed for its full duration",
+	api.ReasonVolumeNotWritable: "if the named volume is full, free disk space or expand it; if it is read-only, failing or hung, check the disk",
+	api.ReasonFenced:            "the failover continues automatically once the server has stopped; if there is no other instance, unfence it with kubectl cnmsql fence off",
+	api.ReasonPrimaryFailed:     "bring the instance back: there is no replica to promote",
 }
 
 // WaysOn is what lets a Cluster go on that waits for something while nobody is being promoted; empty for any other.

@@ -34,7 +34,7 @@ func outcomeOf(s *snapshot.Snapshot, d plan.Decision) Outcome {
 		}
 	}
 	if d.Refresh {
-		o.Writes, o.Message = nil, "asks every instance anew before it decides"
+		o.Writes, o.Message = nil, "queries every instance again before it decides"
 		return o
 	}
 	if ready := meta.FindStatusCondition(d.Status.Conditions, api.ConditionReady); ready != nil {

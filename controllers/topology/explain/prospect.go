@@ -119,7 +119,7 @@ func answers(i *snapshot.Instance) string {
 	case i.Report == nil:
 		return "does not answer"
 	case i.Report.Provision.Unseen():
-		return "has not looked at its data yet"
+		return "has not checked its data directory yet"
 	case i.Report.Provision != nil:
 		return "has no data yet (" + i.Report.Provision.Step + ")"
 	}

@@ -57,54 +57,54 @@ type holdback struct {
 // Holdbacks are looked for in this order; the first that is found counts.
 var Holdbacks = []HoldbackRule{
 	{
-		"Would it open before the primary does?",
-		"it waits 45 s at most for a server that was killed and is started again, where everybody has more than that to apply",
-		[]string{api.ReasonPrimaryFailed}, "the primary's return; that time; or ask for another primary", primaryReturns,
+		"Would it be writable before the primary is back?",
+		"waits up to 45 s for a killed primary that is restarting, if every replica needs longer to apply its relay log",
+		[]string{api.ReasonPrimaryFailed}, "the primary's return; the timeout; or request another primary", primaryReturns,
 	},
 	{
-		"With `dataDurability: required`: is it known what the primary committed last, though servers that are no instances acknowledged it?",
+		"With `dataDurability: required`: are the primary's last commits known, although external replicas acknowledged them?",
 		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", externalAckers,
 	},
 	{
-		"With `required`: has it all that the primary committed [without acknowledgements](replication.md#blocked-commits)?",
+		"With `required`: does it have everything that the primary committed [without acknowledgements](replication.md#blocked-commits)?",
 		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", lapseLost,
 	},
 	{
-		"With `required`: do so many witnesses answer that one of them has each acknowledged commit?",
-		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many as the message says; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", witnessesRequired,
+		"With `required`: are enough potential semi-sync ackers reachable that one of them has every acknowledged commit?",
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many instances as the message says; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", witnessesRequired,
 	},
 	{
-		"Has it all that the primary had, or is a commit that a client was told of certain to be on somebody who answers?",
-		"while the primary is being started, or its Pod made again, it waits 45 s; while the primary is fenced, FailoverBlocked; else it goes on",
-		[]string{api.ReasonWitnessesAwaited, api.ReasonWitnessesMissing}, "the primary's return: end its fence; that time; or [accept a loss](failover.md#accept-a-loss)", primaryHasMore,
+		"Does it have all of the primary's transactions, or is every commit confirmed to a client certain to be on a reachable instance?",
+		"waits 45 s while the primary is starting or its Pod is being recreated; FailoverBlocked while the primary is fenced; otherwise proceeds",
+		[]string{api.ReasonWitnessesAwaited, api.ReasonWitnessesMissing}, "the primary's return (unfence it); the timeout; or [accept a loss](failover.md#accept-a-loss)", primaryHasMore,
 	},
 	{
-		"With `preferred`: do enough witnesses answer?",
-		"it waits 45 s for those that are expected back, or 10 minutes where its own server was started after the primary was lost: all may have gone down together. Then it goes on", []string{api.ReasonWitnessesAwaited}, "their return; or that time", witnessesReturn,
+		"With `preferred`: are enough potential semi-sync ackers reachable?",
+		"waits 45 s for those that are expected back, then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", witnessesReturn,
 	},
 }
 
 // merits says why the winner may have the role, and what may be lost by that.
 func merits(view *plan.View, e *Result, c *candidate) string {
-	text := "it holds everything that is known of the primary"
+	text := "it holds all known transactions of the primary"
 	if c.missing > 0 {
-		text = fmt.Sprintf("it misses %d transactions that the primary was last known to have", c.missing)
+		text = fmt.Sprintf("it is missing %d of the primary's last known transactions", c.missing)
 	}
 	if unread := unreadAckers(view, e); len(unread) > 0 {
-		text += "; not asked, because they do not answer: " + listNames(view, unread)
+		text += "; unreachable and not checked: " + listNames(view, unread)
 	}
 	if e.Risk.Unacknowledged {
-		text += fmt.Sprintf("; %s, so that what it answered in its last seconds may be lost", describeLapse(view))
+		text += fmt.Sprintf("; %s, so the commits of its last seconds may be lost", describeLapse(view))
 	}
 	switch {
 	case !witnessesMissing(view, e):
 		return text
 	case isAuthor(view, c):
-		return text + ", and what was acknowledged in this generation is its own"
+		return text + ", but it committed every acknowledged transaction of this generation itself"
 	case authorRead(view, e, c):
-		return text + ", and all that " + view.Status.CurrentPrimary + " holds, which committed whatever was acknowledged in this generation"
+		return text + ", but it holds all transactions of " + view.Status.CurrentPrimary + ", which committed every acknowledged transaction of this generation"
 	}
-	return text + ", so that an acknowledged commit may exist only there"
+	return text + ", so an acknowledged commit may exist only there"
 }
 
 // unwitnessed reports whether an acknowledged commit may exist only on instances that were not read.
@@ -126,7 +126,7 @@ func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
 	}
 	old := view.Status.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
-		"%s, and %s may lack what it answered last: %s must come back before %s is promoted, or mysql.semiSync.dataDurability be set to preferred, or the loss be accepted with %s",
+		"%s, and %s may be missing its last commits; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
 		describeLapse(view), c.name, old, c.name, view.AcceptLossCommand(c.name))}
 }
 
@@ -137,7 +137,7 @@ func lapseLost(view *plan.View, _ *Result, c *candidate) *holdback {
 	}
 	old := view.Status.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
-		"%s went on without acknowledgements, and %s lacks %d transactions that it had: %s must come back before %s is promoted, or mysql.semiSync.dataDurability be set to preferred",
+		"%s committed without acknowledgements, and %s is missing %d of its transactions; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
 		old, c.name, c.missing, old, c.name)}
 }
 
@@ -148,7 +148,7 @@ func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
 	}
 	unread := unreadAckers(view, e)
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: listNames(view, unread), verdict: fmt.Sprintf(
-		"an acknowledged commit may exist only on instances that do not answer (%s): %s of them must answer before %s is promoted, or mysql.semiSync.dataDurability be set to preferred",
+		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
 		listNames(view, unread), atLeast(len(unread)-health.AckCount(view)+1), c.name)}
 }
 
@@ -157,16 +157,16 @@ func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
 	if !unwitnessed(view, e, c) {
 		return nil
 	}
-	bound, since := timeoutFor(view, c), "were lost a moment ago or are being started"
+	bound, since := timeoutFor(view, c), "went down a moment ago or are starting"
 	if bound == OutageTimeout {
-		since = "were lost together with the primary and with " + c.name + ", whose machine is back"
+		since = "went down together with the primary and with " + c.name + ", whose node is back"
 	}
 	who, left := awaited(view, e, bound)
 	if who == "" {
 		return nil
 	}
 	return &holdback{reason: api.ReasonWitnessesAwaited, whom: who, left: left, bound: bound, verdict: fmt.Sprintf(
-		"an acknowledged commit may exist only on instances that do not answer yet (%s); they %s, and are waited for up to %d s",
+		"an acknowledged commit may exist only on instances that are not reachable yet (%s); they %s; waiting up to %d s for them",
 		who, since, int(bound.Seconds()))}
 }
 
@@ -188,9 +188,9 @@ func startedSince(view *plan.View, c *candidate) bool {
 // describeLapse says what the primary did then.
 func describeLapse(view *plan.View) string {
 	if view.Status.SemiSync.Lapse.Outsiders {
-		return view.Status.CurrentPrimary + " took acknowledgements of servers that are no instances"
+		return view.Status.CurrentPrimary + " accepted acknowledgements from external replicas"
 	}
-	return view.Status.CurrentPrimary + " went on without acknowledgements"
+	return view.Status.CurrentPrimary + " committed without acknowledgements"
 }
 
 // witnessesMissing reports whether as many replicas were not read as acknowledge a commit.
@@ -230,14 +230,14 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 		return nil
 	}
 	unread, old := unreadAckers(view, e), view.Status.CurrentPrimary
-	h := &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf("%s lacks %d transactions that %s had, and ", c.name, c.missing, old)}
-	way := "end the fence of " + old
+	h := &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf("%s is missing %d transactions that %s had, and ", c.name, c.missing, old)}
+	way := "unfence " + old
 	if alone {
-		h.verdict += "commits did not wait until a replica held them: "
+		h.verdict += "commits did not wait for a replica's acknowledgement; "
 	} else {
 		h.whom = listNames(view, unread)
-		h.verdict += fmt.Sprintf("an acknowledged commit among them may exist only on instances that do not answer (%s): ", h.whom)
-		way += fmt.Sprintf(", or let %s of them answer", atLeast(len(unread)-health.AckCount(view)+1))
+		h.verdict += fmt.Sprintf("an acknowledged commit among them may exist only on unreachable instances (%s); ", h.whom)
+		way += fmt.Sprintf(", or bring back %s of them", atLeast(len(unread)-health.AckCount(view)+1))
 	}
 	h.bound = snapshot.ReturnTimeout
 	if unwitnessed(view, e, c) {
@@ -249,10 +249,10 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 		h.verdict += way + ", or accept the loss with " + view.AcceptLossCommand(c.name)
 	case view.Primary().Starting() && left > 0:
 		h.reason, h.left = api.ReasonWitnessesAwaited, left
-		h.verdict += fmt.Sprintf("%s is being started, and waited for up to %d s", old, int(snapshot.ReturnTimeout.Seconds()))
+		h.verdict += fmt.Sprintf("%s is starting; waiting up to %d s for it", old, int(snapshot.ReturnTimeout.Seconds()))
 	case alone && view.Primary().Recreating() && left > 0:
 		h.reason, h.left = api.ReasonWitnessesAwaited, left
-		h.verdict += fmt.Sprintf("the Pod of %s is made again, and waited for up to %d s", old, int(snapshot.ReturnTimeout.Seconds()))
+		h.verdict += fmt.Sprintf("the Pod of %s is being recreated; waiting up to %d s for it", old, int(snapshot.ReturnTimeout.Seconds()))
 	default:
 		return nil
 	}
@@ -270,7 +270,7 @@ func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 		return nil
 	}
 	return &holdback{reason: api.ReasonPrimaryFailed, whom: old.Name, left: left, verdict: fmt.Sprintf(
-		"it is started again, and waited for up to %d s: %s has to apply more than that first", int(snapshot.ReturnTimeout.Seconds()), c.name)}
+		"it is restarting; waiting up to %d s for it, because %s needs longer to apply its relay log", int(snapshot.ReturnTimeout.Seconds()), c.name)}
 }
 
 // revived tells that the container of the one who last held the lease has ended, and is started again by the kubelet, or was a moment ago: its

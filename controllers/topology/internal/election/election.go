@@ -131,9 +131,9 @@ func (e Result) measure(all gtid.Set) {
 // remedy says what lets a failover go on that needs what an instance holds which cannot be promoted.
 func remedy(view *plan.View, c *candidate) string {
 	if view.Diverged(c.name) {
-		return fmt.Sprintf("promote it as it is (%s), or name another there and accept the loss", view.AcceptLossCommand(c.name))
+		return fmt.Sprintf("promote it as it is (%s), or name another instance in that command and accept the loss", view.AcceptLossCommand(c.name))
 	}
-	return "put that right, or accept the loss with " + view.AcceptLossCommand("INSTANCE")
+	return "fix that, or accept the loss with " + view.AcceptLossCommand("INSTANCE")
 }
 
 // bestCandidate is the candidate that comes first; -1 when there is none.
@@ -170,14 +170,14 @@ func cameBack(view *plan.View, i *snapshot.Instance) bool {
 // passOver notes why the winner is promoted rather than this one, which could be.
 func (c *candidate) passOver(winner *candidate) {
 	if less := winner.held.Minus(c.held); !less.IsEmpty() {
-		c.unfit = fmt.Sprintf("lacks %d of the transactions of %s", less.Count(), winner.name)
+		c.unfit = fmt.Sprintf("is missing %d of the transactions of %s", less.Count(), winner.name)
 		return
 	}
 	before, why := winner.precedes(c)
 	if !before {
-		why = "it committed what was acknowledged last"
+		why = "it committed the last acknowledged transactions"
 	}
-	c.passed = fmt.Sprintf("holds as much; %s comes first: %s", winner.name, why)
+	c.passed = fmt.Sprintf("holds the same transactions; %s ranks first: %s", winner.name, why)
 }
 
 // consider looks at one instance. A dead source's connection error, an unknown lag or a failed readiness
@@ -227,7 +227,7 @@ func (e Result) refusals() string {
 		}
 	}
 	if closest != nil {
-		all = append(all, fmt.Sprintf("%s is the closest: to lose its %d transactions set failoverPolicy.maxTransactionsBehind to that, or bring an instance back that has them", closest.name, closest.missing))
+		all = append(all, fmt.Sprintf("%s is the closest: to accept losing %d transactions, set failoverPolicy.maxTransactionsBehind to that number, or bring back an instance that has them", closest.name, closest.missing))
 	}
 	return strings.Join(all, "; ")
 }

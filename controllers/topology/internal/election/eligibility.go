@@ -24,25 +24,25 @@ func Bars() []Bar { return slices.Concat(unreadBars, holdsMoreBars, roleBars, al
 
 // unreadBars are those of who was not read: what it holds is not known, so that it may be a witness that is missing.
 var unreadBars = []Bar{
-	{"does not answer", "its manager answers the operator", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(i.Report == nil, "does not answer")
+	{"is unreachable", "the operator reaches its instance manager", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Report == nil, "is unreachable")
 	}},
-	{"has not looked at its data yet", "its container has just been started, and does so in a moment", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(i.Report.Provision.Unseen(), "has not looked at its data yet")
+	{"has not checked its data directory yet", "its container has just started; the check follows in a moment", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Report.Provision.Unseen(), "has not checked its data directory yet")
 	}},
-	{"does not have its data yet", "it has been cloned, for which there must be a primary", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"does not have its data yet", "it is cloned, which requires a primary", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.Report.Provision != nil, "does not have its data yet")
 	}},
-	{"is fenced", "[its fence is ended](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"is fenced", "[it is unfenced](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(!i.Running() && view.Fenced(i.Name), "is fenced")
 	}},
-	{"has a server that is … and was not read", "its server runs; it is started again by itself", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(!i.Running(), "has a server that is "+string(i.Report.Server.State)+" and was not read")
+	{"could not be queried: its server is …", "its server runs; it restarts automatically", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(!i.Running(), "could not be queried: its server is "+string(i.Report.Server.State))
 	}},
 }
 
 var holdsMoreBars = []Bar{
-	{"holds transactions that the primary did not have", "[accept a loss](failover.md#accept-a-loss) with its name, which makes them the Cluster's, or [make it anew](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"holds transactions that the primary did not have", "[accept a loss](failover.md#accept-a-loss) naming this instance, which keeps these transactions, or [re-clone it](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		if !view.Diverged(i.Name) {
 			return ""
 		}
@@ -52,45 +52,45 @@ var holdsMoreBars = []Bar{
 
 // roleBars keep an instance from the role, however it would come by it and whatever it holds.
 var roleBars = []Bar{
-	{"is fenced", "[its fence is ended](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"is fenced", "[it is unfenced](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(view.Fenced(i.Name), "is fenced")
 	}},
-	{"is being re-initialised", "it has been [made anew](fencing-and-reinit.md), for which there must be a primary, or the order is taken back", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(view.Discarding(i.Name), "is being re-initialised")
+	{"is being re-cloned", "it is [re-cloned](fencing-and-reinit.md), which requires a primary, or the request is withdrawn", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(view.Discarding(i.Name), "is being re-cloned")
 	}},
-	{"cannot write", "its volume has room, or its disk works again", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"cannot write", "its volume has free space, or its disk works again", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.StorageProblem() != "", "cannot write: "+i.StorageProblem())
 	}},
-	{"has no Pod that stays", "its Pod has been made again", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(i.Pod == nil || i.Stopping(), "has no Pod that stays")
+	{"has a missing or terminating Pod", "its Pod is recreated", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(i.Pod == nil || i.Stopping(), "has a missing or terminating Pod")
 	}},
 }
 
 // aloneBars do so where no primary hands over: after a failure, an accepted loss, or the loss of the status.
 var aloneBars = []Bar{
-	{"does not answer", "its server runs and has its data", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(!i.Running() || !i.Joined(), "does not answer")
+	{"is unreachable", "its server runs and has its data", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(!i.Running() || !i.Joined(), "is unreachable")
 	}},
-	{"has an applier that stopped with …", "what the error names is put right; it is started again every 30 s", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{"has an applier that stopped with …", "the cause of the error is fixed; the applier is retried every 30 s", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		if r := i.Report.MySQL.Replication; r != nil && r.SQLErrno != 0 {
 			return "has an applier that stopped with " + r.Fault().Brief()
 		}
 		return ""
 	}},
-	{unknownPeer, "the primary's lease is given back: it has only expired", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	{unknownPeer, "the primary's lease is released, not just expired", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(UnknownPeer(view, i.Name), unknownPeer)
 	}},
-	{"does not reach the API server", "it gets through to it again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(Partitioned(view, i), "does not reach the API server")
+	{"cannot reach the API server", "it reaches the API server again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(Partitioned(view, i), "cannot reach the API server")
 	}},
 }
 
 // lossBars are the bounds of what a failover may lose.
 var lossBars = []Bar{
-	{"misses … transactions …, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
+	{"is missing … transactions, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
 		return tooFarBehind(view, c.missing)
 	}},
-	{"misses transactions and was … behind the primary, more than maxReplicationLag", "an instance comes back that has them, or `failoverPolicy.maxReplicationLag` is raised", func(view *plan.View, i *snapshot.Instance, c *candidate) string {
+	{"is missing transactions and was … behind the primary, more than maxReplicationLag", "an instance comes back that has them, or `failoverPolicy.maxReplicationLag` is raised", func(view *plan.View, i *snapshot.Instance, c *candidate) string {
 		if c.missing == 0 {
 			return ""
 		}
@@ -137,7 +137,7 @@ type Preference struct {
 
 // Preferences are asked in order; the first that tells two candidates apart counts.
 var Preferences = []Preference{
-	{"it holds more", func(a, b *candidate) int {
+	{"it holds more transactions", func(a, b *candidate) int {
 		switch {
 		case a.held.Equal(b.held):
 			return 0
@@ -146,17 +146,17 @@ var Preferences = []Preference{
 		}
 		return 1
 	}},
-	{"it did not refuse the role", func(a, b *candidate) int { return falseFirst(a.refused, b.refused) }},
-	{fmt.Sprintf("it has not more than %d s to apply", int(snapshot.ReturnTimeout.Seconds())), func(a, b *candidate) int {
+	{"it did not refuse the promotion", func(a, b *candidate) int { return falseFirst(a.refused, b.refused) }},
+	{fmt.Sprintf("it has at most %d s of relay log to apply", int(snapshot.ReturnTimeout.Seconds())), func(a, b *candidate) int {
 		if min(a.preference, b.preference) < 0 {
 			return 0 // a person asks for one of them
 		}
 		return falseFirst(a.late, b.late)
 	}},
 	{"it is preferred", func(a, b *candidate) int { return a.preference - b.preference }},
-	{"the binary logs that it has purged are archived", func(a, b *candidate) int { return falseFirst(a.unarchived, b.unarchived) }},
+	{"its purged binary logs are archived", func(a, b *candidate) int { return falseFirst(a.unarchived, b.unarchived) }},
 	{"it has less to apply", func(a, b *candidate) int { return cmp.Compare(a.backlog, b.backlog) }},
-	{"it has the lower number", func(a, b *candidate) int { return cmp.Compare(a.ordinal, b.ordinal) }},
+	{"it has the lower ordinal", func(a, b *candidate) int { return cmp.Compare(a.ordinal, b.ordinal) }},
 }
 
 func falseFirst(a, b bool) int {
@@ -207,7 +207,7 @@ func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
 }
 
 // unknownPeer is why an instance that the primary does not know is not promoted.
-const unknownPeer = "was made after the primary was last heard, which may go on by the word of the instances it knows until it gives its lease back"
+const unknownPeer = "was created after the last contact with the primary, which can stay writable on lease confirmations from the peers it knows until it releases its lease"
 
 // UnknownPeer tells that an instance was made after the primary last read the Cluster, as far as is known. A lease that was
 // given back binds nobody any more.

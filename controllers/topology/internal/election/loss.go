@@ -43,7 +43,7 @@ func LossOf(view *plan.View, to string) (l Loss, problem string) {
 	l.Holders = Holders(view, to)
 	for _, h := range l.Holders {
 		if again := view.Snapshot.Timeline.BySource(h.More, i.Report.MySQL.ServerUUID); !again.IsEmpty() {
-			return Loss{}, fmt.Sprintf("%s holds transactions that the server of %s committed and lost (%s): their numbers would be given out a second time; name %s, or remove its Pod and its volume claim first", h.Instance, to, again, h.Instance)
+			return Loss{}, fmt.Sprintf("%s holds transactions that the server of %s committed and lost (%s): their GTIDs would be reused; promote %s instead, or delete its Pod and its PVC first", h.Instance, to, again, h.Instance)
 		}
 		l.Lost = l.Lost.Union(h.More)
 	}

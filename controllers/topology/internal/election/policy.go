@@ -37,7 +37,7 @@ func tooFarBehind(view *plan.View, missing uint64) string {
 	if f == nil || f.MaxTransactionsBehind == nil || missing <= uint64(max(*f.MaxTransactionsBehind, 0)) { // #nosec G115 -- not negative
 		return ""
 	}
-	return fmt.Sprintf("misses %d transactions that the primary was last known to have, more than maxTransactionsBehind (%d)", missing, *f.MaxTransactionsBehind)
+	return fmt.Sprintf("is missing %d of the primary's last known transactions, more than maxTransactionsBehind (%d)", missing, *f.MaxTransactionsBehind)
 }
 
 // tooLate says that an instance which misses transactions had fallen behind the primary by more than failoverPolicy
@@ -50,10 +50,10 @@ func tooLate(view *plan.View, i *snapshot.Instance) string {
 	bound := f.MaxReplicationLag.Duration
 	lag, known := health.LagAtFailure(view, i)
 	if !known {
-		return fmt.Sprintf("misses transactions, and no heartbeat tells how far behind it was, which maxReplicationLag (%s) bounds", bound)
+		return fmt.Sprintf("is missing transactions, and has no heartbeat to check its lag against maxReplicationLag (%s)", bound)
 	}
 	if lag <= bound {
 		return ""
 	}
-	return fmt.Sprintf("misses transactions and was %s behind the primary when that failed, more than maxReplicationLag (%s)", lag.Round(time.Second), bound)
+	return fmt.Sprintf("is missing transactions and was %s behind the primary at the failure, more than maxReplicationLag (%s)", lag.Round(time.Second), bound)
 }

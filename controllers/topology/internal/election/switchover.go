@@ -25,7 +25,7 @@ func TargetBlocker(view *plan.View, name string) string {
 		// Every replica appears to lag, and moving the role may be the remedy.
 		return ""
 	}
-	return fmt.Sprintf("it is not Ready, because it is behind maxReadyLag (%s); retry when it has caught up", view.Cluster.MaxReadyLag())
+	return fmt.Sprintf("it is not Ready because its lag exceeds maxReadyLag (%s); retry when it has caught up", view.Cluster.MaxReadyLag())
 }
 
 // probeTimeout is how long the kubelet may take to mark a Pod Ready that is.
@@ -63,7 +63,7 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 	case Ineligible(view, i) != "":
 		return "it " + Ineligible(view, i)
 	case i.Report == nil:
-		return "its instance manager does not answer"
+		return "its instance manager is unreachable"
 	case !i.Joined():
 		return "it does not have its data yet"
 	case !i.Running():
@@ -87,7 +87,7 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 	case r.SecondsBehind != nil && *r.SecondsBehind > int64(view.Cluster.Spec.MaxSwitchoverDelay):
 		return fmt.Sprintf("it is %d s behind, more than maxSwitchoverDelay (%d s)", *r.SecondsBehind, view.Cluster.Spec.MaxSwitchoverDelay)
 	case slices.Contains(view.Suspects, name):
-		return "it may have diverged from the primary, which is being found out"
+		return "it may have diverged from the primary; the check is in progress"
 	}
 	return ""
 }

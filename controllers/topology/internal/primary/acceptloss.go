@@ -34,7 +34,7 @@ func lossAccepted(p *plan.Plan) bool {
 		return false
 	case !p.Snapshot.Lease.Free():
 		markFailing(p)
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s is to be promoted with an accepted loss; waiting until the lease of %s is released or expired", to, p.Snapshot.Lease.Holder)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s will be promoted with an accepted loss; waiting until the lease of %s is released or expired", to, p.Snapshot.Lease.Holder)
 		p.Recheck(p.Snapshot.Lease.Remaining())
 		stopPrimaryPod(p, v.Why)
 		return true
@@ -64,7 +64,7 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 		// It may go on by the word of the others for as long as it is cut off.
 		problem = whoMayWrite(p)
 	case !p.Snapshot.Lease.Free() || PeersConfirmLease(p):
-		p.Block(api.ReasonLeaseHeld, "the status names no primary; %s is to be promoted with an accepted loss; waiting until the lease is released, or has expired and nobody vouches for its holder", to)
+		p.Block(api.ReasonLeaseHeld, "the status names no primary; %s will be promoted with an accepted loss; waiting until the lease is released, or has expired and no peer confirms it", to)
 		p.Recheck(max(p.Snapshot.Lease.Remaining(), time.Second))
 		return true
 	case !p.Snapshot.Fresh:
@@ -84,7 +84,7 @@ func needless(p *plan.Plan, v health.Verdict) string {
 	case p.Hibernated():
 		return "the Cluster is hibernated"
 	case v.State == health.Healthy && p.Pending() == nil:
-		return fmt.Sprintf("the primary is writable, so that nothing need be lost; kubectl cnmsql promote %s INSTANCE asks for a switchover", p.Cluster.Name)
+		return fmt.Sprintf("the primary is writable, so no data loss is necessary; request a switchover with kubectl cnmsql promote %s INSTANCE", p.Cluster.Name)
 	}
 	return ""
 }
@@ -97,7 +97,7 @@ func unsettled(p *plan.Plan, v health.Verdict) string {
 		return plan.WithCause("the primary "+p.Status.CurrentPrimary+" is not known to have failed", v.Why)
 	case t != nil && p.Snapshot.Lease.HeldBy(t.To):
 		// Whoever takes the role finishes, or is made to give the lease back.
-		return t.To + " is taking the role"
+		return t.To + " is being promoted"
 	}
 	return ""
 }
@@ -107,10 +107,10 @@ func whoMayWrite(p *plan.Plan) string {
 	for _, name := range p.Status.InstanceNames {
 		switch i := p.Instance(name); {
 		case i.Running() && i.Report.MySQL.Writable():
-			return name + " is still writable; it closes by itself within a minute, or once it is fenced where it does not reach the API server"
+			return name + " is still writable; it becomes read-only within a minute; if it cannot reach the API server, fence it"
 		case i.Running():
 		case i.Report == nil || i.Report.Server.State == protocol.ServerRunning || i.Report.Server.State == protocol.ServerStopping:
-			return name + " does not answer, and may be a primary that still writes: bring it back; or, if its machine is off for good, delete its volume claims and then its node"
+			return name + " is unreachable and may still be a writable primary; bring it back or, if its node is permanently down, delete its PVCs and then the node"
 		}
 	}
 	return ""
@@ -129,11 +129,11 @@ func answer(p *plan.Plan, text, to string, accepted gtid.Set, problem string) bo
 
 func refuseLoss(p *plan.Plan, text, why string) {
 	answered(p, text)
-	p.Warn(api.EventAcceptLossRefused, "the annotation %s=%s is not followed: %s", api.AnnotationAcceptLoss, text, why)
+	p.Warn(api.EventAcceptLossRefused, "the annotation %s=%s was refused: %s", api.AnnotationAcceptLoss, text, why)
 }
 
 func answered(p *plan.Plan, text string) {
-	p.ClearAcceptLoss = &plan.Action{Kind: plan.ClearAcceptLoss, Instance: p.Cluster.Name, Value: text, Why: "it was answered"}
+	p.ClearAcceptLoss = &plan.Action{Kind: plan.ClearAcceptLoss, Instance: p.Cluster.Name, Value: text, Why: "the request was handled"}
 }
 
 // readAcceptance reads "<instance>=<GTID set>".
@@ -141,7 +141,7 @@ func readAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, pr
 	to, loss, ok := strings.Cut(text, "=")
 	to = strings.TrimSpace(to)
 	if !ok {
-		return to, accepted, "it must be <instance>=<GTID set>; the set is empty if nothing may be lost"
+		return to, accepted, "the value must be <instance>=<GTID set>; use an empty set to accept no loss"
 	}
 	if problem = election.NoInstance(p.View, to); problem != "" {
 		return to, accepted, problem
@@ -157,7 +157,7 @@ func readAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, pr
 func acceptable(p *plan.Plan, to string, accepted gtid.Set) string {
 	l, problem := election.LossOf(p.View, to)
 	if beyond := l.Lost.Minus(accepted); problem == "" && !beyond.IsEmpty() {
-		return fmt.Sprintf("more than was accepted would be lost: %s; all that would be lost is %s", beyond, l.Lost)
+		return fmt.Sprintf("the loss would exceed the accepted set by %s; the full loss is %s", beyond, l.Lost)
 	}
 	return problem
 }
@@ -174,15 +174,15 @@ func promoteWithLoss(p *plan.Plan, to string, accepted gtid.Set) {
 	}
 	p.SetDivergence(p.Status.Divergence)
 	p.StartTransition(api.TransitionFailover, api.CauseAcceptedLoss, to, "a loss was accepted")
-	p.Warn(api.EventLossAccepted, "%s is promoted as was asked for, with the loss that was accepted: %s", to, cmp.Or(accepted.String(), "none"))
-	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted with a loss that was accepted", to)
+	p.Warn(api.EventLossAccepted, "%s is being promoted as requested; accepted loss: %s", to, cmp.Or(accepted.String(), "none"))
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted with an accepted loss", to)
 }
 
 // unrestorable says why no loss can be accepted for a status that names no primary; empty when one can.
 func unrestorable(p *plan.Plan) string {
 	switch {
 	case p.Pending() != nil:
-		return p.Pending().To + " is taking the role"
+		return p.Pending().To + " is being promoted"
 	case !inherit(p):
 		return nothingInherited
 	}

@@ -22,7 +22,7 @@ func statusLost(p *plan.Plan) bool {
 		return true
 	}
 	if p.Cluster.Established() {
-		refuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and make it again from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
+		refuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and recreate it from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
 		return true
 	}
 	var found []string
@@ -34,19 +34,19 @@ func statusLost(p *plan.Plan) bool {
 		}
 	}
 	if len(found) > 0 && going {
-		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for volume claims that are being deleted (%s)", strings.Join(found, ", "))
+		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for PVCs that are being deleted (%s)", strings.Join(found, ", "))
 		return true
 	}
 	if p.Snapshot.Lease.Known && p.Snapshot.Lease.Holder != "" {
-		refuseBootstrap(p, "the Lease %s is held by %s although the status names no primary; delete the Lease if that instance is gone for good", p.Cluster.LeaseName(), p.Snapshot.Lease.Holder)
+		refuseBootstrap(p, "the Lease %s is held by %s although the status names no primary; delete the Lease if that instance is permanently gone", p.Cluster.LeaseName(), p.Snapshot.Lease.Holder)
 		return true
 	}
 	if len(found) > 0 {
-		refuseBootstrap(p, "volume claims of an earlier Cluster of this name exist (%s); delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
+		refuseBootstrap(p, "PVCs of an earlier Cluster of this name exist (%s); delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
 		return true
 	}
 	if keys := historyAnnotations(p); len(keys) > 0 {
-		refuseBootstrap(p, "the annotations tell of a failover, so that this Cluster once had data, and there is no volume; to begin with an empty server, into which a dump can be loaded: kubectl annotate mysql %s -n %s %s-", p.Cluster.Name, p.Cluster.Namespace, strings.Join(keys, "- "))
+		refuseBootstrap(p, "the annotations record a failover, so this Cluster once had data, but no volume exists; to start with an empty server, for example to load a dump, run: kubectl annotate mysql %s -n %s %s-", p.Cluster.Name, p.Cluster.Namespace, strings.Join(keys, "- "))
 		return true
 	}
 	return false
@@ -72,7 +72,7 @@ func noPrimaryYet(p *plan.Plan) bool {
 	first := p.Cluster.InstanceName(1)
 	switch {
 	case p.Snapshot.SpecProblem != "":
-		p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the specification cannot be carried out: %s", p.Snapshot.SpecProblem)
+		p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the spec is invalid: %s", p.Snapshot.SpecProblem)
 		return true
 	case p.Snapshot.NotReadyYet != "":
 		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for %s", p.Snapshot.NotReadyYet)
@@ -96,7 +96,7 @@ func bootstrapRunning(p *plan.Plan) bool {
 	if i == nil || i.Pod == nil {
 		switch {
 		case p.Snapshot.SpecProblem != "":
-			p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the specification cannot be carried out: %s", p.Snapshot.SpecProblem)
+			p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the spec is invalid: %s", p.Snapshot.SpecProblem)
 			return true
 		case p.Snapshot.NotReadyYet != "":
 			p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for %s", p.Snapshot.NotReadyYet)

@@ -123,15 +123,15 @@ func blockedByCooldown(p *plan.Plan, why string) bool {
 	}
 	if h.problem != "" {
 		if !p.HadReason(api.ReasonHistoryUnreadable) {
-			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and the last failover is not known: %s", p.Status.CurrentPrimary, why, h.problem)
+			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and the last failover is unknown: %s", p.Status.CurrentPrimary, why, h.problem)
 		}
-		p.Block(api.ReasonHistoryUnreadable, "the primary %s has failed (%s), and minTimeBetweenFailovers cannot be kept, because the last failover is not known: %s; correct it, or remove status.lastFailoverTimestamp, status.lastFailoverTarget and status.lastFailoverGeneration or the annotations %s, %s and %s",
+		p.Block(api.ReasonHistoryUnreadable, "the primary %s has failed (%s), and minTimeBetweenFailovers cannot be enforced because the last failover is unknown: %s; correct the record, or remove status.lastFailoverTimestamp, status.lastFailoverTarget and status.lastFailoverGeneration or the annotations %s, %s and %s",
 			p.Status.CurrentPrimary, why, h.problem, api.AnnotationLastFailover, api.AnnotationLastFailoverTarget, api.AnnotationLastFailoverGeneration)
 		return true
 	}
 	least, _ := cooldownSettings(p)
 	if !p.HadReason(api.ReasonFailoverBraked) {
-		p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s); the last failover was at %s, and minTimeBetweenFailovers (%s) holds back another", p.Status.CurrentPrimary, why, p.LastFailover.At.Format(time.RFC3339), least)
+		p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s); the last failover was at %s, and minTimeBetweenFailovers (%s) blocks another", p.Status.CurrentPrimary, why, p.LastFailover.At.Format(time.RFC3339), least)
 		p.Decision.Logs = append(p.Decision.Logs, plan.Log{Message: api.LogFailoverBraked, Fields: []any{"lastFailover", p.LastFailover.At.Format(time.RFC3339), "cooldown", least.String()}})
 	}
 	p.Block(api.ReasonFailoverBraked, "the primary %s has failed (%s); a failover is %s", p.Status.CurrentPrimary, why, h)
@@ -142,9 +142,9 @@ func blockedByCooldown(p *plan.Plan, why string) bool {
 // String says until when, so that it stays the same while nothing changes.
 func (c Cooldown) String() string {
 	if c.problem != "" {
-		return "held back, because the last failover is not known: " + c.problem
+		return "blocked because the last failover is unknown: " + c.problem
 	}
-	return fmt.Sprintf("held back until %s by failoverPolicy.minTimeBetweenFailovers", CeilSecond(c.until).UTC().Format(time.RFC3339))
+	return fmt.Sprintf("blocked until %s by failoverPolicy.minTimeBetweenFailovers", CeilSecond(c.until).UTC().Format(time.RFC3339))
 }
 
 // CeilSecond is the next full second.

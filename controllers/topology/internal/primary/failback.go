@@ -29,14 +29,14 @@ func failBack(p *plan.Plan) bool {
 		return false
 	}
 	if why, left := failbackWaits(p, to); why != "" {
-		p.Note = fmt.Sprintf("the role is to return to %s, which is preferred; waiting for %s", to, why)
+		p.Note = fmt.Sprintf("failback to the preferred instance %s is pending; waiting for %s", to, why)
 		if left > 0 {
 			p.Recheck(left)
 		}
 		return false
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CausePreferred, to, "it is preferred")
-	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, which is preferred", p.Status.CurrentPrimary, to)
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s, which is preferred", p.Status.CurrentPrimary, to)
 	reportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
@@ -58,14 +58,14 @@ func preferredEligible(p *plan.Plan) string {
 // failbackWaits says what a return waits for, and for how long if that is known.
 func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if h := FailoverCooldown(p); h.Active() {
-		return "its time, " + h.String(), h.Left
+		return "the failover cooldown: " + h.String(), h.Left
 	}
 	if len(p.Status.InstanceNames) < int(p.Cluster.Spec.Instances) {
-		return "all instances to be made", 0
+		return "all instances to be created", 0
 	}
 	for _, i := range p.Snapshot.Instances {
 		if p.IsMember(i.Name) && i.Report != nil && i.Report.Provision != nil {
-			return i.Name + " to be made", 0
+			return i.Name + " to be provisioned", 0
 		}
 	}
 	if !health.CaughtUp(p.View, p.Instance(to)) {
@@ -84,7 +84,7 @@ func failbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
 	if left = again.Sub(p.Snapshot.Now); left <= 0 {
 		return "", 0
 	}
-	return fmt.Sprintf("%s, because the last try was ended: %s", again.UTC().Format(time.RFC3339), f.Reason), left
+	return fmt.Sprintf("%s, because the last attempt was aborted: %s", again.UTC().Format(time.RFC3339), f.Reason), left
 }
 
 // FailbackPause is how long to wait after so many tries that were ended.

@@ -64,8 +64,8 @@ func stopPrimaryPod(p *plan.Plan, why string) {
 	if p.Snapshot.Lease.Holder != api.LeaseHolder(i.Name, i.Pod.UID) {
 		return
 	}
-	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it keeps the primary lease and does not serve: " + why})
-	p.Warn(api.EventInstanceReplaced, "the Pod %s is stopped and made again: it keeps the primary lease and does not serve (%s)", i.Name, why)
+	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it holds the primary lease but is not serving: " + why})
+	p.Warn(api.EventInstanceReplaced, "recreating the Pod %s: it holds the primary lease but is not serving (%s)", i.Name, why)
 }
 
 // FreeLease gives the primary lease back for a manager that cannot do so any more: its container has ended, and its server with it.
@@ -82,7 +82,7 @@ func FreeLease(p *plan.Plan) *plan.Action {
 	if i.Pod.Running || !i.Unreachable() || health.HeardBy(p.View, i.Name) != "" {
 		return nil
 	}
-	return &plan.Action{Kind: plan.FreeLease, Instance: i.Name, PodUID: i.Pod.UID, Boot: l.Boot, Why: "the container that held it has ended"}
+	return &plan.Action{Kind: plan.FreeLease, Instance: i.Name, PodUID: i.Pod.UID, Boot: l.Boot, Why: "the container that held it has exited"}
 }
 
 func onlyOne(p *plan.Plan) bool {
@@ -98,7 +98,7 @@ func onlyOne(p *plan.Plan) bool {
 func soleInstanceFailed(p *plan.Plan, why string) {
 	i := p.Primary()
 	if i.DataGone() {
-		p.Block(api.ReasonBootstrapRefused, "the data of %s, the only instance, is gone (%s); an empty server is not made in its place: restore the volume, or delete the Cluster and make it again from a backup", p.Status.CurrentPrimary, why)
+		p.Block(api.ReasonBootstrapRefused, "the data of %s, the only instance, is gone (%s); the operator does not replace it with an empty server; restore the volume, or delete the Cluster and recreate it from a backup", p.Status.CurrentPrimary, why)
 		return
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryFailed, "the primary %s has failed (%s), and there is no replica; waiting for it to come back", p.Status.CurrentPrimary, why)
@@ -138,7 +138,7 @@ func failOver(p *plan.Plan, why string) {
 	}
 	if e.Winner == "" {
 		if !p.HadReason(e.Reason) {
-			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and is not replaced: %s", p.Status.CurrentPrimary, why, e.Verdict)
+			p.Warn(api.EventFailoverBlocked, "the primary %s has failed (%s), and failover is blocked: %s", p.Status.CurrentPrimary, why, e.Verdict)
 		}
 		p.Block(e.Reason, "the primary %s has failed (%s); %s", p.Status.CurrentPrimary, why, e.Verdict)
 		p.Recheck(5 * time.Second)
@@ -146,17 +146,17 @@ func failOver(p *plan.Plan, why string) {
 	}
 	if e.Winner == p.Status.CurrentPrimary {
 		p.Status.PrimaryTransition, p.Status.TargetPrimary = nil, e.Winner
-		p.Event(api.EventPrimaryRecovered, "%s came back and resumes: %s", e.Winner, e.Verdict)
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes", e.Winner)
+		p.Event(api.EventPrimaryRecovered, "%s came back and resumes as primary: %s", e.Winner, e.Verdict)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)
 		return
 	}
 	old := p.Primary()
 	p.StartTransition(api.TransitionFailover, failoverCause(p), e.Winner, why)
 	p.Decision.Risk = e.Risk
-	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); %s is promoted: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)
+	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); promoting %s: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", e.Winner, p.Status.CurrentPrimary)
 	if old != nil && old.Pod != nil && old.Unreachable() && !old.Stopping() && !p.Fenced(old.Name) {
-		p.Act(plan.Action{Kind: plan.DeletePod, Instance: old.Name, PodUID: old.Pod.UID, Why: "the former primary does not answer: " + why})
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: old.Name, PodUID: old.Pod.UID, Why: "the former primary is unreachable: " + why})
 	}
 }
 
@@ -192,18 +192,18 @@ func failoverRunning(p *plan.Plan) bool {
 		stopRunning(p, t)
 		return true
 	}
-	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", t.To, cmp.Or(t.From, "a primary that is not known"))
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", t.To, cmp.Or(t.From, "an unknown primary"))
 	why := targetLost(p, t)
 	i := p.Instance(t.To)
 	if why == "" {
 		if full := i.StorageProblem(); full != "" {
-			p.Outcome.Message += ", and must wait: " + full
+			p.Outcome.Message += ", but must wait: " + full
 		}
 		p.Recheck(2 * time.Second)
 		return true
 	}
 	if left := ReelectionDelay - p.Snapshot.Now.Sub(t.StartedAt.Time); i.RefusesPromotion(t) && left > 0 {
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s cannot take the role: %s", t.To, why)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s cannot be promoted: %s", t.To, why)
 		p.Recheck(left)
 		return true
 	}
@@ -211,7 +211,7 @@ func failoverRunning(p *plan.Plan) bool {
 		if targetStalled(p, t) != "" && targetUnavailable(p, t) == "" {
 			stopTargetPod(p, t, why)
 		}
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s cannot take the role (%s); waiting until the lease of %s is released or expired", t.To, why, p.Snapshot.Lease.Holder)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s cannot be promoted (%s); waiting until the lease of %s is released or expired", t.To, why, p.Snapshot.Lease.Holder)
 		p.Recheck(p.Snapshot.Lease.Remaining())
 		return true
 	}
@@ -222,7 +222,7 @@ func failoverRunning(p *plan.Plan) bool {
 			// They were measured by one that did not become the primary, and would keep all others from the role.
 			p.SetDivergence(nil)
 		}
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonNoPrimary, "%s could not take the role: %s", t.To, why)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonNoPrimary, "%s could not be promoted: %s", t.To, why)
 		p.Recheck(0)
 		return true
 	}

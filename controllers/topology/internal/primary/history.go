@@ -47,12 +47,12 @@ func loadHistory(p *plan.Plan) {
 	}
 	status, annotations := statusCopy(p), annotationCopy(p)
 	if status.unreadable != "" && annotations.unreadable != "" {
-		p.HistoryProblem = fmt.Sprintf("%s %s; %s %s", status.where, status.unreadable, annotations.where, annotations.unreadable)
+		p.HistoryProblem = fmt.Sprintf("the record in %s %s; the record in %s %s", status.where, status.unreadable, annotations.where, annotations.unreadable)
 		return
 	}
 	for _, m := range []recordCopy{status, annotations} {
 		if why := m.unreadable + m.dropped; why != "" {
-			p.Warn(api.EventHistoryDropped, "the record of the last failover in %s is dropped: it %s", m.where, why)
+			p.Warn(api.EventHistoryDropped, "dropped the record of the last failover in %s: it %s", m.where, why)
 		}
 	}
 	p.LastFailover = status.record
@@ -82,7 +82,7 @@ func storeHistory(p *plan.Plan) {
 	for key, want := range p.LastFailover.Annotations() {
 		have, there := p.Cluster.Annotations[key]
 		if there != (want != nil) || there && have != *want {
-			p.RecordFailover = &plan.Action{Kind: plan.RecordFailover, Instance: p.Cluster.Name, Record: p.LastFailover, Why: "the annotations are the second copy"}
+			p.RecordFailover = &plan.Action{Kind: plan.RecordFailover, Instance: p.Cluster.Name, Record: p.LastFailover, Why: "the annotations back up the failover record"}
 		}
 	}
 }
@@ -117,15 +117,15 @@ func annotationCopy(p *plan.Plan) recordCopy {
 	number, errGeneration := strconv.ParseInt(generation, 10, 64)
 	switch {
 	case !hasAt:
-		m.unreadable = "have no " + api.AnnotationLastFailover
+		m.unreadable = "has no " + api.AnnotationLastFailover
 	case !hasTarget:
-		m.unreadable = "have no " + api.AnnotationLastFailoverTarget
+		m.unreadable = "has no " + api.AnnotationLastFailoverTarget
 	case !hasGeneration:
-		m.unreadable = "have no " + api.AnnotationLastFailoverGeneration
+		m.unreadable = "has no " + api.AnnotationLastFailoverGeneration
 	case errAt != nil:
-		m.unreadable = fmt.Sprintf("give no time in %s: %q", api.AnnotationLastFailover, at)
+		m.unreadable = fmt.Sprintf("has an invalid time in %s: %q", api.AnnotationLastFailover, at)
 	case errGeneration != nil:
-		m.unreadable = fmt.Sprintf("give no number in %s: %q", api.AnnotationLastFailoverGeneration, generation)
+		m.unreadable = fmt.Sprintf("has an invalid number in %s: %q", api.AnnotationLastFailoverGeneration, generation)
 	default:
 		return validateCopy(p, m, plan.FailoverRecord{At: when, Target: target, Generation: number})
 	}
@@ -140,7 +140,7 @@ func validateCopy(p *plan.Plan, m recordCopy, r plan.FailoverRecord) recordCopy 
 		return m
 	}
 	if r.Generation < 0 {
-		m.unreadable = fmt.Sprintf("gives no generation: %d", r.Generation)
+		m.unreadable = fmt.Sprintf("has an invalid generation: %d", r.Generation)
 		return m
 	}
 	if ahead := r.At.Sub(p.Snapshot.Now); ahead > clockGrace {

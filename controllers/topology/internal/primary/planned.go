@@ -25,8 +25,8 @@ func primaryRestarts(p *plan.Plan) bool {
 	if why != "" {
 		return false
 	}
-	p.StartTransition(api.TransitionSwitchover, api.CauseRestart, to, "the primary is to be restarted")
-	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because it is to be restarted", p.Status.CurrentPrimary, to)
+	p.StartTransition(api.TransitionSwitchover, api.CauseRestart, to, "the primary needs a restart")
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary needs a restart", p.Status.CurrentPrimary, to)
 	reportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
@@ -52,7 +52,7 @@ func primaryStopping(p *plan.Plan) bool {
 	p.Recheck(time.Second)
 	if to := election.BestReplica(p.View, nil); to != "" {
 		p.StartTransition(api.TransitionSwitchover, api.CauseStopping, to, "the primary's Pod is being stopped")
-		p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because its Pod is being stopped", i.Name, to)
+		p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's Pod is being stopped", i.Name, to)
 		reportSwitchover(p, p.Status.PrimaryTransition)
 	}
 	return true
@@ -75,7 +75,7 @@ func primaryCordoned(p *plan.Plan) bool {
 		return false
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseCordoned, to, "the primary's node is cordoned")
-	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s, because its node is cordoned", i.Name, to)
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's node is cordoned", i.Name, to)
 	reportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
@@ -89,14 +89,14 @@ func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string)
 			return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
 		})
 		if len(late) == 0 {
-			return "", "no replica can take over its role"
+			return "", "no replica can take over"
 		}
 		p.Recheck(plan.PollInterval)
-		return "", fmt.Sprintf("the role moves once %s has caught up", strings.Join(late, " or "))
+		return "", fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(late, " or "))
 	}
 	if until, left := failbackPaused(p, to); until != "" {
 		p.Recheck(left)
-		return "", fmt.Sprintf("the role moves to %s at %s", to, until)
+		return "", fmt.Sprintf("the switchover to %s starts at %s", to, until)
 	}
 	return to, ""
 }

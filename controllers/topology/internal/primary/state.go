@@ -26,7 +26,7 @@ func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	}
 	// By what is known now. The election that counts is held on fresh facts.
 	if e := election.Elect(p.Stored()); e.Winner == "" {
-		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and nobody can take over: " + e.Verdict}
+		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and no replica can take over: " + e.Verdict}
 	}
 	return health.Verdict{State: health.Failed, Why: v.Why}
 }
@@ -40,7 +40,7 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	if markFailing(p) {
 		p.Warn(api.EventVolumeNotWritable, "the primary %s cannot write: %s", p.Status.CurrentPrimary, v.Why)
 	}
-	p.SetOutcome(api.PhaseDegraded, api.ReasonVolumeNotWritable, "the primary %s cannot write: %s; make room on a full volume, or make it larger; where one is read-only, fails or does not answer, see to its disk", p.Status.CurrentPrimary, v.Why)
+	p.SetOutcome(api.PhaseDegraded, api.ReasonVolumeNotWritable, "the primary %s cannot write: %s; if the volume is full, free disk space or expand it; if it is read-only, failing or hung, check the disk", p.Status.CurrentPrimary, v.Why)
 	if v.Again > 0 {
 		p.Recheck(v.Again)
 	}
@@ -113,7 +113,7 @@ func primaryUnreachable(p *plan.Plan) bool {
 	// An operator that has just started says nothing before it has asked.
 	p.Outcome.Keep = !i.Asked && p.Status.Phase != "" && p.Snapshot.NotReadyYet == ""
 	if i.Asked && !p.HadReason(api.ReasonPrimaryUnreachable) {
-		p.Warn(api.EventPrimaryUnreachable, "the operator gets no answer from the primary %s; nothing is done while it may be alive", i.Name)
+		p.Warn(api.EventPrimaryUnreachable, "the operator cannot reach the primary %s; it does not fail over while the primary may still be running", i.Name)
 	}
 	replaceUnroutable(p, i)
 	return true

@@ -20,7 +20,7 @@ func recoverStatus(p *plan.Plan) bool {
 		}
 		going := ownClaimsGoing(p)
 		if len(going) > 0 {
-			refuseBootstrap(p, "the status names no primary; waiting for volume claims that are being deleted (%s), which go after their Pod, and that of a machine which is off goes with kubectl delete node; keep the others", strings.Join(going, ", "))
+			refuseBootstrap(p, "the status names no primary; waiting for PVCs that are being deleted (%s); a PVC is removed after its Pod, so if the node is down, run kubectl delete node; keep the other PVCs", strings.Join(going, ", "))
 		}
 		return len(going) > 0
 	}
@@ -31,24 +31,24 @@ func recoverStatus(p *plan.Plan) bool {
 	switch {
 	case problem != "":
 		if whoMayWrite(p) == "" && len(election.NotRead(p.View)) == 0 {
-			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what would be lost with one of them, and has it promoted"
+			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what promoting an instance would lose, and promotes it"
 		}
-		refuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances do not show which it is: %s", problem)
+		refuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances' data does not identify it: %s", problem)
 	case !p.Snapshot.Lease.Free():
-		p.Block(api.ReasonLeaseHeld, "the status names no primary; waiting until the lease is released or expired, to make %s the primary", to)
+		p.Block(api.ReasonLeaseHeld, "the status names no primary; waiting until the lease is released or expired before promoting %s", to)
 		p.Recheck(p.Snapshot.Lease.Remaining())
 	case !p.Snapshot.Fresh:
 		p.Decision.Refresh = true
 	default:
 		p.StartTransition(api.TransitionFailover, api.CauseStatusLost, to, "the status named no primary")
-		p.Warn(api.EventFailoverStarted, "the status named no primary; %s is promoted, because it holds all that any instance holds", to)
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted, because the status named no primary", to)
+		p.Warn(api.EventFailoverStarted, "the status named no primary; promoting %s, which holds every transaction that any instance holds", to)
+		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted because the status named no primary", to)
 	}
 	return true
 }
 
 // nothingInherited is why no loss is accepted where there is nobody to choose from.
-const nothingInherited = "the status names no primary, and there are no volume claims, or some are being deleted or are not this Cluster's own"
+const nothingInherited = "the status names no primary, and there are no PVCs, or some are being deleted or do not belong to this Cluster"
 
 // ownClaimsGoing are the claims that are being deleted, where others stay and all are this Cluster's own: these have the data.
 func ownClaimsGoing(p *plan.Plan) []string {
@@ -107,9 +107,9 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 		i := p.Instance(name)
 		switch {
 		case p.Fenced(name) && !i.Running():
-			return "", name + " is fenced: end that first"
+			return "", name + " is fenced; unfence it first with kubectl cnmsql fence off"
 		case !i.Running() || !i.Joined():
-			return "", name + " does not answer"
+			return "", name + " is unreachable"
 		case i.Report.MySQL.Writable():
 			return "", name + " is still writable"
 		case !i.Report.MySQL.Held().Intersect(health.Disowned(p.View)).IsEmpty():

@@ -47,7 +47,7 @@ func switchoverRunning(p *plan.Plan) bool {
 }
 
 func reportSwitchover(p *plan.Plan, t *api.PrimaryTransition) {
-	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "the primary moves from %s to %s (%s)", t.From, t.To, t.Reason)
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "switching over from %s to %s (%s)", t.From, t.To, t.Reason)
 }
 
 func remaining(p *plan.Plan, t *api.PrimaryTransition) time.Duration {
@@ -67,18 +67,18 @@ func abortSwitchover(p *plan.Plan, t *api.PrimaryTransition, fault, why string) 
 		now := p.Now()
 		p.Status.PrimaryFailingSince = &now
 	}
-	p.Warn(api.EventSwitchoverAborted, "the switchover from %s to %s was ended: %s", t.From, t.To, why)
-	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "the switchover to %s was ended (%s); %s resumes", t.To, why, t.From)
+	p.Warn(api.EventSwitchoverAborted, "the switchover from %s to %s was aborted: %s", t.From, t.To, why)
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "the switchover to %s was aborted (%s); %s resumes", t.To, why, t.From)
 }
 
 // stopTargetPod takes the lease away from a target that cannot finish: its Pod is deleted, and nothing else
 // happens until it has released the lease or the lease has expired.
 func stopTargetPod(p *plan.Plan, t *api.PrimaryTransition, why string) {
-	p.SetOutcome(api.PhaseSwitchover, api.ReasonLeaseHeld, "%s cannot take the role (%s); waiting until its lease is released or expired", t.To, why)
+	p.SetOutcome(api.PhaseSwitchover, api.ReasonLeaseHeld, "%s cannot be promoted (%s); waiting until its lease is released or expired", t.To, why)
 	p.Recheck(p.Snapshot.Lease.Remaining())
 	// A Pod that was made anew meanwhile does not hold the lease, and a fenced one gives it back by itself.
 	if i := p.Instance(t.To); i != nil && i.Pod != nil && !p.Fenced(t.To) && !i.Stopping() && p.Snapshot.Lease.Holder == api.LeaseHolder(t.To, i.Pod.UID) {
-		p.Act(plan.Action{Kind: plan.DeletePod, Instance: t.To, PodUID: i.Pod.UID, Why: "it is the target of a switchover that is being ended, and keeps the lease: " + why})
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: t.To, PodUID: i.Pod.UID, Why: "it is the target of a switchover that is being aborted and still holds the lease: " + why})
 	}
 }
 
@@ -96,11 +96,11 @@ func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	case holder == "":
 		lost = "it released its lease without a handoff"
 	case p.Snapshot.Lease.Expired():
-		lost = "it does not renew its lease any more"
+		lost = "it stopped renewing its lease"
 	default:
 		p.Recheck(p.Snapshot.Lease.Remaining())
 		if i.Running() && i.StorageProblem() != "" && p.Snapshot.Now.Sub(t.StartedAt.Time) >= health.FailureTimeout(p.View) {
-			lost = i.StorageProblem() + ", so that it cannot hand over"
+			lost = i.StorageProblem() + ", so it cannot hand over"
 		}
 	}
 	if i.Running() {
@@ -133,7 +133,7 @@ func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
 		p.Recheck(left)
 		return ""
 	}
-	return fmt.Sprintf("%s did not become read-only in %d s, as while a large statement that was ended is rolled back", t.From, int(ReadOnlyTimeout.Seconds()))
+	return fmt.Sprintf("%s did not become read-only in %d s; a large killed statement may still be rolling back", t.From, int(ReadOnlyTimeout.Seconds()))
 }
 
 // replaceSwitchover turns a switchover whose old primary died into a failover.
@@ -159,9 +159,9 @@ func targetUnavailable(p *plan.Plan, t *api.PrimaryTransition) string {
 	case p.Fenced(i.Name):
 		return "it is fenced"
 	case i.Unreachable() && !i.Pod.Ready:
-		return "its manager does not answer and its Pod is not Ready"
+		return "its instance manager is unreachable and its Pod is not Ready"
 	case i.Report == nil && election.Partitioned(p.View, i):
-		return "it neither answers nor takes the role"
+		return "it is unreachable and has not started the promotion"
 	case i.Report == nil:
 		return ""
 	case i.RefusesPromotion(t):
@@ -171,7 +171,7 @@ func targetUnavailable(p *plan.Plan, t *api.PrimaryTransition) string {
 	case p.Diverged(i.Name):
 		return "it has diverged from the primary"
 	case election.Partitioned(p.View, i):
-		return "it does not reach the API server"
+		return "it cannot reach the API server"
 	}
 	return ""
 }
@@ -201,7 +201,7 @@ func targetStalled(p *plan.Plan, t *api.PrimaryTransition) string {
 	case i == nil || i.Report == nil || i.Report.Server.State != protocol.ServerRunning:
 		return ""
 	case i.Report.MySQL == nil && i.Unread >= api.PrimaryLeaseTTL:
-		return "its server does not answer its manager"
+		return "mysqld does not respond to its instance manager"
 	case i.Report.MySQL == nil:
 		p.Recheck(api.PrimaryLeaseTTL - i.Unread)
 		return ""
@@ -215,7 +215,7 @@ func targetStalled(p *plan.Plan, t *api.PrimaryTransition) string {
 	if r := i.Report.MySQL.Replication; r != nil && r.Connected || i.HeardSource(api.PrimaryLeaseTTL) || p.Snapshot.Now.Sub(t.StartedAt.Time) < api.PrimaryLeaseTTL {
 		return ""
 	}
-	return fmt.Sprintf("it has lost its connection to %s before it had received everything", t.From)
+	return fmt.Sprintf("it lost its connection to %s before it received all transactions", t.From)
 }
 
 // switchoverRequested validates what a user wrote to targetPrimary.
@@ -227,7 +227,7 @@ func switchoverRequested(p *plan.Plan) bool {
 	switch why := election.TargetBlocker(p.View, to); {
 	case why == "":
 	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to):
-		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "%s is to be the primary, and more is known of it in a moment: %s", to, why)
+		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "the switchover to %s is waiting for its next status report: %s", to, why)
 		p.Recheck(time.Second)
 		return true
 	default:
@@ -242,13 +242,13 @@ func switchoverRequested(p *plan.Plan) bool {
 	}
 	pause := ""
 	if !health.HasRecorded(p.View, to) {
-		pause = fmt.Sprintf("; that has still to receive what the primary had a while ago, and nobody can write until it has, for maxSwitchoverDelay (%d s) at most", p.Cluster.Spec.MaxSwitchoverDelay)
+		pause = fmt.Sprintf("; the target has not received the primary's last recorded transactions, and writes are blocked until it has, for up to maxSwitchoverDelay (%d s)", p.Cluster.Spec.MaxSwitchoverDelay)
 	}
 	if behind := p.Instance(to).Report.MySQL.Replication.SecondsBehind; behind != nil && *behind > health.MaxSecondsBehind {
-		pause = fmt.Sprintf("; that is %d s behind, and nobody can write until it has applied what it lacks, for maxSwitchoverDelay (%d s) at most", *behind, p.Cluster.Spec.MaxSwitchoverDelay)
+		pause = fmt.Sprintf("; the target is %d s behind, and writes are blocked until it has caught up, for up to maxSwitchoverDelay (%d s)", *behind, p.Cluster.Spec.MaxSwitchoverDelay)
 	}
-	p.StartTransition(api.TransitionSwitchover, api.CauseAsked, to, "asked for")
-	p.Event(api.EventSwitchoverStarted, "the primary moves from %s to %s%s", p.Status.CurrentPrimary, to, pause)
+	p.StartTransition(api.TransitionSwitchover, api.CauseAsked, to, "requested")
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s%s", p.Status.CurrentPrimary, to, pause)
 	reportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }

@@ -38,7 +38,7 @@ func primaryUnroutable(p *plan.Plan) bool {
 	if Evidence(p, i).State != health.Healthy {
 		return false
 	}
-	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "no client is led to the primary %s, because its Pod is not Ready", p.Status.CurrentPrimary)
+	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "-rw does not route to the primary %s because its Pod is not Ready", p.Status.CurrentPrimary)
 	return replaceUnroutable(p, i)
 }
 
@@ -58,13 +58,13 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 		return false
 	}
 	if h := FailoverCooldown(p); h.Active() && !p.Fenced(i.Name) {
-		p.Outcome.Message += "; moving it away is " + h.String()
+		p.Outcome.Message += "; replacing it is " + h.String()
 		p.Recheck(max(h.Left, time.Second))
 		return true
 	}
 	held := p.Snapshot.Lease.HeldBy(i.Name)
 	if !held && !health.HasRecorded(p.View, to) {
-		p.Outcome.Message += fmt.Sprintf("; it is to stop once %s has received what was last recorded of it", to)
+		p.Outcome.Message += fmt.Sprintf("; it will be stopped once %s has received its last recorded transactions", to)
 		p.Recheck(plan.PollInterval)
 		return true
 	}
@@ -73,11 +73,11 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	}
 	if !held {
 		// It cannot be asked to hand over.
-		recall(p, api.CauseUnreachable, "no client reaches it")
+		recall(p, api.CauseUnreachable, "-rw does not route to it")
 		return true
 	}
-	p.StartTransition(api.TransitionSwitchover, api.CauseUnreachable, to, "no client reaches the primary")
-	p.Warn(api.EventSwitchoverStarted, "the primary moves from %s to %s, because no client reaches it", i.Name, to)
+	p.StartTransition(api.TransitionSwitchover, api.CauseUnreachable, to, "-rw does not route to the primary")
+	p.Warn(api.EventSwitchoverStarted, "switching over from %s to %s because -rw does not route to the primary", i.Name, to)
 	reportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
@@ -105,7 +105,7 @@ func PeersConfirmLease(p *plan.Plan) bool {
 func recall(p *plan.Plan, cause api.TransitionCause, why string) {
 	if !recalled(p) {
 		p.StartTransition(api.TransitionFailover, cause, "", why)
-		p.Warn(api.EventPrimaryFailing, "the primary %s is to stop, so that another can be elected: %s", p.Status.CurrentPrimary, why)
+		p.Warn(api.EventPrimaryFailing, "the primary %s must stop before a replica can be elected: %s", p.Status.CurrentPrimary, why)
 	}
 	awaitStop(p, why)
 }
@@ -117,7 +117,7 @@ func recalled(p *plan.Plan) bool {
 }
 
 func awaitStop(p *plan.Plan, why string) {
-	p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "the primary %s is being replaced (%s); waiting until its lease is released, or has expired and nobody vouches for it any more", p.Status.CurrentPrimary, why)
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "the primary %s is being replaced (%s); waiting until its lease is released, or has expired and no peer confirms it", p.Status.CurrentPrimary, why)
 	p.Recheck(max(p.Snapshot.Lease.Remaining(), time.Second))
 }
 

@@ -46,7 +46,7 @@ func warnBroken(p *plan.Plan, i *snapshot.Instance) {
 		return
 	}
 	fault := i.Report.MySQL.Replication.Fault()
-	p.Warn(api.EventReplicationBroken, "%s does not replicate: %s: %s", i.Name, fault, fault.Text)
+	p.Warn(api.EventReplicationBroken, "%s is not replicating: %s: %s", i.Name, fault, fault.Text)
 }
 
 // recordErrors keeps in full what the state has in brief: at which error each broken replica stopped.
