@@ -141,11 +141,11 @@ func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) erro
 	case core.RewriteReinit:
 		return r.replaceAnnotation(ctx, c, api.AnnotationReinit, a)
 	}
-	return fmt.Errorf("there is no action %q", a.Kind)
+	return fmt.Errorf("unknown action %q", a.Kind)
 }
 
 // errDoneBefore says that an action had nothing left to do: the cache does not show yet what an earlier pass did, and told of.
-var errDoneBefore = errors.New("it was done before")
+var errDoneBefore = errors.New("already done")
 
 // create makes an object. One of its name that is there already is errDoneBefore if it is the Cluster's.
 func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object) error {
@@ -201,7 +201,7 @@ func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Actio
 	lease.Spec.HolderIdentity, lease.Spec.RenewTime = nil, new(metav1.NowMicro())
 	// It is of the version that was read, or it is a conflict.
 	if err := r.Client.Update(ctx, lease, client.FieldOwner(Manager)); err != nil {
-		return fmt.Errorf("freeing Lease %s: %w", c.LeaseName(), err)
+		return fmt.Errorf("releasing Lease %s: %w", c.LeaseName(), err)
 	}
 	r.leases.saw(client.ObjectKeyFromObject(c), lease, r.Now())
 	return nil
@@ -223,7 +223,7 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 		return errStale
 	}
 	if err != nil {
-		return fmt.Errorf("reading the volume claim %s: %w", a.Volume, err)
+		return fmt.Errorf("reading PVC %s: %w", a.Volume, err)
 	}
 	return client.IgnoreNotFound(r.Client.Delete(ctx, claim, client.Preconditions{UID: &claim.UID, ResourceVersion: &claim.ResourceVersion}))
 }
@@ -233,12 +233,12 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 func checkDeletions(d core.Decision) error {
 	for _, a := range d.First {
 		if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
-			return fmt.Errorf("%s %s before the status is written: not done", a.Kind, a.Volume)
+			return fmt.Errorf("refusing to %s %s before the status is written", a.Kind, a.Volume)
 		}
 	}
 	for _, a := range d.Actions {
 		if a.Kind == core.DeleteVolume && !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
-			return fmt.Errorf("%s %s, which status.reinit does not name: not done", a.Kind, a.Volume)
+			return fmt.Errorf("refusing to %s %s: status.reinit does not list it", a.Kind, a.Volume)
 		}
 	}
 	return nil
@@ -362,16 +362,16 @@ func (r *Reconciler) onlyPrimary(ctx context.Context, c *api.Cluster, a core.Act
 	pods := &corev1.PodList{}
 	err := r.Live.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})
 	if err != nil {
-		return fmt.Errorf("looking for the primary's label: %w", err)
+		return fmt.Errorf("checking the primary label: %w", err)
 	}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		switch {
 		case pod.Name == a.Instance:
 		case pod.Labels[api.LabelRole] == api.RolePrimary:
-			return fmt.Errorf("%s still carries the primary's label: %w", pod.Name, errStale)
+			return fmt.Errorf("%s still has the primary label: %w", pod.Name, errStale)
 		case metav1.IsControlledBy(pod, c) && objects.RoleGeneration(pod) < a.Generation:
-			return fmt.Errorf("%s could still be given the primary's label of an earlier generation: %w", pod.Name, errStale)
+			return fmt.Errorf("%s could still get the primary label from an earlier generation: %w", pod.Name, errStale)
 		}
 	}
 	return nil

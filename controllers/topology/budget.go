@@ -29,11 +29,11 @@ func (r *Reconciler) budget(ctx context.Context, read *api.Cluster, status *api.
 		_, err := apply.Apply(ctx, r.Client, Manager, c, pdb)
 		if taken, is := errors.AsType[*apply.ForeignError](err); is {
 			// It lasts until a person does something, and errors make everything else wait.
-			ctrl.LoggerFrom(ctx).Info("there is no disruption budget", "why", taken.Error())
+			ctrl.LoggerFrom(ctx).Info("cannot create the PodDisruptionBudget", "why", taken.Error())
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("the disruption budget: %w", err)
+			return fmt.Errorf("applying the PodDisruptionBudget: %w", err)
 		}
 		return nil
 	}
@@ -46,7 +46,7 @@ func (r *Reconciler) budget(ctx context.Context, read *api.Cluster, status *api.
 		err = client.IgnoreNotFound(r.Client.Delete(ctx, there, client.Preconditions{UID: &there.UID}))
 	}
 	if err != nil {
-		return fmt.Errorf("removing the disruption budget: %w", err)
+		return fmt.Errorf("deleting the PodDisruptionBudget: %w", err)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (r *Reconciler) prove(ctx context.Context, read *api.Cluster, same proof) e
 		return fmt.Errorf("reading Cluster %s/%s again: %w", read.Namespace, read.Name, err)
 	}
 	if !same(read, live) {
-		return fmt.Errorf("the Cluster was changed meanwhile: %w", errStale)
+		return fmt.Errorf("the Cluster changed during the decision: %w", errStale)
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (r *Reconciler) secret(ctx context.Context, c *api.Cluster, name string) (*
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("looking for Secret %s: %w", name, err)
+		return nil, fmt.Errorf("looking up Secret %s: %w", name, err)
 	}
 	return m, nil
 }

@@ -39,7 +39,7 @@ func (r *Reconciler) nextPodRefused(ctx context.Context, c *api.Cluster, instanc
 	err := r.Client.Create(call, objects.Pod(c, instance, r.Objects), client.DryRunAll, client.FieldOwner(Manager))
 	answer.at = r.Now()
 	if err != nil && call.Err() != nil && ctx.Err() == nil {
-		answer.refused = "the API server does not say in time whether it takes its Pod: look at the webhooks for Pods"
+		answer.refused = "the dry run of its Pod timed out: check the admission webhooks for Pods"
 	} else if err != nil && !apierrors.IsAlreadyExists(err) && !strings.Contains(err.Error(), "exceeded quota") && !strings.Contains(err.Error(), "does not support dry run") {
 		f, _ := refused(core.Action{Kind: core.CreatePod, Instance: instance}, err, now)
 		answer.refused = f.text

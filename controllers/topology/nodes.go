@@ -31,7 +31,7 @@ var cordoned = predicate.Funcs{
 func (r *Reconciler) clustersOn(ctx context.Context, node client.Object) []reconcile.Request {
 	pods := &corev1.PodList{}
 	if err := r.Client.List(ctx, pods, client.HasLabels{api.LabelCluster}); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "cannot tell which Clusters have Pods on the node", "node", node.GetName())
+		ctrl.LoggerFrom(ctx).Error(err, "cannot list the Pods on the node", "node", node.GetName())
 		return nil
 	}
 	seen := map[types.NamespacedName]bool{}

@@ -98,7 +98,7 @@ func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Fac
 	}
 	claims := &corev1.PersistentVolumeClaimList{}
 	if err := r.Client.List(ctx, claims, ours...); err != nil {
-		return nil, fmt.Errorf("listing volume claims: %w", err)
+		return nil, fmt.Errorf("listing PVCs: %w", err)
 	}
 	f := facts.Of(read, pods.Items, claims.Items)
 	f.Objects, f.Secrets, f.Cordoned = r.Objects, map[string]bool{}, map[string]bool{}
@@ -132,7 +132,7 @@ func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClass
 	list := &storagev1.StorageClassList{}
 	if err := r.Live.List(ctx, list); err != nil {
 		if !apierrors.IsForbidden(err) {
-			ctrl.LoggerFrom(ctx).Error(err, "cannot tell why a volume does not come: listing storage classes")
+			ctrl.LoggerFrom(ctx).Error(err, "cannot list storage classes to diagnose an unbound PVC")
 		}
 		return nil
 	}
@@ -171,7 +171,7 @@ func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string
 		}
 	}
 	if err := r.Instances.Follow(client.ObjectKeyFromObject(c), string(c.UID), certificate, targets); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "cannot listen to the instances", "secret", c.ClientTLSSecretName())
+		ctrl.LoggerFrom(ctx).Error(err, "cannot watch the instances", "secret", c.ClientTLSSecretName())
 		return false, nil
 	}
 	return true, nil

@@ -28,7 +28,7 @@ import (
 const Manager = "cnmsql-topology"
 
 // errStale says that something was not as it was read; nothing more is done in this pass.
-var errStale = errors.New("what was read is not the present state")
+var errStale = errors.New("the observed state is stale")
 
 // Instances is what this package needs of the instances' managers.
 type Instances interface {
@@ -115,7 +115,7 @@ func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decisi
 		return core.Decision{}, err
 	}
 	if d = r.Decide(seen); d.Refresh {
-		return core.Decision{}, fmt.Errorf("the Lease changed while the instances were asked, or that took too long: %w", errStale)
+		return core.Decision{}, fmt.Errorf("the Lease changed while the instances were queried, or the queries took too long: %w", errStale)
 	}
 	return d, nil
 }
@@ -155,7 +155,7 @@ func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Dec
 	}
 	if ended == nil {
 		for _, text := range r.refusals.note(client.ObjectKeyFromObject(read), w.refused) {
-			ctrl.LoggerFrom(ctx).Info("refused", "why", text)
+			ctrl.LoggerFrom(ctx).Info("the API server rejected a request", "why", text)
 		}
 	}
 	return errors.Join(w.err, ended)
@@ -186,7 +186,7 @@ func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d core.Decis
 	case err == nil:
 		return ctrl.Result{RequeueAfter: sooner(d.Recheck, r.refusals.again(client.ObjectKeyFromObject(read), r.Now()))}, nil
 	case errors.Is(err, errStale) || apierrors.IsConflict(err):
-		ctrl.LoggerFrom(ctx).V(1).Info("looking again", "why", err.Error())
+		ctrl.LoggerFrom(ctx).V(1).Info("retrying", "why", err.Error())
 		return ctrl.Result{RequeueAfter: core.Soon}, nil
 	}
 	return ctrl.Result{}, err

@@ -129,7 +129,7 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 func request(a core.Action) string {
 	switch a.Kind {
 	case core.CreateVolumes:
-		return "create its volume claims"
+		return "create its PVCs"
 	case core.CreatePod:
 		return "create its Pod"
 	case core.DeletePod:
@@ -137,9 +137,9 @@ func request(a core.Action) string {
 	case core.LabelPod:
 		return "label its Pod"
 	case core.FreeLease:
-		return "give back the primary Lease that it held"
+		return "release its primary Lease"
 	case core.DeleteVolume, core.DeleteUnbound:
-		return "delete its volume claim " + a.Volume
+		return "delete its PVC " + a.Volume
 	case core.RecordFailover, core.ClearAcceptLoss, core.RewriteReinit:
 		return "annotate the Cluster"
 	}
@@ -149,15 +149,15 @@ func request(a core.Action) string {
 // remedies are what to do, by what a refusal says; the first that fits is given. What names a field of the Pod
 // is said again with the field of the Cluster that it comes from.
 var remedies = []struct{ says, do string }{
-	{"cannot delete resource", "give the operator that right: apply its manifests anew"},
+	{"cannot delete resource", "grant the operator that permission by reapplying its manifests"},
 	{"exceeded quota", "change that quota, or spec.resources, spec.storage or spec.instances"},
-	{"failed quota", "change that quota, or set what it asks for in spec.resources"},
+	{"failed quota", "change that quota, or set the requests and limits that it requires in spec.resources"},
 	{"violates PodSecurity", "change the Pod Security level of the namespace, or spec.podSecurityContext and spec.securityContext"},
 	{"no PriorityClass", "create that PriorityClass, or correct spec.priorityClassName"},
 	{" per Container", "correct spec.resources, or change that LimitRange"},
 	{" per Pod", "correct spec.resources, or change that LimitRange"},
 	{" per PersistentVolumeClaim", "correct spec.storage or spec.binlogStorage, or change that LimitRange"},
-	{"service account", "the operator makes it: see the Cluster's other conditions and events"},
+	{"service account", "the operator creates it: see the Cluster's other conditions and events"},
 	{"admission webhook", "satisfy the policy behind that webhook, or change it"},
 	{".tolerations", "correct spec.affinity.tolerations"},
 	{".nodeSelector", "correct spec.affinity.nodeSelector"},

@@ -56,7 +56,7 @@ func TestWhatTheAPIServerRefusesIsShownAndToldOnce(t *testing.T) {
 	}
 	b.must()
 	c := b.ready()
-	for _, word := range []string{"c1-1: the API server refuses to create its volume claims", "exceeded quota: small", "change that quota, or spec.resources"} {
+	for _, word := range []string{"c1-1: the API server refuses to create its PVCs", "exceeded quota: small", "change that quota, or spec.resources"} {
 		if !strings.Contains(c.Message, word) {
 			t.Errorf("the condition lacks %q: %s", word, c.Message)
 		}
@@ -148,7 +148,7 @@ func TestRefusalsNameWhatToCorrect(t *testing.T) {
 	spec, container := field.NewPath("spec"), field.NewPath("spec").Child("containers").Index(0)
 	for want, err := range map[string]error{
 		"spec.resources, spec.storage or spec.instances":   forbidden("exceeded quota: q, requested: pods=1"),
-		"what it asks for in spec.resources":               forbidden("failed quota: q: must specify limits.cpu for: mysql"),
+		"that it requires in spec.resources":               forbidden("failed quota: q: must specify limits.cpu for: mysql"),
 		"Pod Security level of the namespace":              forbidden(`violates PodSecurity "restricted:latest": runAsNonRoot != true (pod or container "mysql" must set securityContext.runAsNonRoot=true)`),
 		"create that PriorityClass":                        forbidden("no PriorityClass with name high was found"),
 		"spec.resources, or change that LimitRange":        forbidden("maximum cpu usage per Container is 1, but limit is 2"),

@@ -243,7 +243,7 @@ func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
 		t.Errorf("class %s", *claim.Spec.StorageClassName)
 	}
 	if got := b.told(); !slices.ContainsFunc(got, func(e string) bool {
-		return strings.Contains(e, "volume claim c1-1, which never had a volume, is made again")
+		return strings.Contains(e, "recreating PVC c1-1 from the current spec")
 	}) {
 		t.Errorf("events %q", got)
 	}
@@ -288,7 +288,7 @@ func TestARightThatIsMissingIsSaidToBeSo(t *testing.T) {
 	b.must()
 	b.clock = b.clock.Add(refusalShown)
 	b.must()
-	if got, _ := b.r.refusals.shown(shop, "c1-1"); !strings.Contains(got, "refuses to delete its volume claim c1-1") || !strings.Contains(got, "give the operator that right: apply its manifests anew") {
+	if got, _ := b.r.refusals.shown(shop, "c1-1"); !strings.Contains(got, "refuses to delete its PVC c1-1") || !strings.Contains(got, "grant the operator that permission by reapplying its manifests") {
 		t.Errorf("refusal %q", got)
 	}
 }

@@ -227,7 +227,7 @@ func storageClassThatNobodyServesIsNamed(t *testing.T) {
 	})
 	c := newCluster("wrong-provisioner", 1)
 	c.Spec.Storage.StorageClass, c.Spec.EnablePrimaryLease = new(class.Name), new(false)
-	w := wrong{condition: api.ConditionReady, event: api.EventProvisioningFailed, words: []string{"volume claim wrong-provisioner-1", class.Name, class.Provisioner}}
+	w := wrong{condition: api.ConditionReady, event: api.EventProvisioningFailed, words: []string{"PVC wrong-provisioner-1", class.Name, class.Provisioner}}
 	key := create(t, e, c)
 	w.tells(t, e, key)
 	patch(`{"spec":{"storage":{"storageClass":null}}}`)(t, e, key)

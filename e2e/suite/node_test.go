@@ -176,7 +176,7 @@ func maintenance(t *testing.T, e *framework.Environment, key client.ObjectKey, i
 	eventually(evict, readyWithin, "200ms").Should(MatchError(apierrors.IsTooManyRequests, "refused by the budget"))
 	window(`{"inProgress":true}`)
 	eventually(evict, readyWithin, "200ms").Should(Succeed())
-	if st := status(t, e, key).Status; !strings.Contains(st.PhaseReason, "nodes are being maintained") {
+	if st := status(t, e, key).Status; !strings.Contains(st.PhaseReason, "node maintenance is in progress") {
 		t.Errorf("nobody is told: %s", st.PhaseReason)
 	}
 	window("null")

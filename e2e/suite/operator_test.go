@@ -101,7 +101,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 			t.Errorf("%d Pods, phase %s: %s", len(pods), asleep.Status.Phase, asleep.Status.PhaseReason)
 		}
 		hibernation("-")
-		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, "60s", "50ms").Should(ContainSubstring("being woken"))
+		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, "60s", "50ms").Should(ContainSubstring("waking up"))
 		ready(t, e, key)
 	})
 	after := status(t, e, key).Status

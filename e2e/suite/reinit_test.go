@@ -64,7 +64,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 		g.Expect(err).To(MatchError(ContainSubstring("--yes")))
 		_, err = e.Kubectl(t.Context(), "-n", key.Namespace, "annotate", "mysql", key.Name, api.AnnotationReinit+"="+primary)
 		must(t, err)
-		g.Eventually(func() string { return events(t, e, key) }, "60s", "200ms").Should(ContainSubstring(api.EventReinitRefused + ": " + primary + " is not re-initialised: it is the primary"))
+		g.Eventually(func() string { return events(t, e, key) }, "60s", "200ms").Should(ContainSubstring(api.EventReinitRefused + ": " + primary + " cannot be re-cloned: it is the primary"))
 		g.Eventually(func() map[string]string { return status(t, e, key).Annotations }, "60s", "200ms").ShouldNot(HaveKey(api.AnnotationReinit))
 
 		out := plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")

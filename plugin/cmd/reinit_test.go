@@ -179,9 +179,9 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 	}{
 		{"nothing has happened", func(*api.Cluster) {}, newPod("old", ready), "waiting for the operator to start re-cloning c1-2", true},
 		{"it waits", func(c *api.Cluster) {
-			condition(api.ReasonReinitWaits, "c1-2 waits to be re-cloned: the primary is being changed")(c)
+			condition(api.ReasonReinitWaits, "c1-2 waits to be re-cloned: a primary change is in progress")(c)
 			c.Annotations = map[string]string{api.AnnotationReinit: "c1-2"}
-		}, newPod("old", ready), "waits to be re-cloned: the primary is being changed", true},
+		}, newPod("old", ready), "waits to be re-cloned: a primary change is in progress", true},
 		{"it is refused", condition(api.ReasonReinitRefused, "any wording"), newPod("old", ready), "the operator refused the request: any wording", true},
 		{"another was refused", condition(api.ReasonReinitRefused, "c1-9 is not re-cloned: there is no such instance"), newPod("new", ready), "c1-2 is ready again", false},
 		{"somebody took it back", done, newPod("old", ready), "c1-2 was not re-cloned", true},

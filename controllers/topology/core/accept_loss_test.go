@@ -96,7 +96,7 @@ func TestAnAcceptedLossWaitsUntilTheOldPrimaryCannotWrite(t *testing.T) {
 		says  string
 	}{
 		"its lease is held":             {sound().lose(1).accepting("c1-2", ""), "waiting until the lease of c1-1/pod-1"},
-		"it is silent and may be alive": {sound().silence(1).accepting("c1-2", ""), "its manager does not answer, but its Pod is Ready"},
+		"it is silent and may be alive": {sound().silence(1).accepting("c1-2", ""), "its manager is unreachable, but its Pod is Ready"},
 	} {
 		d := Decide(tc.world.Snapshot)
 		if d.Status.PrimaryTransition != nil {

@@ -41,12 +41,12 @@ func TestAckWarning(t *testing.T) {
 		world         *world
 		want          string
 	}{
-		{"the only replica", "c1-2", pair(), "commits will block while c1-2 is out of service: they need 1 acknowledgement, and only 0 can be given. " +
+		{"the only replica", "c1-2", pair(), "commits will block while c1-2 is out of service: they need 1 acknowledgement, and only 0 would be available. " +
 			"To keep writing, first add a replica (raise spec.instances) or set spec.mysql.semiSync.enabled to false"},
 		{"the primary, whose only replica is promoted", "c1-1", pair(), "commits will block while c1-1"},
 		{"with a timeout", "c1-2", hurried, "commits will block for up to 10s, and then continue unacknowledged, while"},
 		{"the other was just fenced", "c1-2", three(1, api.DurabilityPreferred).with(api.AnnotationFencing, "c1-3"), "commits will block"},
-		{"one of two that are required", "c1-2", three(2, api.DurabilityRequired), "only 1 can be given. To keep writing, first add a replica (raise spec.instances) or lower spec.minSyncReplicas"},
+		{"one of two that are required", "c1-2", three(2, api.DurabilityRequired), "only 1 would be available. To keep writing, first add a replica (raise spec.instances) or lower spec.minSyncReplicas"},
 		{"one of two that are preferred", "c1-2", three(2, api.DurabilityPreferred), ""},
 		{"another acknowledges", "c1-2", three(1, api.DurabilityRequired), ""},
 		{"the primary of three", "c1-1", three(1, api.DurabilityRequired), ""},
@@ -63,9 +63,9 @@ func TestAckWarning(t *testing.T) {
 
 func TestAdviceAndEventsWarnBeforeTheLastAckerGoes(t *testing.T) {
 	const warning = "; commits will block while c1-2 is out of service"
-	says(t, Decide(pair().duplicateKey(2).Snapshot), "kubectl cnmsql reinit c1 c1-2 makes it anew"+warning)
-	says(t, Decide(pair().claims().duplicateKey(2).reinit("c1-2").Snapshot), "it is cloned anew from c1-1"+warning)
-	says(t, Decide(pair().with(api.AnnotationRestart, order).Snapshot), "a restart was asked for"+warning)
+	says(t, Decide(pair().duplicateKey(2).Snapshot), "kubectl cnmsql reinit c1 c1-2 re-clones it"+warning)
+	says(t, Decide(pair().claims().duplicateKey(2).reinit("c1-2").Snapshot), "the clone source is c1-1"+warning)
+	says(t, Decide(pair().with(api.AnnotationRestart, order).Snapshot), "a restart was requested"+warning)
 }
 
 // The remedy that the warning gives.

@@ -119,7 +119,7 @@ func TestAKilledServerIsWaitedForWhereNobodyCouldOpenBefore(t *testing.T) {
 		"one long transaction is being applied":     func(w *world) { w.lag(2, 0).lag(3, 0) },
 		"nobody knows how far behind they are":      func(w *world) { w.i(2).Report.MySQL.Replication.SecondsBehind = nil },
 		"the server does not start":                 func(w *world) { w.i(1).Report.Server.FailedStarts = 1 },
-		"the server ends again and again":           func(w *world) { w.i(1).Report.Server.EndsInARow = health.CrashLoop },
+		"the server is crash-looping":               func(w *world) { w.i(1).Report.Server.EndsInARow = health.CrashLoop },
 		"the primary's Pod is being stopped":        func(w *world) { w.i(1).Pod.Terminating = true },
 		"the primary's Pod is gone":                 func(w *world) { w.lose(1) },
 		"the primary is fenced":                     func(w *world) { w.fence(1) },

@@ -30,7 +30,7 @@ const purgedError = "Got fatal error 1236 from source when reading data from bin
 
 func TestAReplicaThatThePrimarysBinaryLogsNoLongerReachIsSaidToBeSo(t *testing.T) {
 	const tooFar = "c1-3 is too far behind: the binary logs of c1-1 no longer have "
-	remedy := "; kubectl cnmsql reinit c1 c1-3 makes it anew"
+	remedy := "; kubectl cnmsql reinit c1 c1-3 re-clones it"
 	for name, tc := range map[string]struct {
 		world *world
 		says  string
@@ -119,7 +119,7 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	stops()
 	d := Decide(w.Snapshot)
 	says(t, d, "ReplicationBroken: c1-2 is not replicating: its applier stopped with error 1062 on table shop.t: Could not execute")
-	says(t, d, "c1-2 does not replicate: error 1062 on table shop.t; if that does not pass, kubectl")
+	says(t, d, "c1-2 does not replicate: error 1062 on table shop.t; if this persists, kubectl")
 	first := condition(d, api.ConditionReady)
 	for range 3 {
 		for name, change := range map[string]func(){"tried again": tried, "stopped again": stops} {

@@ -90,7 +90,7 @@ func TestNodesBeingMaintainedAreTold(t *testing.T) {
 	told := Decide(w.Snapshot).Status
 	w.Cluster.Spec.NodeMaintenanceWindow.InProgress = false
 	not := Decide(w.Snapshot).Status
-	if told.Phase != api.PhaseReady || !strings.Contains(told.PhaseReason, "nodes are being maintained") || not.PhaseReason != "" {
+	if told.Phase != api.PhaseReady || !strings.Contains(told.PhaseReason, "node maintenance is in progress") || not.PhaseReason != "" {
 		t.Errorf("in the window: %s (%s); after it: %s", told.Phase, told.PhaseReason, not.PhaseReason)
 	}
 }

@@ -82,11 +82,11 @@ func TestSnapshotThatCannotBeReadSaysWhy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for says, raw := range map[string]string{
-		"unknown field":        strings.Replace(string(whole), `"receiver"`, "", 1)[:len(whole)-1] + `,"nonsense":1}`,
-		`"ponies"`:             strings.Replace(string(whole), `"ordinal":1`, `"ordinal":1,"ponies":2`, 1),
-		"this is no snapshot":  "{}",
-		"is there twice":       strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c1-1"`, 1),
-		"is no instance of c1": strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c2-2"`, 1),
+		"unknown field":            strings.Replace(string(whole), `"receiver"`, "", 1)[:len(whole)-1] + `,"nonsense":1}`,
+		`"ponies"`:                 strings.Replace(string(whole), `"ordinal":1`, `"ordinal":1,"ponies":2`, 1),
+		"not a snapshot":           "{}",
+		"is listed twice":          strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c1-1"`, 1),
+		"is not an instance of c1": strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c2-2"`, 1),
 	} {
 		if _, err := ParseSnapshot([]byte(raw)); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("error %v, want one that says %q", err, says)

@@ -58,7 +58,7 @@ func TestElection(t *testing.T) {
 		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds all known transactions"},
 		{"nobody answers", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 does not answer; c1-3 does not answer"},
 		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", "promotionGTIDExecuted cannot be read"},
-		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not recorded"},
+		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not set"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := deadPrimary()
@@ -306,7 +306,7 @@ func TestOnlyInstanceWhoseVolumeIsStillLockedIsWaitedFor(t *testing.T) {
 	r.MySQL, r.Server.State, r.Provision = nil, protocol.ServerProvisioning, &protocol.Provision{Step: protocol.StepLocking}
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-1 "" false`)
-	says(t, d, "Degraded: the primary c1-1 has failed (its manager has not looked at its data yet), and there is no replica; waiting for it to come back")
+	says(t, d, "Degraded: the primary c1-1 has failed (its manager has not checked its data directory yet), and there is no replica; waiting for it to come back")
 	r.Provision.Step = protocol.StepInitialising
 	says(t, Decide(w.Snapshot), "Blocked: the data of c1-1, the only instance, is gone")
 }

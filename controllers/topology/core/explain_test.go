@@ -126,7 +126,7 @@ func TestExplanationTellsNothingOfInstancesThatWereNotAsked(t *testing.T) {
 	}
 	w.i(3).Pod.Running = false // nobody could ask it
 	if e = Explain(w.Snapshot); len(e.WithoutPrimary) != 1 || len(e.NotAsked) > 0 {
-		t.Errorf("its Pod does not run: %+v, not asked %v", e.WithoutPrimary, e.NotAsked)
+		t.Errorf("its Pod is not running: %+v, not asked %v", e.WithoutPrimary, e.NotAsked)
 	}
 	w.i(3).Asked, w.i(3).Pod.Running = true, true
 	if e = Explain(w.Snapshot); len(e.WithoutPrimary) != 1 || len(e.NotAsked) > 0 {

@@ -133,7 +133,7 @@ func TestAFencedPrimaryWhoseServerDoesNotStopHasFailed(t *testing.T) {
 	w.Now = w.Now.Add(api.PrimaryLeaseTTL)
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "the primary c1-1 has failed (it is fenced, and its server has not stopped for 15 s); waiting until its lease is released or expired")
+	says(t, d, "the primary c1-1 has failed (it is fenced, and its server has not stopped after 15 s); waiting until its lease is released or expired")
 	if tr := Decide(w.free().Snapshot).Status.PrimaryTransition; tr == nil || tr.Cause != api.CauseFenced {
 		t.Errorf("transition %+v", tr)
 	}

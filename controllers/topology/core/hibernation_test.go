@@ -68,7 +68,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	d := Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	does(t, d, "delete Pod c1-2")
-	says(t, d, "Hibernating: all instances are stopped, as a person asked; c1-2 stays the primary")
+	says(t, d, "Hibernating: stopping all instances as requested; c1-2 remains the primary")
 	w.then(d)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
@@ -87,7 +87,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	w.lose(1).lose(3)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
-	says(t, d, "to wake it: kubectl annotate mysql c1 mysql.cnmsql.co/hibernation-")
+	says(t, d, "to wake the Cluster: kubectl annotate mysql c1 mysql.cnmsql.co/hibernation-")
 	w.then(d)
 	w.Now = now.Add(24 * time.Hour)
 	if d = Decide(w.Snapshot); !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) || len(d.Actions)+len(d.Events) > 0 {
@@ -98,7 +98,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonWaking, api.PhaseProvisioning)
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
-	says(t, d, "Waking: the instances are made again; c1-2 resumes as the primary")
+	says(t, d, "Waking: recreating the instances; c1-2 resumes as the primary")
 	w.then(d)
 
 	back := ofSecond()
@@ -118,12 +118,12 @@ func TestWhatAHibernationWaitsFor(t *testing.T) {
 		rule, reason string
 		says         string
 	}{
-		{"nothing", on(sound()), "the Cluster is hibernated", api.ReasonHibernating, "being stopped, the primary first: c1-1, c1-2, c1-3"},
+		{"nothing", on(sound()), "the Cluster is hibernated", api.ReasonHibernating, "stopping, primary first: c1-1, c1-2, c1-3"},
 		{"a switchover", on(moving()), "a switchover is running", api.ReasonHibernationWaits, "waiting: the primary is being changed"},
 		{"a failover", on(deadPrimary()), "the primary has failed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is not well (has failed): its server is down"},
 		{"the first primary", on(bootstrapping()), "the first primary is being made", api.ReasonHibernationWaits, "waiting: there is no primary yet"},
-		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "the primary is healthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", which is neither on nor off: correct it`},
-		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "the Cluster is hibernated", api.ReasonHibernated, "no instance runs"},
+		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "the primary is healthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
+		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "the Cluster is hibernated", api.ReasonHibernated, "all instances are stopped"},
 		{"off", sound().with(api.AnnotationHibernation, "off"), "the primary is healthy", "", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

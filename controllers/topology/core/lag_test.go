@@ -55,7 +55,7 @@ func TestAReplicaThatTheBoundHoldsBackIsNamed(t *testing.T) {
 	w := sound().readyWithin(30*time.Second).lag(2, time.Hour)
 	w.i(1).Report.Heartbeat, w.i(2).Pod.Ready = &protocol.Heartbeat{WaitingMillis: 5000}, false
 	w.i(1).Report.MySQL.SemiSync.Waiting = 1
-	says(t, Decide(w.Snapshot), "behind maxReadyLag: c1-2, as nothing is stamped while commits wait for acknowledgements")
+	says(t, Decide(w.Snapshot), "behind maxReadyLag: c1-2, because heartbeat writes stop while commits wait for acknowledgements")
 	// The kubelet has not looked yet.
 	if d := Decide(sound().readyWithin(30*time.Second).lag(2, time.Hour).Snapshot); d.Status.Phase != api.PhaseReady {
 		t.Errorf("%s: %s", d.Status.Phase, d.Status.PhaseReason)
@@ -109,7 +109,7 @@ func TestHowFarBehindAWinnerMayHaveBeenIsBounded(t *testing.T) {
 		winner string
 		says   string
 	}{
-		{"nothing is missing", func(w *world) *world { return w.held(2, "1:1-100", "").held(3, "1:1-100", "") }, "c1-2", ""},
+		{"the Cluster is not degraded", func(w *world) *world { return w.held(2, "1:1-100", "").held(3, "1:1-100", "") }, "c1-2", ""},
 		{"within the bound when the primary failed", func(w *world) *world { return w.lag(2, ago+30*time.Second).lag(3, time.Hour) }, "c1-2", ""},
 		{
 			"beyond it", func(w *world) *world { return w.lag(2, ago+45*time.Second).lag(3, time.Hour) }, "",

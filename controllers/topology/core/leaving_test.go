@@ -60,21 +60,21 @@ func TestScaleDownTakesTheNewestOnceItIsQuietAndAnotherHoldsWhatItHolds(t *testi
 
 // c1-2 was away for an hour, in which c1-3 alone acknowledged.
 func TestWhoMayAloneHoldWhatWasAcknowledgedIsNotRemoved(t *testing.T) {
-	const waits = "c1-3 is not removed yet, since it may be the only one that holds what was committed last: "
+	const waits = "c1-3 is not removed yet, because it may be the only replica with the latest commits: "
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
 		says   string
 	}{
-		{"the other does not answer", func(w *world) { w.away(2, time.Hour) }, waits + "c1-2 could not take over (bring it back, or have it made anew: kubectl cnmsql reinit c1 c1-2)"},
-		{"it has no Pod", func(w *world) { w.lose(2) }, waits + "c1-2 could not take over"},
-		{"it is being cloned", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: protocol.StepCloning} }, waits + "c1-2 could not take over"},
-		{"its receiver has stopped", func(w *world) { w.i(2).Report.MySQL.Replication.IORunning = false }, waits + "c1-2 could not take over"},
-		{"it is back, and has still to receive most of it", func(w *world) { w.held(2, "1:1-40", "1:41-60") }, waits + "c1-2 has still to receive what the primary had a while ago"},
+		{"the other does not answer", func(w *world) { w.away(2, time.Hour) }, waits + "c1-2 cannot take over (repair it, or re-clone it: kubectl cnmsql reinit c1 c1-2)"},
+		{"it has no Pod", func(w *world) { w.lose(2) }, waits + "c1-2 cannot take over"},
+		{"it is being cloned", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: protocol.StepCloning} }, waits + "c1-2 cannot take over"},
+		{"its receiver has stopped", func(w *world) { w.i(2).Report.MySQL.Replication.IORunning = false }, waits + "c1-2 cannot take over"},
+		{"it is back, and has still to receive most of it", func(w *world) { w.held(2, "1:1-40", "1:41-60") }, waits + "c1-2 has not caught up with the primary yet"},
 		{"nobody acknowledges, and the same holds", func(w *world) {
 			w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync = nil, nil
 			w.away(2, time.Hour)
-		}, waits + "c1-2 could not take over"},
+		}, waits + "c1-2 cannot take over"},
 		{"it is fenced itself", func(w *world) { w.Cluster.Status.FencedInstances = []string{"c1-3"} }, "c1-3 is not removed while it is fenced"},
 		{"the spec is invalid", func(w *world) { w.SpecProblem = "spec.minSyncReplicas: must be below instances" }, "must be below instances"},
 		{"the primary has no room", func(w *world) { w.i(1).Report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}} }, "volume is full"},
@@ -111,7 +111,7 @@ func TestAnInstanceWhoseRemovalWasPutOffIsToldAgainOnceItTakesPart(t *testing.T)
 	if d.Status.LeavingInstance != "" || len(d.Status.InstanceNames) != 3 || d.Recheck > time.Second {
 		t.Errorf("leaving %q of %v, looked at again after %s", d.Status.LeavingInstance, d.Status.InstanceNames, d.Recheck)
 	}
-	says(t, d, "c1-3 is not removed yet: it has still to take part again")
+	says(t, d, "c1-3 is not removed yet: its removal was postponed")
 	r := w.then(d).i(3).Report
 	r.Role.Name, r.MySQL.Replication.IORunning = "replica", true
 	if d = Decide(w.Snapshot); d.Status.LeavingInstance != "c1-3" {

@@ -64,9 +64,9 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 
 	d := Decide(w.reinit("c1-3").Snapshot)
 	does(t, d, "delete Pod c1-3", "delete volume claim c1-3", "delete volume claim c1-3-binlog")
-	says(t, d, "Reinitialising: c1-3 is re-initialised as was asked for: its Pod and its volume claims are deleted, and with them 2 transactions that the primary does not hold ("+set("3:1-2").String()+")")
-	says(t, d, "Degraded: c1-3 is being re-initialised: waiting for its Pod to end")
-	followed(t, d, api.ReasonReinitialising, "c1-3 is being re-initialised")
+	says(t, d, "Reinitialising: re-cloning c1-3 as requested: its Pod and PVCs are deleted, including 2 transactions that the primary does not have ("+set("3:1-2").String()+")")
+	says(t, d, "Degraded: c1-3 is being re-cloned: waiting for its Pod to terminate")
+	followed(t, d, api.ReasonReinitialising, "c1-3 is being re-cloned")
 	if c := condition(d, api.ConditionReady); c.Reason != api.ReasonReinitialising {
 		t.Errorf("Ready says %s", c.Reason)
 	}
@@ -95,7 +95,7 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	does(t, d, "create volumes c1-3", "create Pod c1-3")
-	says(t, d, "DataDiscarded: the data of c1-3 are gone; it is made anew")
+	says(t, d, "DataDiscarded: the data of c1-3 was discarded; a new clone follows")
 	followed(t, d, api.ReasonReinitialised, "c1-3")
 	if d.Status.Reinit != nil {
 		t.Errorf("remembered %+v", d.Status.Reinit)
@@ -123,31 +123,31 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		world func() *world
 		says  string
 	}{
-		{"there is no such instance", "c1-9", sound, "there is no such instance; there are c1-1, c1-2, c1-3"},
+		{"there is no such instance", "c1-9", sound, "there is no such instance; the instances are c1-1, c1-2, c1-3"},
 		{"it is being removed", "c1-3", func() *world { w := sound(); w.Cluster.Spec.Instances = 2; return w }, "kubectl cnmsql destroy c1 c1-3"},
-		{"it is the primary", "c1-1", sound, "promote another first (kubectl cnmsql promote c1 INSTANCE)"},
+		{"it is the primary", "c1-1", sound, "promote another instance first (kubectl cnmsql promote c1 INSTANCE)"},
 		{"it is the primary", "c1-1", deadPrimary, "it is the primary"},
 		{"the primary is not well", "c1-3", func() *world {
 			w := sound()
 			w.i(1).Pod.Terminating, w.Cluster.Spec.EnableSwitchoverOnDrain = true, new(false)
 			return w
 		}, "the Pod of the primary c1-1 is being stopped"},
-		{"it is about to become the primary", "c1-2", moving, "ask again when that is over"},
-		{"it is about to become the primary", "c1-2", failingOver, "ask again when that is over"},
+		{"it is about to become the primary", "c1-2", moving, "retry after the promotion"},
+		{"it is about to become the primary", "c1-2", failingOver, "retry after the promotion"},
 		{"it is fenced", "c1-3", func() *world { return sound().fence(3).halt(3) }, "kubectl cnmsql fence off c1 c1-3"},
-		{"a volume claim is not this Cluster's", "c1-3", func() *world { w := sound().claims(); w.i(3).Volumes[0].Ours = false; return w }, "the volume claim c1-3 does not belong to this Cluster"},
-		{"it only lacks a connection to the primary", "c1-3", func() *world { return sound().unreached(3) }, "mend the way to its port 3306"},
+		{"a volume claim is not this Cluster's", "c1-3", func() *world { w := sound().claims(); w.i(3).Volumes[0].Ours = false; return w }, "PVC c1-3 is not owned by this Cluster"},
+		{"it only lacks a connection to the primary", "c1-3", func() *world { return sound().unreached(3) }, "check the network path to port 3306"},
 		{"the primary is being changed", "c1-3", moving, "the primary is being changed"},
 		{"the primary is being changed", "c1-3", failingOver, "the primary is being changed"},
-		{"there is no primary, and none is about to come", "c1-3", torn, "the data of c1-3 may be the last that there are"},
+		{"there is no primary, and none is about to come", "c1-3", torn, "c1-3 may have the last copy of the data"},
 		{"there is no primary, and none is about to come", "c1-3", func() *world {
 			w := wiped()
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 			return w
 		}, "none is about to come"},
 		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is not well (has failed): its Pod is gone"},
-		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is not well (cannot be reached)"},
-		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is not well (cannot write)"},
+		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
+		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
 		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
 		{"the primary runs another series of MySQL than the image has", "c1-3", func() *world {
 			w := sound()
@@ -155,27 +155,27 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 			w.i(1).Report.Server.Version = "8.4.3"
 			return w
 		}, "cannot be cloned from the primary c1-1, which runs 8.4.3"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "for want of credentials"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "others do not accept: Secret x"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "for want of its certificate"},
-		{"a Pod is being deleted in this very moment", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "one thing at a time is taken away"},
-		{"another has much to receive", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has still to receive what the primary had a while ago"},
+		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "waiting for credentials"},
+		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
+		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
+		{"a Pod is being deleted in this very moment", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
+		{"another has much to receive", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
 		{"it follows the primary, and another does not yet", "c1-3", func() *world {
 			w := sound().held(2, "1:1-100, 2:1", "")
 			w.Cluster.Status.Reinit = going("c1-2")
 			w.i(2).Pod.Terminating = true
 			w.i(2).Volumes[0].Terminating = true
 			return w
-		}, "c1-2 does not follow the primary yet"},
-		{"it follows the primary, and another does not yet", "c1-3", func() *world { return sound().lose(2) }, "c1-2 does not follow the primary yet"},
+		}, "c1-2 is not replicating from the primary yet"},
+		{"it follows the primary, and another does not yet", "c1-3", func() *world { return sound().lose(2) }, "c1-2 is not replicating from the primary yet"},
 		{"it follows the primary, and another does not yet", "c1-3", func() *world {
 			w := sound()
 			w.i(2).Report.MySQL, w.i(2).Report.Provision = nil, &protocol.Provision{Step: protocol.StepCloning}
 			return w
-		}, "c1-2 does not follow the primary yet"},
+		}, "c1-2 is not replicating from the primary yet"},
 		{"commits need its acknowledgements", "c1-3", func() *world {
 			return sound().acknowledged(semiSync, api.DurabilityPreferred).held(2, "1:1-100, 2:1", "")
-		}, "commits wait for 1 acknowledgement, and without it 0 instances are left"},
+		}, "commits wait for 1 acknowledgement, and only 0 other replicas are available"},
 	} {
 		t.Run(tc.rule+", "+tc.says, func(t *testing.T) {
 			w := tc.world()
@@ -196,12 +196,12 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 				t.Errorf("refused %t, want %t", refused, rule.Refuses)
 			}
 			if rule.Refuses {
-				says(t, d, "ReinitRefused: "+tc.name+" is not re-initialised: ")
+				says(t, d, "ReinitRefused: "+tc.name+" cannot be re-cloned: ")
 				says(t, d, tc.says)
 				followed(t, d, api.ReasonReinitRefused, tc.says)
 				return
 			}
-			says(t, d, tc.name+" waits to be re-initialised: ")
+			says(t, d, tc.name+" is waiting to be re-cloned: ")
 			if !strings.Contains(d.Status.PhaseReason, tc.says) {
 				t.Errorf("the phase's reason does not say %q: %s", tc.says, d.Status.PhaseReason)
 			}
@@ -227,10 +227,10 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 	w := sound().claims().reinit("c1-3,c1-2")
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-2 "replica" false`, "delete Pod c1-2", "delete volume claim c1-2")
-	says(t, d, "c1-3 waits to be re-initialised: one thing at a time is taken away")
+	says(t, d, "c1-3 is waiting to be re-cloned: another Pod or PVC is being deleted")
 	w.then(d)
 	does(t, Decide(w.Snapshot))
-	says(t, Decide(w.Snapshot), "c1-3 waits to be re-initialised: c1-2 does not follow the primary yet")
+	says(t, Decide(w.Snapshot), "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
 	w.then(Decide(w.ended(2).Snapshot))
 	if w.asked() != "c1-3" {
 		t.Errorf("asked for %q", w.asked())
@@ -239,7 +239,7 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 	for range 3 {
 		d = Decide(w.Snapshot)
 		w.then(d)
-		says(t, d, "c1-3 waits to be re-initialised: c1-2 does not follow the primary yet")
+		says(t, d, "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
 		if w.Cluster.Status.Reinit != nil {
 			t.Fatal("both are away at once")
 		}
@@ -257,7 +257,7 @@ func TestReplicasThatOnlyReceiveAreMadeAnewOneAfterTheOther(t *testing.T) {
 	does(t, d, `label Pod c1-2 "replica" false`, "delete Pod c1-2", "delete volume claim c1-2")
 	w.then(d).ended(2)
 	d = Decide(w.Snapshot)
-	says(t, d, "c1-3 waits to be re-initialised: c1-2 does not follow the primary yet")
+	says(t, d, "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
 	if d.Status.Discarding("c1-3") != nil {
 		t.Errorf("%q", actions(d))
 	}
@@ -269,7 +269,7 @@ func TestWhatIsOfNoUseDoesNotQueueBehindWhatIsStuck(t *testing.T) {
 	w.then(Decide(w.reinit("c1-2,c1-3").Snapshot))
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-3", "delete volume claim c1-3")
-	followed(t, d, api.ReasonReinitialising, "c1-2 is being re-initialised; c1-3 is being re-initialised")
+	followed(t, d, api.ReasonReinitialising, "c1-2 is being re-cloned; c1-3 is being re-cloned")
 	w.then(d).ended(3)
 	w.then(Decide(w.Snapshot))
 	if w.asked() != "c1-2" {
@@ -335,7 +335,7 @@ func TestNothingIsMadeAnewBeforeThePodHasEnded(t *testing.T) {
 	w.i(3).Volumes, w.i(3).MissingVolumes = nil, []string{"c1-3"}
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "c1-3 is being re-initialised: waiting for its Pod to end")
+	says(t, d, "c1-3 is being re-cloned: waiting for its Pod to terminate")
 	if d.Status.Discarding("c1-3") == nil {
 		t.Error("the order is forgotten")
 	}
@@ -359,7 +359,7 @@ func TestDataThatAreStillThereAreKeptWhenThePrimaryFails(t *testing.T) {
 		if w.asked() != "c1-3" {
 			t.Errorf("%s: asked for %q", name, w.asked())
 		}
-		says(t, d, "c1-3 waits to be re-initialised: the primary is being changed")
+		says(t, d, "c1-3 is waiting to be re-cloned: a primary change is in progress")
 	}
 	// It may be the best that there is.
 	w := sound().claims().reinit("c1-3").held(2, "1:1-90", "")
@@ -411,7 +411,7 @@ func TestAnInstanceWhoseDataGoIsNoCandidate(t *testing.T) {
 	w = sound().claims()
 	w.Cluster.Status.Reinit, w.Cluster.Status.TargetPrimary = going("c1-2"), "c1-2"
 	w.i(2).Volumes[0].Terminating = true
-	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: it is being re-initialised")
+	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: it is being re-cloned")
 }
 
 func TestAPodThatTakesItsTimeIsToldToHurry(t *testing.T) {
@@ -428,7 +428,7 @@ func TestAnInstanceThatIsRemovedMeanwhileKeepsWhatIsLeft(t *testing.T) {
 	if slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeleteVolume }) || d.Status.Reinit != nil {
 		t.Errorf("%q, remembered %+v", actions(d), d.Status.Reinit)
 	}
-	says(t, d, "ReinitRefused: c1-3 is not re-initialised: it is being removed")
+	says(t, d, "ReinitRefused: c1-3 cannot be re-cloned: it is being removed")
 }
 
 // The operator may end after any of its writes, and the next one knows the objects alone.

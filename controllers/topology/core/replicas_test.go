@@ -41,7 +41,7 @@ func TestAReplicaThatDoesNotReachAHealthyPrimaryIsBroken(t *testing.T) {
 				return
 			}
 			does(t, d, `label Pod c1-2 "replica" false`)
-			says(t, d, "Degraded: c1-2 has no connection to the primary c1-1: Can't connect; mend the way to its port 3306")
+			says(t, d, "Degraded: c1-2 has no connection to the primary c1-1: Can't connect; check the network path to port 3306")
 			says(t, d, "ReplicationBroken: c1-2 has no connection to the primary c1-1: Can't connect")
 			w.then(d)
 			w.i(2).Report.MySQL.Replication.IOError = "This was attempt 61/100, with a delay of 1 seconds between attempts. Message: Can't connect"
@@ -70,7 +70,7 @@ func TestAReplicaThatIsNotLetInMayBeMadeAnew(t *testing.T) {
 	w := sound().claims().unreached(2)
 	w.i(2).Report.MySQL.Replication.IOErrno = 1045
 	d := Decide(w.Snapshot)
-	says(t, d, "c1-2 is not let in by the primary c1-1: Can't connect; if that does not pass, kubectl cnmsql reinit c1 c1-2 makes it anew")
+	says(t, d, "c1-2 is denied access by the primary c1-1: Can't connect; if this persists, kubectl cnmsql reinit c1 c1-2 re-clones it")
 	w.then(d)
 	does(t, Decide(w.reinit("c1-2").Snapshot), "delete Pod c1-2", "delete volume claim c1-2")
 }

@@ -53,7 +53,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 	w := sound().with(api.AnnotationRestart, order)
 	d := Decide(w.Snapshot)
 	restarts(t, d, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1")
-	says(t, d, "Restarting: the Pod c1-2 is deleted and made again: a restart was asked for")
+	says(t, d, "Restarting: recreating Pod c1-2: a restart was requested")
 	w.then(d)
 	restarts(t, Decide(w.Snapshot), "", api.ReasonRestarting, "c1-2, c1-3, c1-1")
 	w.again(2).i(2).Pod.Ready = false
@@ -80,7 +80,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestarted, "")
-	says(t, d, "Restarted: all that were to be restarted have a new Pod")
+	says(t, d, "Restarted: all requested instances have a new Pod")
 	w.then(d)
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestarted, "")
@@ -110,9 +110,9 @@ func TestAConfigurationThatNoServerStartsWithIsToldOnce(t *testing.T) {
 	w := refusedBy(sound(), 3)
 	w.i(3).Report.Server.ConfigHash, w.i(3).Report.Server.WantedConfigHash = "a", "b"
 	d := Decide(w.Snapshot)
-	const words = "no server would start with the present specification, as c1-3 finds: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
+	const words = "mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
 	says(t, d, "InvalidSpec: "+words)
-	if c := condition(d, api.ConditionUpToDate); c.Reason != api.ReasonConfigurationRefused || c.Message != "made from an earlier specification, and left so: c1-3; "+words {
+	if c := condition(d, api.ConditionUpToDate); c.Reason != api.ReasonConfigurationRefused || c.Message != "outdated, and not restarted: c1-3; "+words {
 		t.Errorf("%s: %s", c.Reason, c.Message)
 	}
 	if d.Status.Phase != api.PhaseReady {
@@ -140,7 +140,7 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 		deletes, reason, says string
 	}{
 		{"named ones alone", func() *world { return sound().with(api.AnnotationRestart, "c1-3@"+order) }, "c1-3", api.ReasonRestarting, ": c1-3"},
-		{"one that is no instance", func() *world { return sound().with(api.AnnotationRestart, "c1-7@"+order) }, "", api.ReasonUnknownInstance, "c1-7, which is no instance"},
+		{"one that is no instance", func() *world { return sound().with(api.AnnotationRestart, "c1-7@"+order) }, "", api.ReasonUnknownInstance, "c1-7, which is not an instance"},
 		{"nobody asks", sound, "", "", ""},
 		{"a Pod that was made since", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
@@ -176,7 +176,7 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 		}, "", api.ReasonRestartWaits, "c1-2, c1-1; waiting: c1-3 is not back yet"},
 		{"no server would start with what is specified", func() *world {
 			return refusedBy(sound().with(api.AnnotationRestart, order), 3)
-		}, "", api.ReasonRestartWaits, "waiting: it could not be made anew: no server would start with the present specification, as c1-3 finds: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters"},
+		}, "", api.ReasonRestartWaits, "waiting: its Pod could not be recreated: mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters"},
 		{"what was refused was another specification", func() *world {
 			w := refusedBy(sound().with(api.AnnotationRestart, order), 3)
 			w.i(3).Report.Server.ConfigGeneration, w.i(2).Report.Server.ConfigGeneration = 6, 7
@@ -191,7 +191,7 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 			w := judged(sound().with(api.AnnotationRestart, order))
 			w.i(2).Report.Server.ConfigGeneration = 6
 			return w
-		}, "", api.ReasonRestartWaits, "waiting: it is asking its server"},
+		}, "", api.ReasonRestartWaits, "waiting: it is validating the current configuration"},
 		{"one that has lost the API server for a while is not waited for", func() *world {
 			w := judged(sound().with(api.AnnotationRestart, order))
 			w.i(2).Report.Server.ConfigGeneration, w.i(2).Report.Role.IntentAgeMillis = 6, 10_000

@@ -52,7 +52,7 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		}, []string{"does not start", "correct spec.mysql.parameters"}},
 		"server that ends without a word": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerStarting, FailedStarts: 1, LastExit: "signal 11 (segmentation fault)"}
-		}, []string{"c1-1: the server does not start: signal 11 (segmentation fault); kubectl logs c1-1 has more"}},
+		}, []string{"c1-1: the server does not start: signal 11 (segmentation fault); see kubectl logs c1-1"}},
 		"server that the kernel kills": {func(i *Instance) {
 			i.Report.Provision.LastError = "initialising the server: signal 9 (killed): its log has no error"
 		}, []string{"signal 9 (killed)", "raise spec.resources.limits.memory"}},
@@ -61,8 +61,8 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		}, []string{"c1-1: the server does not start: no such file; kubectl"}},
 		"server that does not stay up": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerStarting, EndsInARow: 3, LastError: "MY-013183 Assertion failure: page0page.cc"}
-		}, []string{"c1-1: the server ends again and again: MY-013183 Assertion failure: page0page.cc; kubectl"}},
-		"what only the log explains": {func(i *Instance) { i.Report.Provision.LastError = "denied" }, []string{"c1-1: initialising failed: denied; kubectl logs c1-1 has more"}},
+		}, []string{"c1-1: the server is crash-looping: MY-013183 Assertion failure: page0page.cc; kubectl"}},
+		"what only the log explains": {func(i *Instance) { i.Report.Provision.LastError = "denied" }, []string{"c1-1: initialising failed: denied; see kubectl logs c1-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := being()
@@ -191,7 +191,7 @@ func TestVolumesThatAreTooSmallAreNamed(t *testing.T) {
 	w.i(2).Volumes[0].Small = "asks for 1Gi and spec.storage.size is 2Gi"
 	d := Decide(w.Snapshot)
 	c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionUpToDate)
-	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "not grown by the operator yet: c1-2 asks for 1Gi and spec.storage.size is 2Gi") {
+	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "does not expand volumes: c1-2 requests 1Gi but spec.storage.size is 2Gi") {
 		t.Errorf("condition %+v", c)
 	}
 	if d.Status.Phase != api.PhaseReady {

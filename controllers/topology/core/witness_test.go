@@ -53,7 +53,7 @@ func (w *world) away(n int, since time.Duration) *world {
 // Power fails everywhere, and the machines boot one after the other.
 func TestMachinesThatWentDownTogetherHaveTimeToBoot(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Minute)
-	w.i(3).Pod.Running, w.i(3).Pod.Trouble = false, "no node takes the Pod"
+	w.i(3).Pod.Running, w.i(3).Pod.Trouble = false, "the Pod cannot be scheduled"
 	if d := Decide(w.Snapshot); d.Status.LastElection.Winner != "c1-2" {
 		t.Fatalf("c1-2 had heard the primary, and c1-3 has long been away: %+v", d.Status.LastElection)
 	}

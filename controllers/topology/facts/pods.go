@@ -108,15 +108,15 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable":
 		// The kubelet's own message alternates; it stays with the Pod.
 		if s.Name == objects.ContainerBootstrap {
-			return fmt.Sprintf("the operator's image %s cannot be pulled: make it available to the node, or give the operator another one (OPERATOR_IMAGE)", s.Image), api.ReasonImagePull
+			return fmt.Sprintf("the operator's image %s cannot be pulled: make it available to the node, or set OPERATOR_IMAGE on the operator", s.Image), api.ReasonImagePull
 		}
 		return fmt.Sprintf("the image %s cannot be pulled: correct spec.imageName or spec.imagePullSecrets", s.Image), api.ReasonImagePull
 	case "CreateContainerConfigError":
 		return unmade(pod, s.Name, w.Message)
 	case "CreateContainerError", "RunContainerError":
-		return fmt.Sprintf("the container cannot be made: %s", w.Message), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("the container cannot be created: %s", w.Message), api.ReasonServerDoesNotStart
 	case "CrashLoopBackOff":
-		return "the container ends again and again: " + lastEnd(pod, s), api.ReasonServerDoesNotStart
+		return "the container is crash-looping: " + lastEnd(pod, s), api.ReasonServerDoesNotStart
 	}
 	return "", ""
 }
@@ -125,12 +125,12 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 func lastEnd(pod *corev1.Pod, s *corev1.ContainerStatus) string {
 	t := s.LastTerminationState.Terminated
 	if t == nil {
-		return "it left no message"
+		return "no termination message"
 	}
 	_, words := protocol.EndedBoot(t.Message)
 	lines := strings.Split(strings.TrimSpace(words), "\n")
 	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
 		return last
 	}
-	return fmt.Sprintf("%s, exit code %d (kubectl logs %s -c %s --previous may tell why)", t.Reason, t.ExitCode, pod.Name, s.Name)
+	return fmt.Sprintf("%s, exit code %d (see kubectl logs %s -c %s --previous)", t.Reason, t.ExitCode, pod.Name, s.Name)
 }

@@ -17,9 +17,9 @@ func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *patience) (message,
 	}
 	text := strings.TrimSuffix(c.Message, ".")
 	if c.Reason == corev1.PodReasonUnschedulable {
-		return fmt.Sprintf("no node takes the Pod: %s (see spec.resources, spec.affinity and spec.storage)", text), api.ReasonPodUnschedulable
+		return fmt.Sprintf("the Pod cannot be scheduled: %s (see spec.resources, spec.affinity and spec.storage)", text), api.ReasonPodUnschedulable
 	}
-	return fmt.Sprintf("the Pod gets no node (%s): %s; see kubectl describe pod %s", c.Reason, text, pod.Name), api.ReasonPodUnschedulable
+	return fmt.Sprintf("the Pod is not scheduled (%s): %s; see kubectl describe pod %s", c.Reason, text, pod.Name), api.ReasonPodUnschedulable
 }
 
 // stuck is what is known of a Pod that has never run its server and whose containers give no reason.
@@ -33,9 +33,9 @@ func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
 			return "", ""
 		}
 		if name := pod.Spec.SchedulerName; name != "" && name != corev1.DefaultSchedulerName {
-			return fmt.Sprintf("the scheduler %s has not taken up the Pod: run it, or correct spec.schedulerName; %s", name, describe), api.ReasonPodUnschedulable
+			return fmt.Sprintf("the scheduler %s has not processed the Pod: check that it is running, or correct spec.schedulerName; %s", name, describe), api.ReasonPodUnschedulable
 		}
-		return "no scheduler has taken up the Pod; " + describe, api.ReasonPodUnschedulable
+		return "no scheduler has processed the Pod; " + describe, api.ReasonPodUnschedulable
 	} else if !p.over(c.LastTransitionTime.Time, podPatience) {
 		return "", ""
 	}
@@ -44,9 +44,9 @@ func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
 	case sandbox == nil:
 		return fmt.Sprintf("the Pod has not started on the node %s; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	case sandbox.Status != corev1.ConditionTrue:
-		return fmt.Sprintf("the node %s has not made the Pod's volumes or its network ready; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("the node %s has not set up the Pod's volumes or network; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	case p.over(sandbox.LastTransitionTime.Time, pullPatience):
-		return fmt.Sprintf("the node %s is still pulling an image of the Pod, or its first container does not end; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("the node %s is still pulling an image of the Pod, or its init container has not finished; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	}
 	return "", ""
 }
@@ -64,16 +64,16 @@ func unstarted(pod *corev1.Pod) bool {
 // unmade is why a container cannot be made, with the field that asks for what is missing.
 func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
 	if strings.Contains(text, "runAsNonRoot") || strings.Contains(text, "non-root") {
-		return fmt.Sprintf("the container cannot be made: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser to a non-root ID", text), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("the container cannot be created: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser to a non-root ID", text), api.ReasonServerDoesNotStart
 	}
 	reason = api.ReasonServerDoesNotStart
 	if strings.Contains(strings.ToLower(text), "secret") {
 		reason = api.ReasonSecretMissing
 	}
 	if field := asksFor(pod, container, text); field != "" {
-		return fmt.Sprintf("the container cannot be made: %s (%s); create it, or correct that field", text, field), reason
+		return fmt.Sprintf("the container cannot be created: %s (%s); create it, or correct that field", text, field), reason
 	}
-	return fmt.Sprintf("the container cannot be made: %s; create what it names", text), reason
+	return fmt.Sprintf("the container cannot be created: %s; create the missing object", text), reason
 }
 
 // asksFor is the field from which a container has a Secret or ConfigMap that a text names; empty when it is not

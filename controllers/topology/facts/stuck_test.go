@@ -43,11 +43,11 @@ func TestPodThatDoesNotStartSaysWhyAfterAWhile(t *testing.T) {
 		after        time.Duration
 		says, reason string
 	}{
-		"no node":                      {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledShown, "no node takes the Pod: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
-		"no node, for another reason":  {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledShown, "the Pod gets no node (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a scheduler that nobody runs": {own, podPatience, "the scheduler mine has not taken up the Pod: run it, or correct spec.schedulerName", api.ReasonPodUnschedulable},
-		"no scheduler":                 {unstartedPod(), podPatience, "no scheduler has taken up the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a volume that is not mounted": {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podPatience, "the node node-3 has not made the Pod's volumes or its network ready; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
+		"no node":                      {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledShown, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
+		"no node, for another reason":  {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledShown, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a scheduler that nobody runs": {own, podPatience, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
+		"no scheduler":                 {unstartedPod(), podPatience, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a volume that is not mounted": {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podPatience, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
 		"a node that says nothing":     {unstartedPod(scheduled), podPatience, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
 		"an image that takes long":     {unstartedPod(scheduled, sandbox(corev1.ConditionTrue)), pullPatience, "still pulling an image", api.ReasonServerDoesNotStart},
 	} {
@@ -93,7 +93,7 @@ func TestWhatAContainerLacksIsNamedWithItsField(t *testing.T) {
 		`secret "tokens" not found`:                                     {"(spec.envFrom)", api.ReasonSecretMissing},
 		`secret "mine" not found`:                                       {"(spec.env, TOKEN)", api.ReasonSecretMissing},
 		"couldn't find key k in Secret shop/mine":                       {"(spec.env, TOKEN)", api.ReasonSecretMissing},
-		`secret "c1-1-server-tls" not found`:                            {"create what it names", api.ReasonSecretMissing},
+		`secret "c1-1-server-tls" not found`:                            {"create the missing object", api.ReasonSecretMissing},
 		"container has runAsNonRoot and image will run as root (pod …)": {"correct spec.podSecurityContext", api.ReasonServerDoesNotStart},
 	} {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerMySQL, State: corev1.ContainerState{
@@ -132,7 +132,7 @@ func TestClaimThatNoProvisionerServesNamesClassAndProvisioner(t *testing.T) {
 			}
 			seen := snapshotAt(start.Add(tc.since), c, pod, claim, class)
 			got := seen.Instances[0].Volumes[0].Trouble
-			if want := "the provisioner nobody.example/disk of the storage class fast (spec.storage.storageClass) has not made its volume"; strings.Contains(got, want) != tc.says || tc.says == (got == "") {
+			if want := "the provisioner nobody.example/disk of the storage class fast (spec.storage.storageClass) has not created its volume"; strings.Contains(got, want) != tc.says || tc.says == (got == "") {
 				t.Errorf("trouble %q", got)
 			}
 			if early := strings.Contains(name, "early"); early && seen.Patience != time.Second {
@@ -191,11 +191,11 @@ func TestPodTrouble(t *testing.T) {
 		"crash": {func(p *corev1.Pod) {
 			waiting("CrashLoopBackOff", "back-off 5m0s")(p)
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Message: protocol.EndedMessage("a") + "the volume is locked\n"}
-		}, "again and again: the volume is locked", api.ReasonServerDoesNotStart},
+		}, "crash-looping: the volume is locked", api.ReasonServerDoesNotStart},
 		"crash without words": {func(p *corev1.Pod) {
 			waiting("CrashLoopBackOff", "")(p)
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", ExitCode: 137}
-		}, "OOMKilled, exit code 137 (kubectl logs ", api.ReasonServerDoesNotStart},
+		}, "OOMKilled, exit code 137 (see kubectl logs ", api.ReasonServerDoesNotStart},
 		"unschedulable": {func(p *corev1.Pod) {
 			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: "0/3 nodes are available.", LastTransitionTime: metav1.NewTime(start.Add(-time.Minute))})
 		}, "0/3 nodes are available (see spec.resources", api.ReasonPodUnschedulable},
@@ -231,9 +231,9 @@ func TestClaimThatCannotBeServedNamesTheClass(t *testing.T) {
 		says    string
 	}{
 		"waits for its Pod":   {new("fast"), []any{class("fast", false)}, ""},
-		"no such class":       {new("fast"), []any{class("slow", false), class("big", false)}, "the storage class fast (spec.storage.storageClass) does not exist; there are: big, slow; create that class, or"},
-		"no class at all":     {new("fast"), nil, "does not exist; there is none"},
-		"no default":          {nil, []any{class("slow", false)}, "spec.storage.storageClass is not set, and there is no default storage class; storage classes: there are: slow; mark a class as the default"},
+		"no such class":       {new("fast"), []any{class("slow", false), class("big", false)}, "the storage class fast (spec.storage.storageClass) does not exist; available: big, slow; create that class, or"},
+		"no class at all":     {new("fast"), nil, "does not exist; available: none"},
+		"no default":          {nil, []any{class("slow", false)}, "spec.storage.storageClass is not set, and there is no default storage class; available: slow; mark a class as the default"},
 		"the default will do": {nil, []any{class("slow", true)}, ""},
 		"made by hand":        {new(""), nil, ""},
 	} {

@@ -79,7 +79,7 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 	}
 	what, field := asked(c, claim)
 	if has := claim.Spec.Resources.Requests[corev1.ResourceStorage]; has.Cmp(what.Size) < 0 {
-		v.Small = fmt.Sprintf("asks for %s and %s.size is %s", has.String(), field, what.Size.String())
+		v.Small = fmt.Sprintf("requests %s but %s.size is %s", has.String(), field, what.Size.String())
 	}
 	if claim.Status.Phase == corev1.ClaimLost {
 		v.Trouble = "its volume is lost"
@@ -112,9 +112,9 @@ func classField(c *api.Cluster, claim *corev1.PersistentVolumeClaim) string {
 
 // missing is why no volume can come: the class is not there. It can be corrected as long as there are no data.
 func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeClaim, field string) string {
-	there := "there is none"
+	there := "available: none"
 	if len(s.names) > 0 {
-		there = "there are: " + strings.Join(s.names, ", ")
+		there = "available: " + strings.Join(s.names, ", ")
 	}
 	correct := ", or correct " + field
 	if c.Established() {
@@ -122,7 +122,7 @@ func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeC
 	}
 	switch class := claim.Spec.StorageClassName; {
 	case class == nil && s.standard == "":
-		return fmt.Sprintf("%s is not set, and there is no default storage class; storage classes: %s; mark a class as the default%s", field, there, correct)
+		return fmt.Sprintf("%s is not set, and there is no default storage class; %s; mark a class as the default%s", field, there, correct)
 	case class != nil && *class != "" && s.of[*class] == nil:
 		return fmt.Sprintf("the storage class %s (%s) does not exist; %s; create that class%s", *class, field, there, correct)
 	}
@@ -153,6 +153,6 @@ func (s *storageClasses) unserved(claim *corev1.PersistentVolumeClaim, field str
 	if !w.over(since, volumePatience) {
 		return ""
 	}
-	return fmt.Sprintf("the provisioner %s of the storage class %s (%s) has not made its volume: see that it runs, and kubectl describe pvc %s",
+	return fmt.Sprintf("the provisioner %s of the storage class %s (%s) has not created its volume: check that it is running, and see kubectl describe pvc %s",
 		class.Provisioner, name, field, claim.Name)
 }

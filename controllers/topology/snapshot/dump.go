@@ -14,9 +14,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Dump writes a snapshot down as JSON, with all that a rule looks at and nothing else of the Cluster: no environment,
-// no parameters, no statements that were run when it was made. What a server's error message quotes of a statement or
-// of a row is left out.
+// Dump encodes a snapshot as JSON, with the rules' inputs and nothing else of the Cluster: no environment, parameters
+// or bootstrap SQL. Statements and rows quoted in server errors are redacted.
 func (s Snapshot) Dump() ([]byte, error) {
 	s.Cluster = ruleInputs(s.Cluster)
 	raw, err := json.Marshal(s)
@@ -36,28 +35,27 @@ func (s Snapshot) Dump() ([]byte, error) {
 	return raw, nil
 }
 
-// Parse reads what Dump wrote. A field that is not known is an error: what is overlooked would make another
-// snapshot of it.
+// Parse decodes the output of Dump. An unknown field is an error, because ignoring it would change the snapshot.
 func Parse(raw []byte) (Snapshot, error) {
 	s := Snapshot{}
 	if err := decodeStrict(raw, &s); err != nil {
 		return s, fmt.Errorf("reading the snapshot: %w", err)
 	}
 	if s.Cluster == nil || s.Cluster.Name == "" || s.Now.IsZero() {
-		return s, fmt.Errorf("this is no snapshot: it needs now and cluster.metadata.name")
+		return s, fmt.Errorf("not a snapshot: the fields now and cluster.metadata.name are required")
 	}
 	for n, i := range s.Instances {
 		if _, ok := s.Cluster.InstanceOrdinal(i.Name); !ok {
-			return s, fmt.Errorf("instances[%d]: %q is no instance of %s", n, i.Name, s.Cluster.Name)
+			return s, fmt.Errorf("instances[%d]: %q is not an instance of %s", n, i.Name, s.Cluster.Name)
 		}
 		if slices.ContainsFunc(s.Instances[:n], func(before Instance) bool { return before.Name == i.Name }) {
-			return s, fmt.Errorf("instances[%d]: %s is there twice", n, i.Name)
+			return s, fmt.Errorf("instances[%d]: %s is listed twice", n, i.Name)
 		}
 	}
 	return s, nil
 }
 
-// ruleInputs is a Cluster without the rest.
+// ruleInputs strips a Cluster down to what the rules read.
 func ruleInputs(c *api.Cluster) *api.Cluster {
 	all := c.DeepCopy()
 	kept := &api.Cluster{TypeMeta: all.TypeMeta, Status: all.Status}
@@ -80,7 +78,7 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 	return kept
 }
 
-// What servers quote in their error messages, and what is left of that.
+// The user data that servers quote in errors, and its replacement.
 var quoted = []struct {
 	what *regexp.Regexp
 	left string
@@ -90,7 +88,7 @@ var quoted = []struct {
 	{regexp.MustCompile(`(?s)Duplicate entry '.*?' for key`), "Duplicate entry '…' for key"},
 }
 
-// withoutData leaves out of every text what belongs to the users of the database.
+// withoutData redacts user data from every text.
 func withoutData(tree any) any {
 	switch v := tree.(type) {
 	case string:
@@ -116,7 +114,7 @@ func decodeStrict(raw []byte, into any) error {
 	return d.Decode(into)
 }
 
-// Durations are written as people write them. The types below stand in for their like, without its methods.
+// Durations are encoded as text, such as "5s". The types below mirror the real ones without their methods.
 type (
 	plainSnapshot Snapshot
 	plainInstance Instance

@@ -17,7 +17,7 @@ func (i *Instance) HeardSource(within time.Duration) bool {
 	return age >= 0 && time.Duration(age)*time.Millisecond+i.Age < within
 }
 
-// Lag is how far an instance is behind the primary by now, by the heartbeat; known is false where nobody can say.
+// Lag is an instance's current heartbeat lag. known is false if it cannot be measured.
 func (i *Instance) Lag() (lag time.Duration, known bool) {
 	if !i.Running() {
 		return 0, false
@@ -26,31 +26,30 @@ func (i *Instance) Lag() (lag time.Duration, known bool) {
 	return lag + i.Age, known
 }
 
-// ReceiverStopped tells that the instance has done what it is told when it leaves. One that only happens to receive nothing would go on:
-// its server was restarted, for example, and it has not heard yet.
+// ReceiverStopped reports whether the instance has stopped its receiver in order to leave. One that merely is not
+// receiving could resume: for example, its server restarted and it has not seen the instruction yet.
 func (i *Instance) ReceiverStopped() bool {
 	return i.Running() && i.Joined() && !i.ReceiverRunning() && i.Report.Role.Name == protocol.RoleLeaving
 }
 
-// OldManager tells that an instance's manager is of a version that knew neither of instances that leave nor told which change of
-// primary it knows.
+// OldManager reports whether the manager is too old to support leaving, or to report the transition that it knows.
 func (i *Instance) OldManager() bool {
 	return i != nil && i.Report != nil && i.Report.Role.Attempt == nil
 }
 
-// ReceiverRunning tells that the instance's server, which was read, has a connection to its source or looks for one.
+// ReceiverRunning reports whether the server is connected or connecting to its source. The instance must be Running.
 func (i *Instance) ReceiverRunning() bool {
 	r := i.Report.MySQL.Replication
 	return r != nil && (r.IORunning || r.Connected)
 }
 
-// RefusesPromotion reports whether an instance does not take the role that this change of primary gives it.
+// RefusesPromotion reports whether an instance refuses its promotion in this transition.
 func (i *Instance) RefusesPromotion(t *api.PrimaryTransition) bool {
 	return i != nil && i.Report != nil && t != nil && i.Report.Role.PromotionRefusedAttempt == t.Attempt
 }
 
-// Settling tells that more is known of an instance in a moment: its server was started a moment ago and connects to the primary, or
-// nobody has read it yet, as when the operator has just begun.
+// Settling reports whether more will soon be known of an instance: its server has just started and is connecting to the
+// primary, or it has not been read yet, as after an operator start.
 func (i *Instance) Settling(now time.Time) bool {
 	switch {
 	case i == nil || i.Pod == nil || !i.Pod.Running:
@@ -58,38 +57,38 @@ func (i *Instance) Settling(now time.Time) bool {
 	case i.Report == nil, i.Report.Server.State == protocol.ServerRunning && i.Report.MySQL == nil:
 		return i.Unread < protocol.SilentAfter
 	}
-	// By the date of another machine.
+	// This uses another node's wall clock.
 	r := i.Report.MySQL
 	return i.Running() && r.Replication != nil && r.Replication.IORunning && !r.Replication.Connected && now.Sub(i.Report.Server.Since).Abs() < protocol.SilentAfter
 }
 
-// Running tells that the instance's server answers its manager.
+// Running reports whether the instance's server answers its manager.
 func (i *Instance) Running() bool {
 	return i != nil && i.Report != nil && i.Report.Server.State == protocol.ServerRunning && i.Report.MySQL != nil
 }
 
-// Ready tells that the Pod is Ready, and its manager does not know better: the kubelet asks once in a while, and a server that has
-// just been killed is Ready for some seconds.
+// Ready reports whether the Pod is Ready and its manager agrees. The kubelet probes periodically, so a killed server
+// stays Ready for some seconds.
 func (i *Instance) Ready() bool {
 	return i != nil && i.Pod != nil && i.Pod.Ready && (i.Report == nil || i.Report.Server.State == protocol.ServerRunning)
 }
 
-// DataGone tells that the instance's volume is missing, or that its manager found it empty.
+// DataGone reports whether the instance's volume is missing, or that its manager found it empty.
 func (i *Instance) DataGone() bool {
 	return i == nil || len(i.MissingVolumes) > 0 || i.Report != nil && i.Report.Provision != nil && !i.Report.Provision.Unseen()
 }
 
-// Joined tells that the instance has its data.
+// Joined reports whether the instance has its data.
 func (i *Instance) Joined() bool {
 	return i != nil && i.Report != nil && i.Report.Provision == nil
 }
 
-// Writable tells that the instance reports itself as the writable primary of this generation.
+// Writable reports whether the instance reports itself as the writable primary of this generation.
 func (i *Instance) Writable(generation int64) bool {
 	return i.Running() && i.Report.Role.Generation == generation && i.Report.MySQL.Writable()
 }
 
-// StorageProblem says why the instance's server cannot write to its volumes; empty when it can, or nobody knows.
+// StorageProblem returns why the server cannot write to its volumes; empty when it can, or that is unknown.
 func (i *Instance) StorageProblem() string {
 	if i == nil {
 		return ""
@@ -105,15 +104,15 @@ func (i *Instance) Source() string {
 	return protocol.HostInstance(i.Report.MySQL.Replication.SourceHost)
 }
 
-// Stopping tells that the instance's Pod is on its way out, or its manager was told to end: a machine that shuts down ends its Pods
-// before the API server hears of it.
+// Stopping reports whether the Pod is terminating or its manager was signaled to stop. A node that shuts down stops its
+// Pods before the API server knows.
 func (i *Instance) Stopping() bool {
 	return i != nil && i.Pod != nil && (i.Pod.Terminating || i.Report != nil && i.Report.Stopping)
 }
 
-// ExpectedBack is for how much longer the instance, which was not read, is expected to answer with the data that it had: it was
-// lost a moment ago, or is being started, and nothing is known that keeps it from coming back. Where machines are given time to
-// boot (OutageTimeout), what keeps a Pod from running may be that its own still does.
+// ExpectedBack is how much longer an unread instance is expected to return with its data: it was just lost or is
+// starting, and nothing known prevents its return. With a bound that lets nodes boot (OutageTimeout), a Pod's problem
+// is ignored, because its node may still be booting.
 func (i *Instance) ExpectedBack(bound time.Duration) time.Duration {
 	switch {
 	case i == nil || i.Refused != "" || len(i.MissingVolumes) > 0 || slices.ContainsFunc(i.Volumes, func(v Volume) bool { return v.Terminating }):
@@ -121,27 +120,27 @@ func (i *Instance) ExpectedBack(bound time.Duration) time.Duration {
 	case i.Pod != nil && i.Pod.Trouble != "" && !i.Pod.Overdue && bound <= ReturnTimeout:
 		return 0
 	case i.Report != nil && i.Report.Provision != nil && (!i.Report.Provision.Unseen() || i.Report.Provision.Attempts > 0):
-		// The manager has looked at its data, and makes it anew.
+		// The manager has checked the data directory and is provisioning it again.
 		return 0
 	}
 	return max(bound-i.Unread, 0)
 }
 
-// Recreating tells that the instance's Pod was deleted, and nothing is known that keeps another one from running in a moment.
+// Recreating reports whether the Pod was deleted and nothing known prevents its replacement from running soon.
 func (i *Instance) Recreating() bool {
 	return i != nil && (i.Pod == nil || i.Stopping()) && i.ExpectedBack(ReturnTimeout) > 0
 }
 
-// Starting tells that the instance's server is being started, or is about to be since its fence has ended.
+// Starting reports whether the server is starting, or is about to because it was unfenced.
 func (i *Instance) Starting() bool {
 	return i != nil && i.Pod != nil && !i.Stopping() && i.Report != nil &&
 		(i.Report.Server.State == protocol.ServerStarting || i.Report.Server.State == protocol.ServerFenced)
 }
 
-// Unreachable tells that the instance was asked and did not answer.
+// Unreachable reports whether the instance was queried and did not answer.
 func (i *Instance) Unreachable() bool { return i != nil && i.Report == nil && i.Asked }
 
-// ReturnTimeout is how long an election waits for those who were lost a moment ago, where it may go on without them: when all
-// Pods were ended at once, or several machines restart, they come back one after the other. Who has been away for that
-// long is not expected any more. One that is held again, since its winner could not finish, waits anew.
+// ReturnTimeout is how long an election waits for recently lost instances that it could proceed without. After all Pods
+// are killed or several nodes restart, they return one by one. An instance that has been gone this long is no longer
+// expected. An election that is repeated because its winner could not finish waits again.
 const ReturnTimeout = 45 * time.Second

@@ -9,40 +9,38 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// AnswersHold is for how long elections go by what instances answered: an operator that stood still asks again.
+// AnswersHold is how long reports stay valid for an election. An operator that stalled queries the instances again.
 const AnswersHold = 5 * time.Second
 
-// Snapshot is everything that a rule may look at, read before anything is decided. It can be written down and read
-// again; see Dump.
+// Snapshot is every input of the rules, read before anything is decided. It can be dumped and parsed; see Dump.
 type Snapshot struct {
-	// Now is the operator's clock. The dates of instances and of the API server are compared with it only to tell for how long somebody is
-	// waited for, and what is put on record; no lease goes by them.
+	// Now is the operator's clock. It is compared with the wall clocks of instances and the API server only for waiting
+	// times and records, never for the lease.
 	Now time.Time `json:"now"`
 	// NewAttempt is a fresh id for the transition that this pass may start.
 	NewAttempt string `json:"newAttempt"`
 	// Cluster is the object as read, with its defaults filled in memory.
 	Cluster *api.Cluster `json:"cluster"`
-	// Instances are all that the status, a Pod or a volume names, by ordinal.
+	// Instances are all that the status, a Pod or a PVC names, by ordinal.
 	Instances []Instance `json:"instances"`
 	Lease     Lease      `json:"lease"`
 	// Timeline reads the GTID positions in the status, the lease and the annotations as sets.
 	Timeline gtid.Timeline `json:"-"`
-	// Fresh tells that every report was asked for anew in this pass, after the Lease was looked at and less than AnswersHold ago.
+	// Fresh is set if every report was requested in this pass, after the Lease was read and less than AnswersHold ago.
 	Fresh bool `json:"fresh"`
-	// Patience is after how long the next thing that an instance waits for will count as its trouble; zero when
-	// it waits for nothing.
+	// Patience is the time until the next wait of an instance counts as a problem; zero when nothing waits.
 	Patience time.Duration `json:"-"`
-	// SpecProblem is why the specification cannot be carried out; empty when it can. SpecDanger is what of that would
-	// endanger data that there are: an instance that was there is made again in spite of everything else.
+	// SpecProblem is why the spec is invalid; empty when it is valid. SpecDanger is the part that would endanger
+	// existing data. An existing instance is recreated despite any other error.
 	SpecProblem string `json:"specProblem,omitempty"`
 	SpecDanger  string `json:"specDanger,omitempty"`
-	// NotReadyYet is what instances need before their Pods can be made and is not there: passwords or
-	// certificates. Empty when all is there.
+	// NotReadyYet names the missing passwords or certificates that Pods need before they can be created; empty for
+	// none.
 	NotReadyYet string `json:"notReadyYet,omitempty"`
-	// NextPodRefused is why the API server would not take the Pod that is to follow one which a person wants replaced, and what to do
-	// about that; empty when it would, and when nobody wants any replaced.
+	// NextPodRefused is why the API server would reject the replacement of a Pod that the user wants restarted or
+	// re-cloned, with the remedy. It is empty if the Pod would be accepted, or there is no such request.
 	NextPodRefused string `json:"nextPodRefused,omitempty"`
-	// UnfitCertificates is what is wrong with certificates that the user gives, which servers would use that are started now.
+	// UnfitCertificates is what is wrong with the user-provided certificates that a server would use if started now.
 	UnfitCertificates string `json:"unfitCertificates,omitempty"`
 }
 
@@ -52,79 +50,79 @@ type Instance struct {
 	Ordinal int32  `json:"ordinal"`
 	// Pod is nil when there is none.
 	Pod *Pod `json:"pod,omitempty"`
-	// Volumes are the claims that exist for it, with the data first; Missing names those that do not.
+	// Volumes are its existing PVCs, data first. MissingVolumes names the others.
 	Volumes        []Volume `json:"volumes,omitempty"`
 	MissingVolumes []string `json:"missingVolumes,omitempty"`
-	// Refused is what the API server refuses to do for it and what to do about that, with RefusedReason as a
-	// condition's reason; empty when nothing is refused, or has only just been.
+	// Refused is a request for it that the API server rejects, with the remedy, and RefusedReason the condition reason.
+	// They are empty if nothing is rejected, or the rejection is very recent.
 	Refused       string `json:"refused,omitempty"`
 	RefusedReason string `json:"refusedReason,omitempty"`
-	// CertificateReady tells that its server certificate exists.
+	// CertificateReady is set if its server certificate exists.
 	CertificateReady bool `json:"certificateReady"`
-	// Report is what its manager last said; nil when it is silent. Age is how long ago that arrived.
+	// Report is its manager's last report; nil when the manager is unreachable. Age is how long ago it arrived.
 	Report *protocol.Report `json:"report,omitempty"`
 	Age    time.Duration    `json:"-"`
-	// Asked tells that its manager was asked since its Pod runs: only then silence means anything.
+	// Asked is set once its manager was queried since the Pod started. Only then does a missing report mean anything.
 	Asked bool `json:"asked"`
-	// Silence is why it gave the operator no report, for people: nothing is decided by it.
+	// Silence explains a missing report to the user. No decision depends on it.
 	Silence string `json:"silence,omitempty"`
-	// Unread is how long ago its server's facts were last had, by the operator's own monotonic clock, or since when it has
-	// waited for them; zero while they come.
+	// Unread is the time since its server's state was last read, or since the operator began waiting for it, by the
+	// operator's monotonic clock. It is zero while reports have that state.
 	Unread time.Duration `json:"-"`
 }
 
-// Pod is what matters of a Pod.
+// Pod holds the relevant state of a Pod.
 type Pod struct {
 	UID         string `json:"uid"`
 	Terminating bool   `json:"terminating,omitempty"`
-	// GraceSeconds is how long a Terminating one may take in all.
+	// GraceSeconds is the total grace period of a Terminating Pod.
 	GraceSeconds int64 `json:"graceSeconds,omitempty"`
-	// Ended tells that it is Failed or Succeeded.
+	// Ended is the phase of a Pod that is Failed or Succeeded.
 	Ended string `json:"ended,omitempty"`
 	// Ready is the Pod's condition, never that of its containers.
 	Ready bool `json:"ready"`
-	// Cordoned tells that its node takes no more Pods.
+	// Cordoned is set if its node is unschedulable.
 	Cordoned bool `json:"cordoned,omitempty"`
-	// EndedBoots are the managers, as their reports name them, whose containers have ended. Nothing that these ran goes on.
+	// EndedBoots are the boot IDs of the managers whose containers have exited. None of their processes still runs.
 	EndedBoots []string `json:"endedBoots,omitempty"`
-	// Running tells that the server's container is running now.
+	// Running is set if the server's container is running now.
 	Running bool `json:"running"`
 	// Role and Routable are its labels.
 	Role     string `json:"role,omitempty"`
 	Routable bool   `json:"routable,omitempty"`
-	// RoleGeneration is the generation in which these were last written; -1 when it does not say so.
+	// RoleGeneration is the generation in which the labels were last written; -1 when the Pod does not record it.
 	RoleGeneration int64 `json:"roleGeneration,omitempty"`
-	// RestartOrder is the order to restart that there was when it was made.
+	// RestartOrder is the restart request that was current when the Pod was created.
 	RestartOrder string `json:"restartOrder,omitempty"`
-	// Outdated tells that it was made from another specification than the present one.
+	// Outdated is set if the Pod was created from an earlier spec.
 	Outdated bool `json:"outdated,omitempty"`
-	// Stuck tells that its server does not run and will not by itself: it never did, or has been away for too long.
+	// Stuck is set if its server is not running and will not start by itself: it never ran, or has been down too long.
 	Stuck bool `json:"stuck,omitempty"`
-	// OtherImage tells that its server is of another image than the specification names.
+	// OtherImage is set if its image differs from the spec's.
 	OtherImage bool `json:"otherImage,omitempty"`
-	// Trouble is why it does not run, in words, with TroubleReason as a condition's reason; empty when it
-	// runs or nothing is wrong yet.
+	// Trouble is why it is not running, and TroubleReason the condition reason. They are empty if it runs or nothing is
+	// wrong yet.
 	Trouble       string `json:"trouble,omitempty"`
 	TroubleReason string `json:"troubleReason,omitempty"`
-	// Overdue tells that all that is known of its trouble is for how long it has been on its way to run, by the dates of other machines.
+	// Overdue is set if its only known problem is a slow start, measured by the wall clocks of other nodes.
 	Overdue bool `json:"overdue,omitempty"`
 }
 
-// Volume is what matters of a volume claim.
+// Volume holds the relevant state of a PVC.
 type Volume struct {
 	Name string `json:"name"`
-	// UID tells it from any other of its name.
+	// UID distinguishes it from other PVCs of the same name.
 	UID string `json:"uid,omitempty"`
-	// Ours tells that it was made for this very Cluster, not for an earlier one of its name.
+	// Ours is set if it belongs to this Cluster, not to an earlier one of the same name.
 	Ours        bool `json:"ours"`
 	Terminating bool `json:"terminating,omitempty"`
-	// Former tells that it belongs to an earlier Cluster of this name, which is gone: Kubernetes is about to delete it.
+	// Former is set if it belongs to a deleted Cluster of the same name. Kubernetes is about to delete it.
 	Former bool `json:"former,omitempty"`
-	// Misfit tells that it never had a volume, and asks for another than the specification does.
+	// Misfit is set if it was never bound and does not match the spec.
 	Misfit bool `json:"misfit,omitempty"`
 	// Trouble is why it is not bound; empty when it is, or nothing is wrong yet.
 	Trouble string `json:"trouble,omitempty"`
-	// Small tells how it is smaller than the specification asks for, in words; empty when it is not.
+	// Small describes how it is smaller than the spec requests; empty when it is not.
 	Small string `json:"small,omitempty"`
 }
 
@@ -139,21 +137,21 @@ type Lease struct {
 	// was recorded for; nil when there is none or it cannot be read.
 	Handoff        *gtid.Set `json:"handoff,omitempty"`
 	HandoffAttempt string    `json:"handoffAttempt,omitempty"`
-	// Kept tells that the holder does not renew it (enablePrimaryLease), so that it never expires.
+	// Kept is set if the holder does not renew it (enablePrimaryLease is false), so it never expires.
 	Kept bool `json:"kept,omitempty"`
-	// Boot is the manager process that took it, as its reports name it.
+	// Boot is the boot ID of the manager process that acquired it.
 	Boot string `json:"boot,omitempty"`
 }
 
-// Expired tells that the lease was watched for a whole TTL without a renewal.
+// Expired reports whether the lease was watched for a whole TTL without a renewal.
 func (l Lease) Expired() bool {
 	return l.Known && l.Holder != "" && !l.Kept && l.Unchanged >= api.PrimaryLeaseTTL
 }
 
-// Free tells that nobody may write by this lease.
+// Free reports whether the lease allows no instance to write.
 func (l Lease) Free() bool { return l.Known && (l.Holder == "" || l.Expired()) }
 
-// HeldBy tells that this instance holds the lease and it has not expired.
+// HeldBy reports whether this instance holds the lease and it has not expired.
 func (l Lease) HeldBy(instance string) bool {
 	return l.Known && l.Holder != "" && !l.Expired() && api.HolderInstance(l.Holder) == instance
 }
@@ -180,15 +178,15 @@ func (s *Snapshot) Instance(name string) *Instance {
 func (l Lease) String() string {
 	switch {
 	case !l.Known:
-		return "there is none, or it was not read"
+		return "missing, or not read yet"
 	case l.Holder == "" && l.Handoff != nil:
-		return "given back, with a handoff"
+		return "released, with a handoff"
 	case l.Holder == "":
-		return "given back, without a handoff"
+		return "released, without a handoff"
 	case l.Kept:
-		return fmt.Sprintf("held by %s, which does not renew it (enablePrimaryLease is false), so that it never expires", l.Holder)
+		return fmt.Sprintf("held by %s, which does not renew it (enablePrimaryLease is false), so it never expires", l.Holder)
 	case l.Expired():
-		return fmt.Sprintf("expired: of %s, not renewed for %s or more", l.Holder, api.PrimaryLeaseTTL)
+		return fmt.Sprintf("expired: held by %s, not renewed for %s or more", l.Holder, api.PrimaryLeaseTTL)
 	}
-	return fmt.Sprintf("held by %s, seen to change %s ago", l.Holder, l.Unchanged.Round(100*time.Millisecond))
+	return fmt.Sprintf("held by %s, last changed %s ago", l.Holder, l.Unchanged.Round(100*time.Millisecond))
 }

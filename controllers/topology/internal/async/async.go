@@ -43,7 +43,7 @@ func (j judge) Primary() plan.PrimaryStanding {
 		AcksMissing: i != nil && i.Report.AcksMissing(),
 	}
 	if v.State != health.Healthy {
-		s.Problem = plan.WithCause(fmt.Sprintf("the primary %s is not well (%s)", j.p.Status.CurrentPrimary, v.State), v.Why)
+		s.Problem = plan.WithCause(fmt.Sprintf("the primary %s is unhealthy (%s)", j.p.Status.CurrentPrimary, v.State), v.Why)
 	}
 	return s
 }

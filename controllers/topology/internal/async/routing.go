@@ -18,10 +18,11 @@ func route(p *plan.Plan, i *snapshot.Instance) (role string, routable bool) {
 	case i.Name == p.Status.CurrentPrimary:
 		return routePrimary(p, i)
 	case p.Diverged(i.Name) || p.Fenced(i.Name) || p.Discarding(i.Name) || health.Broken(p.View, i) || i.Stopping() || !p.IsMember(i.Name) || p.Status.LeavingInstance == i.Name:
-		// The Services for reading also lead to Pods that are not Ready: one whose replication has stopped would never be left.
+		// The read Services also route to Pods that are not Ready, so clients would never leave a replica whose
+		// replication has stopped.
 		return api.RoleReplica, false
 	case i.Report == nil:
-		// What is not the primary never keeps the primary's label.
+		// Only the primary keeps the primary label.
 		if i.Pod.Role == api.RolePrimary {
 			return "", false
 		}
@@ -43,38 +44,38 @@ func routePrimary(p *plan.Plan, i *snapshot.Instance) (role string, routable boo
 	case p.Pending() != nil:
 		return "", staysRoutable(p, i, &p.Pending().StartedAt)
 	case i.Report == nil:
-		// Silence alone proves nothing: its readiness keeps clients away if it is gone.
+		// Unreachability alone proves nothing. If it is gone, its readiness keeps clients away.
 		return i.Pod.Role, i.Pod.Routable
 	case i.Pod.Role != api.RolePrimary && awaitsFirstReplicas(p, i):
 		return "", false
 	case i.Writable(p.Status.CurrentPrimaryGeneration) && !i.Report.MySQL.Offline:
 		return api.RolePrimary, true
 	case i.Pod.Role == api.RoleReplica && !p.Diverged(i.Name) && !i.Stopping():
-		// Until it can be shown as the primary: to take it from the Services for reading first would only make
-		// two changes for every node to follow where one is enough.
+		// Keep its labels until it can be labeled primary. Removing it from the read Services first would make every
+		// node apply two changes instead of one.
 		return i.Pod.Role, i.Pod.Routable
 	}
 	return "", false
 }
 
-// staysRoutable reports whether the Service for reading from every instance still leads to a former primary. It does for a moment after the
-// change of primary has begun: each node follows two changes a second apart, and the second is to be the new primary's, which
-// clients wait for.
+// staysRoutable reports whether the -r Service still routes to a former primary. It does for a moment after the
+// transition starts: a node applies two changes a second apart, and the new primary's change, which clients wait for,
+// must not be delayed.
 func staysRoutable(p *plan.Plan, i *snapshot.Instance, began *metav1.MicroTime) bool {
 	const moment = 2 * time.Second
 	if i.Report == nil || !i.Pod.Routable || began == nil {
 		return false
 	}
 	age := p.Snapshot.Now.Sub(began.Time)
-	if age < 0 || age >= moment { // in the future it lies by another machine's clock
+	if age < 0 || age >= moment { // negative with clock skew
 		return false
 	}
 	p.Recheck(moment - age)
 	return true
 }
 
-// awaitsFirstReplicas reports whether the first primary has nobody yet who acknowledges. A commit would wait for them, and they
-// for it: a server is not cloned while a transaction of it is between the binary log and its commit.
+// awaitsFirstReplicas reports whether the first primary has no acknowledging replica yet. A commit would deadlock with
+// the clone: a server cannot be cloned while a transaction is in its binary log but not committed.
 func awaitsFirstReplicas(p *plan.Plan, i *snapshot.Instance) bool {
 	if p.Status.EstablishedAt != nil || p.Status.AcksBegan() || !p.Cluster.SemiSyncEnabled() || i.Report == nil || i.Report.MySQL == nil {
 		return false
@@ -82,14 +83,14 @@ func awaitsFirstReplicas(p *plan.Plan, i *snapshot.Instance) bool {
 	return !i.Report.MySQL.SemiSync.CanAcknowledge()
 }
 
-// primaryGone reports whether a silent primary is known to be gone.
+// primaryGone reports whether an unreachable primary is known to be gone.
 func primaryGone(p *plan.Plan, i *snapshot.Instance) bool {
 	return i.Report == nil && primary.Evidence(p, i).State == health.Failed
 }
 
-// replicaGone reports whether a silent replica is lost to its clients as well: the kubelet's probe fails, or nobody has heard of its node.
-// Without a bound of the lag the Services for reading lead to it all the same. With one they lead to Ready Pods alone, and one
-// that has merely fallen behind is back as soon as it has caught up, whether the operator hears it by then or not.
+// replicaGone reports whether an unreachable replica is also lost to its clients: its probe fails, or its node is
+// unreachable. Without maxReadyLag the read Services would still route to it. With it they route only to Ready Pods,
+// and a replica that merely lagged returns once it has caught up, whether or not the operator can reach it.
 func replicaGone(p *plan.Plan, i *snapshot.Instance) bool {
 	return i.Unreachable() && !i.Pod.Ready && p.Cluster.MaxReadyLag() == 0
 }

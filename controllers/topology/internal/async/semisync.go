@@ -45,5 +45,5 @@ func neededToAcknowledge(p *plan.Plan, name string) string {
 	if others >= need {
 		return ""
 	}
-	return fmt.Sprintf("commits wait for %s, and without it %d instances are left to give them, so commits would block: first %s", api.Acknowledgements(need), others, health.AckRemedy(p.Cluster))
+	return fmt.Sprintf("commits wait for %s, and only %d other replicas are available, so commits would block without it: first %s", api.Acknowledgements(need), others, health.AckRemedy(p.Cluster))
 }

@@ -15,7 +15,7 @@ const (
 	damagedAccountsRemedy = "the primary repairs the internal accounts from the Secrets, and so does a replica that denies its manager. " +
 		"If an instance stays listed, delete its Pod: a starting instance repairs itself"
 	repairedAccountsRemedy = "the internal accounts were restored from the Secrets; do not change them. If a dump of the mysql schema " +
-		"was loaded, it has also replaced root and the application accounts: recreate them (see docs/accounts.md)"
+		"was loaded, it has also replaced root and the application accounts: recreate them (see docs/troubleshooting.md)"
 )
 
 // accountsReady sets the condition AccountsReady from the instances' reports, and emits an event when it changes.

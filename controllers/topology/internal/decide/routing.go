@@ -7,12 +7,12 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// updateLabels keeps the role labels in step with what the instances report. Labels are taken away before one
-// is given, so that at no moment two Pods carry the primary's.
+// updateLabels keeps the role labels in step with the instances' reports. Labels are removed before one is added, so
+// that two Pods never have the primary label at once.
 //
-// A request to give it to another Pod, in an earlier generation, may still be on its way, although whoever sent it has long
-// given up. So before it is given every other Pod gets the present generation, and what is on its way is refused. That is done
-// as soon as the primary has claimed its role: clients wait once it is writable.
+// A request from an earlier generation to label another Pod may still be in flight, although its sender has given up.
+// So every other Pod first gets the current generation, which makes that request fail. This happens as soon as the
+// promotion is recorded, because clients wait once the primary is writable.
 func updateLabels(p *plan.Plan) {
 	var take, bar, give []plan.Action
 	for _, i := range p.Snapshot.Instances {
@@ -40,7 +40,7 @@ func updateLabels(p *plan.Plan) {
 	if len(give) > 0 && labelPrimaryEarly(p, labels) {
 		return
 	}
-	// Before all others, so that nothing that fails keeps clients from the right server.
+	// Labels go first, so that no failed action keeps clients from the right server.
 	p.Decision.Actions = slices.Concat(labels, p.Decision.Actions)
 }
 
@@ -58,7 +58,7 @@ func labelPrimaryEarly(p *plan.Plan, labels []plan.Action) bool {
 func storedPrimary(p *plan.Plan) bool {
 	read := &p.Cluster.Status
 	if read.PendingTransition() != nil {
-		// Its target may claim the role before a decision that ends it is stored.
+		// Its target may record its promotion before a decision that aborts the transition is stored.
 		return false
 	}
 	return p.Pending() == nil && read.CurrentPrimary == p.Status.CurrentPrimary && read.CurrentPrimaryGeneration == p.Status.CurrentPrimaryGeneration

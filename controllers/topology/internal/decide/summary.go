@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// summarize says in the status what all of it means.
+// summarize sets the phase, the counts and the conditions.
 func summarize(p *plan.Plan) {
 	st := p.Status
 	st.ObservedGeneration = p.Cluster.Generation
@@ -47,10 +47,10 @@ func summarize(p *plan.Plan) {
 		p.Event(api.EventEstablished, "all %d instances are ready; the primary is %s", st.ReadyInstances, st.CurrentPrimary)
 	}
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
-		p.Outcome.Message = "the specification cannot be carried out: " + p.Snapshot.SpecProblem
+		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem
 	}
 	if p.Cluster.MaintenanceInProgress() {
-		p.AddNote("nodes are being maintained (nodeMaintenanceWindow): no eviction is held back")
+		p.AddNote("node maintenance is in progress (nodeMaintenanceWindow): evictions are not blocked")
 	}
 	if p.Waiting != "" {
 		p.AddNote(p.Waiting)
@@ -78,11 +78,12 @@ func reportIncomplete(p *plan.Plan, lacking []string, making bool) {
 	}
 }
 
-// UnreachableDelay is for how long a server must have been unread before it is said why its manager gives no report: a quick restart is
-// not worth a write.
+// UnreachableDelay is how long a server must be unread before the status explains why its manager does not report. A
+// quick restart is not worth a status write.
 const UnreachableDelay = 30 * time.Second
 
-// explainUnreachable says why managers that should answer do not. A replica among them may serve its clients well, and yet cannot be promoted.
+// explainUnreachable explains why running managers do not report. Such a replica may serve its clients, but cannot be
+// promoted.
 func explainUnreachable(p *plan.Plan) {
 	for _, i := range p.Snapshot.Instances {
 		switch {
@@ -95,14 +96,14 @@ func explainUnreachable(p *plan.Plan) {
 	}
 }
 
-// recordVersion notes of which version the data are.
+// recordVersion records the MySQL version of the data.
 func recordVersion(p *plan.Plan) {
 	if i := p.Primary(); i.Writable(p.Status.CurrentPrimaryGeneration) && i.Report.Server.Version != "" {
 		p.Status.ServerVersion = i.Report.Server.Version
 	}
 }
 
-// nextWaits says what the next new instance waits for; empty when it is about to be made.
+// nextWaits returns what the next new instance waits for; empty when it is about to be created.
 func nextWaits(p *plan.Plan) string {
 	n := len(p.Status.InstanceNames)
 	if n == 0 {
@@ -120,8 +121,8 @@ func nextWaits(p *plan.Plan) string {
 	return ""
 }
 
-// shortfalls says what keeps the Cluster from being complete; making reports whether all of it is instances being added
-// or removed.
+// shortfalls lists what keeps the Cluster from being complete. making is set if all of it is instances being added or
+// removed.
 func shortfalls(p *plan.Plan) (why []string, making bool) {
 	making = true
 	for n, name := range p.Status.InstanceNames {
@@ -149,7 +150,7 @@ func neverReady(p *plan.Plan, last *snapshot.Instance) bool {
 	return p.Status.EstablishedAt == nil || scalingUp && last.Running()
 }
 
-// shortfall says what is wrong with one instance, which is being made for the first time or not; empty when nothing is.
+// shortfall returns what is wrong with one instance; empty when nothing is. first is set during its first provisioning.
 func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) string {
 	if message, _ := health.Problem(i); message != "" {
 		return message
@@ -158,11 +159,11 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	case p.Discarding(name):
 		return lifecycle.DiscardProgress(p, p.InstanceOrEmpty(name))
 	case p.Status.LeavingInstance == name:
-		return name + " is being removed, once others hold all that it holds"
+		return name + " is being removed, once other replicas have all its transactions"
 	case p.Fenced(name):
 		return name + " is fenced"
 	case p.Diverged(name):
-		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql reinit %s %s discards its data and makes it anew", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
+		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql reinit %s %s discards its data and re-clones it", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
 	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
 		return name + " " + p.Standing(name).Problem()
 	case i.StorageProblem() != "":
@@ -176,7 +177,7 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	case i.Ready():
 		return ""
 	case p.Standing(name).Replica().Lagging && p.Judge.Primary().AcksMissing:
-		return "behind maxReadyLag: " + name + ", as nothing is stamped while commits wait for acknowledgements"
+		return "behind maxReadyLag: " + name + ", because heartbeat writes stop while commits wait for acknowledgements"
 	case p.Standing(name).Replica().Lagging:
 		return "behind maxReadyLag: " + name
 	case first:
@@ -185,7 +186,7 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	return name + " is not Ready"
 }
 
-// firstProblem is the reason of the first trouble that an instance has; empty when none has any.
+// firstProblem is the reason of the first problem of any instance; empty when there is none.
 func firstProblem(p *plan.Plan) string {
 	for _, name := range p.Status.InstanceNames {
 		if _, reason := health.Problem(p.Instance(name)); reason != "" {
@@ -209,7 +210,7 @@ func firstProblem(p *plan.Plan) string {
 	return ""
 }
 
-// ifSo is the message of a condition that is bad when it is true: what is wrong is no news of one that is false.
+// ifSo selects the message of a condition that is bad when True. A False one does not repeat the problem.
 func ifSo(so bool, message, otherwise string) string {
 	if !so {
 		return otherwise
@@ -223,12 +224,12 @@ func setConditions(p *plan.Plan) {
 	message := p.Status.PhaseReason
 	p.SetCondition(api.ConditionReady, phase == api.PhaseReady, p.Outcome.Reason, cmp.Or(message, "a writable primary and every replica are ready"))
 	progressing := phase == api.PhaseProvisioning || phase == api.PhaseSwitchover || phase == api.PhaseFailingOver || p.Outcome.Creating
-	p.SetCondition(api.ConditionProgressing, progressing, p.Outcome.Reason, ifSo(progressing, message, "nothing is being changed"))
+	p.SetCondition(api.ConditionProgressing, progressing, p.Outcome.Reason, ifSo(progressing, message, "no change is in progress"))
 	degraded := phase == api.PhaseDegraded || phase == api.PhaseBlocked || phase == api.PhaseFailingOver
-	p.SetCondition(api.ConditionDegraded, degraded, p.Outcome.Reason, ifSo(degraded, message, "nothing is missing"))
+	p.SetCondition(api.ConditionDegraded, degraded, p.Outcome.Reason, ifSo(degraded, message, "the Cluster is not degraded"))
 	blocked, reason := p.Outcome.Blocked, p.Outcome.Reason
 	if !blocked {
-		reason, message = api.ReasonNotFailing, "no failover is held back"
+		reason, message = api.ReasonNotFailing, "no failover is blocked"
 	}
 	p.SetCondition(api.ConditionFailoverBlocked, blocked, reason, message)
 	accountsReady(p)
@@ -236,10 +237,10 @@ func setConditions(p *plan.Plan) {
 	lifecycle.ReportUpToDate(p)
 }
 
-// specValid says whether the specification can be carried out, as admission would have.
+// specValid sets the condition SpecValid, by the same checks as admission.
 func specValid(p *plan.Plan) {
 	if p.Snapshot.SpecProblem == "" {
-		p.SetCondition(api.ConditionSpecValid, true, api.ReasonValid, "the specification can be carried out")
+		p.SetCondition(api.ConditionSpecValid, true, api.ReasonValid, "the spec is valid")
 		return
 	}
 	old := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionSpecValid)

@@ -9,11 +9,11 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// NeedsPurged reports whether a replica needs transactions which are in no binary log of the live primary any more: it can only be made anew.
-// missing are those that are known; the stamps of the heartbeat are in no set.
+// NeedsPurged reports whether a replica needs transactions that the live primary has purged from its binary logs, so
+// that it must be re-cloned. missing holds the known ones; heartbeat writes are in no set.
 //
-// The primary says so itself to a replica that asks. One that is not connected is judged by what it holds: nothing comes
-// to it meanwhile, whereas of one that is connected the primary keeps the log that it reads.
+// The primary reports this itself to a replica that connects. A disconnected replica is judged by its GTID set, which
+// cannot grow meanwhile. For a connected replica, the primary keeps the log that it is reading.
 func NeedsPurged(view *plan.View, i *snapshot.Instance) (missing gtid.Set, is bool) {
 	elsewhere := i.Source() != "" && i.Source() != view.Status.CurrentPrimary
 	if i.Name == view.Status.CurrentPrimary || elsewhere || !i.Running() || !i.Joined() || !view.IsMember(i.Name) || view.Diverged(i.Name) {
@@ -27,9 +27,9 @@ func NeedsPurged(view *plan.View, i *snapshot.Instance) (missing gtid.Set, is bo
 	return missing, r.SourcePurged() || !missing.IsEmpty()
 }
 
-// ReplicationProblem is what is wrong with a replica that is broken, with what to do about it.
+// ReplicationProblem describes the fault of a broken replica, with the remedy.
 func ReplicationProblem(view *plan.View, i *snapshot.Instance) string {
-	reinit := fmt.Sprintf("kubectl cnmsql reinit %s %s makes it anew%s", view.Cluster.Name, i.Name, AckNote(view, i.Name))
+	reinit := fmt.Sprintf("kubectl cnmsql reinit %s %s re-clones it%s", view.Cluster.Name, i.Name, AckNote(view, i.Name))
 	if missing, is := NeedsPurged(view, i); is {
 		what := "transactions that it needs"
 		if n := missing.Count(); n > 0 {
@@ -38,15 +38,15 @@ func ReplicationProblem(view *plan.View, i *snapshot.Instance) string {
 		return fmt.Sprintf("is too far behind: the binary logs of %s no longer have %s; %s", view.Status.CurrentPrimary, what, reinit)
 	}
 	if i.Report == nil {
-		return "did not replicate when it last said; it is asked again"
+		return "was not replicating at its last report; waiting for a new report"
 	}
 	r := i.Report.MySQL.Replication
 	fault := r.Fault()
 	switch {
 	case fault == nil && r.Refused():
-		return fmt.Sprintf("is not let in by the primary %s: %s; if that does not pass, %s", view.Status.CurrentPrimary, r.Unconnected(), reinit)
+		return fmt.Sprintf("is denied access by the primary %s: %s; if this persists, %s", view.Status.CurrentPrimary, r.Unconnected(), reinit)
 	case fault == nil:
-		return fmt.Sprintf("has no connection to the primary %s: %s; mend the way to its port %d", view.Status.CurrentPrimary, r.Unconnected(), api.PortMySQL)
+		return fmt.Sprintf("has no connection to the primary %s: %s; check the network path to port %d", view.Status.CurrentPrimary, r.Unconnected(), api.PortMySQL)
 	}
-	return fmt.Sprintf("does not replicate: %s; if that does not pass, %s", fault.Brief(), reinit)
+	return fmt.Sprintf("does not replicate: %s; if this persists, %s", fault.Brief(), reinit)
 }

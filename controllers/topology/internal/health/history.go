@@ -42,22 +42,22 @@ func PurgedUnarchived(view *plan.View, i *snapshot.Instance) bool {
 	return err == nil && !covered.Contains(i.Report.MySQL.Purged.WithoutSource(flavor.HeartbeatSource))
 }
 
-// PrimaryHistory is everything that the failed primary is known to have executed: what it had at its promotion, what was recorded of
-// it last, and what it handed over with its lease.
+// PrimaryHistory is everything that the failed primary is known to have executed: its set at promotion, its last
+// recorded set, and the handoff on its lease.
 func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 	promoted, err := view.Snapshot.Timeline.Parse(view.Status.PromotionGTIDExecuted)
 	if err != nil {
 		return known, "status.promotionGTIDExecuted cannot be read: " + err.Error()
 	}
 	if view.Status.CurrentPrimaryServerUUID == "" {
-		return known, "status.currentPrimaryServerUUID is not recorded, so that the primary's own transactions cannot be told from others"
+		return known, "status.currentPrimaryServerUUID is not set, so the primary's own transactions cannot be identified"
 	}
 	last, err := view.Snapshot.Timeline.Parse(view.Status.GTIDExecutedByInstance[view.Status.CurrentPrimary])
 	if err != nil {
 		return known, fmt.Sprintf("status.gtidExecutedByInstance[%s] cannot be read: %s", view.Status.CurrentPrimary, err)
 	}
 	if Lapsed(view) {
-		// It is younger, and of commits that maybe nobody else has.
+		// This set is more recent, and may have commits that no replica has.
 		seen, err := view.Snapshot.Timeline.Parse(view.Status.SemiSync.Lapse.Executed)
 		if err != nil {
 			return known, "status.semiSync.lapse.executed cannot be read: " + err.Error()
@@ -65,13 +65,14 @@ func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 		last = last.Union(seen)
 	}
 	if handoff := view.Snapshot.Lease.Handoff; handoff != nil {
-		// Of its own commits alone: what another handed over before stays on the Lease.
+		// Only its own commits count: an earlier primary's handoff stays on the Lease.
 		last = last.Union(view.Snapshot.Timeline.BySource(*handoff, view.Status.CurrentPrimaryServerUUID))
 	}
 	return promoted.Union(last), ""
 }
 
-// SentByPrimary is what all who answer have received of the primary: it had that, whatever is recorded of it.
+// SentByPrimary is what the reachable instances received from the primary. The primary had it, whatever the status
+// records.
 func SentByPrimary(view *plan.View) gtid.Set {
 	all := gtid.Set{}
 	for n := range view.Snapshot.Instances {

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Lagging tells that a replica is kept from being Ready by maxReadyLag.
+// Lagging reports whether maxReadyLag keeps a replica from being Ready.
 func Lagging(view *plan.View, i *snapshot.Instance) bool {
 	bound := view.Cluster.MaxReadyLag()
 	if bound == 0 || !i.Running() || !i.Joined() || i.Pod == nil || i.Pod.Ready || i.Name == view.Status.CurrentPrimary {
@@ -18,8 +18,7 @@ func Lagging(view *plan.View, i *snapshot.Instance) bool {
 	return !known || lag > bound
 }
 
-// LagAtFailure is how far an instance was behind the primary when that was first seen to have failed. Since then nobody has
-// stamped.
+// LagAtFailure is an instance's lag when the primary's failure was first observed. No heartbeat was written since.
 func LagAtFailure(view *plan.View, i *snapshot.Instance) (lag time.Duration, known bool) {
 	lag, known = i.Lag()
 	if since := view.Status.PrimaryFailingSince; since != nil {
@@ -36,8 +35,8 @@ func RoundLag(view *plan.View, lag time.Duration) time.Duration {
 	return lag.Round(time.Second)
 }
 
-// lagNoise is how far behind a replica may seem to be which is not, besides one interval of the heartbeat between two stamps
-// and one between two readings: the time between two reports, and a second for stamp and reading to be late.
+// lagNoise is the apparent lag of a replica that is caught up, on top of one heartbeat interval between writes and one
+// between reads: the time between two reports, plus a second for a late write or read.
 const lagNoise = protocol.WatchHeartbeat + time.Second
 
 // HeartbeatStalled reports whether the primary cannot commit its heartbeat.

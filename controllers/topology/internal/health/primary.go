@@ -15,19 +15,19 @@ import (
 type State int
 
 const (
-	// Unknown is no state: a sign that is not there says nothing.
+	// Unknown is the verdict of a sign that does not apply.
 	Unknown State = iota
-	// healthy: it reports itself writable in this generation.
+	// Healthy means that it reports itself writable in this generation.
 	Healthy
-	// stuck: it reports itself writable, and has no room to write.
+	// StorageFailed means that it reports itself writable, but cannot write to a volume.
 	StorageFailed
-	// opening: its server runs, and it is not writable (yet).
+	// Opening means that its server runs but is not writable yet.
 	Opening
-	// unreachable: it does not answer the operator, which proves nothing yet.
+	// Unreachable means that it does not answer the operator, which proves nothing yet.
 	Unreachable
-	// ending: it is fenced, and its server is about to stop.
+	// Fencing means that it is fenced and its server is about to stop.
 	Fencing
-	// failing: there is evidence that it cannot serve.
+	// Failed means that there is evidence that it cannot serve.
 	Failed
 )
 
@@ -39,38 +39,39 @@ type Verdict struct {
 	Again time.Duration
 }
 
-// heartbeatsMissed is how long a replica may hear nothing from its source before the source does not count
-// as alive: three of the replication heartbeats that a source sends when it has nothing else.
+// heartbeatsMissed is how long a replica may receive nothing before its source no longer counts as alive: three of the
+// replication heartbeats that an idle source sends.
 const heartbeatsMissed = 3 * flavor.HeartbeatPeriod
 
-// Sign is something to be seen of the primary, and what that is taken for.
+// Sign is an observation of the primary and its interpretation.
 type Sign struct {
-	// By is who tells, Seen what, Field where that is in a snapshot, and Means what follows, for the documentation.
+	// By is the source, Seen the observation, Field its place in a snapshot and Means the conclusion. They are for the
+	// documentation.
 	By, Seen, Field, Means string
 	// needsReport marks the signs that are read from the manager's report. The last of them always applies, so the
 	// signs after it are those of an unreachable manager.
 	needsReport bool
-	// judge gives the verdict; it has no state when this is not seen.
+	// judge returns the verdict, with the state Unknown if the sign does not apply.
 	judge func(view *plan.View, i *snapshot.Instance) Verdict
 }
 
-// PrimarySigns are looked for in order, the first that is seen counts: what the API server or the primary's own manager reports,
-// then signs of life, then silence.
+// PrimarySigns are checked in order, and the first match wins: reports from the API server or the primary's manager,
+// then signs of life, then unreachability.
 var PrimarySigns = []Sign{
-	{"the API server", "Its Pod is gone or has ended.", "no `pod`, or `pod.ended`", "It has failed.", false, podGone},
-	{"its manager", "It is writable, and not fenced.", "`report.mysql.readOnly` is false; not in `status.fencedInstances`", "It is well. With a volume that is full, is read-only, fails or does not answer it cannot write, and has failed when that lasts for 15 s and `failoverDelay` and a replica could take over.", true, reportsWritable},
-	{"its manager", "Its data are gone, or were not looked at yet.", "`missingVolumes`, or `report.provision`", "It has failed.", true, reportsNoData},
-	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop: it has failed once that has begun, or after 15 s and `failoverDelay`.", true, reportsFenced},
-	{"its manager", "Its server has ended, is being started or is being stopped.", "`report.server.state`", "It has failed.", true, reportsDown},
-	{"its manager", "It refuses to open, or has stepped down since its Pod is being stopped.", "`report.role.resumeRefused`; `pod.terminating`, `report.stopping`", "It has failed.", true, reportsRefusal},
-	{"its manager", "Its server runs and is not writable, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is opening. It has failed when that lasts for 15 s and `failoverDelay`, which begin anew with each run of the server.", true, reportsOpening},
-	{"nobody yet", "Its manager was not asked, since the operator or the Pod has just started.", "no `report`, and `asked` is false", "It has failed if its Pod does not run; else it is asked.", false, notQueried},
-	{"a replica", "Its manager does not answer, and the replica is connected to it and has heard it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive, and cannot be reached.", false, heardByReplica},
-	{"silence", "Nobody hears it, and its Pod is not Ready.", "`pod.ready` is false", "It has failed.", false, unreachableNotReady},
-	{"silence", "Nobody hears it, and its Pod is Ready.", "`pod.ready` is true; `lease.holder`, `lease.unchanged`", "It has failed once its lease has expired or was given back. Until then it cannot be reached.", false, unreachableReady},
+	{"the API server", "Its Pod is gone or has terminated.", "no `pod`, or `pod.ended`", "It has failed.", false, podGone},
+	{"its manager", "It is writable, and not fenced.", "`report.mysql.readOnly` is false; not in `status.fencedInstances`", "It is healthy. If a volume is full, read-only, failing or hung, it cannot write. It has failed once that lasts 15 s plus `failoverDelay` and a replica can take over.", true, reportsWritable},
+	{"its manager", "Its data is gone, or has not been checked yet.", "`missingVolumes`, or `report.provision`", "It has failed.", true, reportsNoData},
+	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop. It has failed once the shutdown starts, or after 15 s plus `failoverDelay`.", true, reportsFenced},
+	{"its manager", "Its server is down, starting or stopping.", "`report.server.state`", "It has failed.", true, reportsDown},
+	{"its manager", "It refuses to become writable, or has stepped down because its Pod is stopping.", "`report.role.resumeRefused`; `pod.terminating`, `report.stopping`", "It has failed.", true, reportsRefusal},
+	{"its manager", "Its server is running but read-only, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is not writable yet. It has failed once that lasts 15 s plus `failoverDelay`. Each server start resets the timer.", true, reportsOpening},
+	{"the operator", "Its manager has not been queried, because the operator or the Pod has just started.", "no `report`, and `asked` is false", "It has failed if its Pod is not running. Otherwise the operator queries it.", false, notQueried},
+	{"a replica", "Its manager is unreachable, but the replica is connected and has received from it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive but unreachable.", false, heardByReplica},
+	{"the operator", "Neither the operator nor a replica can reach it, and its Pod is not Ready.", "`pod.ready` is false", "It has failed.", false, unreachableNotReady},
+	{"the operator", "Neither the operator nor a replica can reach it, and its Pod is Ready.", "`pod.ready` is true; `lease.holder`, `lease.unchanged`", "It has failed once its lease has expired or been released. Until then it is unreachable.", false, unreachableReady},
 }
 
-// Primary is the sign that counts, with the verdict.
+// Primary returns the first matching sign and its verdict.
 func Primary(view *plan.View, i *snapshot.Instance) (Sign, Verdict) {
 	for _, s := range PrimarySigns {
 		if s.needsReport && i.Report == nil {
@@ -103,14 +104,14 @@ func reportsWritable(view *plan.View, i *snapshot.Instance) Verdict {
 func reportsNoData(_ *plan.View, i *snapshot.Instance) Verdict {
 	switch step := i.Report.Provision; {
 	case step.Unseen():
-		return Verdict{Failed, "its manager has not looked at its data yet", 0}
+		return Verdict{Failed, "its manager has not checked its data directory yet", 0}
 	case step != nil:
 		return Verdict{Failed, "its data is gone (" + step.Step + ")", 0}
 	}
 	return Verdict{}
 }
 
-// reportsFenced judges a fenced primary by its server. Its manager ends that, and gives the lease back before.
+// reportsFenced judges a fenced primary by its server's state. The manager releases the lease, then stops the server.
 func reportsFenced(view *plan.View, i *snapshot.Instance) Verdict {
 	server := i.Report.Server.State
 	runs := server == protocol.ServerRunning || server == protocol.ServerStarting
@@ -123,7 +124,7 @@ func reportsFenced(view *plan.View, i *snapshot.Instance) Verdict {
 	case !runs:
 		return Verdict{Failed, "it is fenced, and its server is " + string(server), 0}
 	case left <= 0:
-		return Verdict{Failed, fmt.Sprintf("it is fenced, and its server has not stopped for %d s", int(FailureTimeout(view).Seconds())), 0}
+		return Verdict{Failed, fmt.Sprintf("it is fenced, and its server has not stopped after %d s", int(FailureTimeout(view).Seconds())), 0}
 	}
 	return Verdict{Fencing, "it is fenced, and its server is about to stop", left}
 }
@@ -162,16 +163,16 @@ func reportsOpening(view *plan.View, i *snapshot.Instance) Verdict {
 func notQueried(_ *plan.View, i *snapshot.Instance) Verdict {
 	switch {
 	case !i.Asked && !i.Pod.Running:
-		return Verdict{Failed, "its Pod does not run", 0}
+		return Verdict{Failed, "its Pod is not running", 0}
 	case !i.Asked && !i.Stopping():
-		return Verdict{Unreachable, "its manager was not asked yet", time.Second}
+		return Verdict{Unreachable, "its manager has not been queried yet", time.Second}
 	}
 	return Verdict{}
 }
 
 func heardByReplica(view *plan.View, i *snapshot.Instance) Verdict {
 	if name := HeardBy(view, i.Name); name != "" {
-		return Verdict{Unreachable, fmt.Sprintf("the operator cannot reach it, but %s hears it", name), time.Second}
+		return Verdict{Unreachable, fmt.Sprintf("the operator cannot reach it, but %s still replicates from it", name), time.Second}
 	}
 	return Verdict{}
 }
@@ -180,14 +181,14 @@ func unreachableNotReady(_ *plan.View, i *snapshot.Instance) Verdict {
 	if i.Pod.Ready {
 		return Verdict{}
 	}
-	return Verdict{Failed, "its manager does not answer, its Pod is not Ready, and no replica hears it", 0}
+	return Verdict{Failed, "its manager is unreachable, its Pod is not Ready, and no replica can reach it", 0}
 }
 
 func unreachableReady(view *plan.View, _ *snapshot.Instance) Verdict {
 	if view.Snapshot.Lease.Free() {
-		return Verdict{Failed, "its manager does not answer, its lease has expired, and no replica hears it", 0}
+		return Verdict{Failed, "its manager is unreachable, its lease has expired, and no replica can reach it", 0}
 	}
-	return Verdict{Unreachable, "its manager does not answer, but its Pod is Ready", view.Snapshot.Lease.Remaining()}
+	return Verdict{Unreachable, "its manager is unreachable, but its Pod is Ready", view.Snapshot.Lease.Remaining()}
 }
 
 // judgeStorage judges a writable primary by its volumes. Again is zero once they have failed for longer than the timeout.
@@ -202,12 +203,12 @@ func judgeStorage(view *plan.View, i *snapshot.Instance) Verdict {
 	return Verdict{StorageFailed, why, 0}
 }
 
-// FailureTimeout is how long a primary may live and not serve.
+// FailureTimeout is how long a primary may run without serving.
 func FailureTimeout(view *plan.View) time.Duration {
 	return api.PrimaryLeaseTTL + time.Duration(view.Cluster.Spec.FailoverDelay)*time.Second
 }
 
-// TimeLeft is what is left of that.
+// TimeLeft is the remainder of FailureTimeout.
 func TimeLeft(view *plan.View) time.Duration {
 	if view.Status.PrimaryFailingSince == nil {
 		return FailureTimeout(view)
@@ -232,5 +233,5 @@ func HeardBy(view *plan.View, primary string) string {
 
 // String is the state in a word.
 func (s State) String() string {
-	return [...]string{Unknown: "is not known", Healthy: "healthy", StorageFailed: "cannot write", Opening: "opening", Unreachable: "cannot be reached", Fencing: "fenced", Failed: "has failed"}[s]
+	return [...]string{Unknown: "unknown", Healthy: "healthy", StorageFailed: "cannot write", Opening: "not writable yet", Unreachable: "unreachable", Fencing: "fenced", Failed: "failed"}[s]
 }

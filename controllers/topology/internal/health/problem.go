@@ -10,15 +10,15 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Problem is why an instance's Pod or server does not get going and what to do about it, with a condition's
-// reason. The text stays the same while nothing changes: no attempt is counted in it.
+// Problem returns why an instance's Pod or server does not start, with the remedy and a condition reason. The text is
+// stable while nothing changes: it does not count attempts.
 func Problem(i *snapshot.Instance) (message, reason string) {
 	if i == nil {
 		return "", ""
 	}
 	for _, v := range i.Volumes {
 		if v.Trouble != "" {
-			return fmt.Sprintf("%s: volume claim %s: %s", i.Name, v.Name, v.Trouble), api.ReasonVolumeNotBound
+			return fmt.Sprintf("%s: PVC %s: %s", i.Name, v.Name, v.Trouble), api.ReasonVolumeNotBound
 		}
 	}
 	if i.Refused != "" {
@@ -45,12 +45,12 @@ func Problem(i *snapshot.Instance) (message, reason string) {
 	return "", ""
 }
 
-// CrashLoop is after how many ends in a row a server that answers each time is in trouble. One that was killed once or
-// twice is just started again.
+// CrashLoop is the number of consecutive exits after which a server counts as crash-looping, even if it came up each
+// time. A server that was killed once or twice is simply restarted.
 const CrashLoop = 3
 
-// serverProblem says of a server that is not up why not; empty when it is, and when nothing says that it will not be soon.
-// One that runs and does not answer, or is being stopped, has started.
+// serverProblem returns why a server is not up. It is empty if the server is up, or is expected to be soon. A server
+// that hangs or is stopping did start.
 func serverProblem(s protocol.Server) string {
 	if s.State != protocol.ServerDown && s.State != protocol.ServerStarting {
 		return ""
@@ -63,13 +63,13 @@ func serverProblem(s protocol.Server) string {
 	case s.FailedStarts > 0:
 		return "does not start: " + cause
 	case s.EndsInARow >= CrashLoop:
-		return "ends again and again: " + cause
+		return "is crash-looping: " + cause
 	}
 	return ""
 }
 
-// RetriesFail tells that the instance's manager runs, and could not make its data or start its server. A clone that goes on is
-// left to: it may succeed this time, and may have taken hours.
+// RetriesFail reports whether the manager runs but could not provision the data or start the server. A clone in
+// progress does not count: it may succeed this time, and may have taken hours.
 func RetriesFail(i *snapshot.Instance) bool {
 	if i.Report == nil {
 		return false
@@ -86,12 +86,12 @@ const loginRefused = "denies its manager's login (" + api.AccountControl + ")"
 // CorrectParameters is the remedy for an option that mysqld rejects.
 const CorrectParameters = "correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
 
-// withRemedy is an error of a server or of its manager with what to do about it.
+// withRemedy appends the remedy to an error from a server or its manager.
 func withRemedy(text, instance string, cause failureCause) string {
-	remedy := "kubectl logs " + instance + " has more"
+	remedy := "see kubectl logs " + instance
 	switch cause {
 	case causeLoginRefused:
-		remedy = "if the Secret whose name ends with -control was changed, restore its former password; otherwise " + remedy
+		remedy = "if the Secret whose name ends with -control was changed, restore its previous password; otherwise " + remedy
 	case causeKilled:
 		remedy = "if it was OOM-killed (see kubectl describe pod " + instance + "), raise spec.resources.limits.memory"
 	case causeBadOption:
@@ -109,7 +109,7 @@ func repairState(a *protocol.Accounts) string {
 	return "the manager is repairing the internal accounts from the Secrets"
 }
 
-// Restarting tells that the instance's server has ended, and nothing is known that keeps it from running again in a moment.
+// Restarting reports whether the server has exited and nothing known prevents a prompt restart.
 func Restarting(i *snapshot.Instance) bool {
 	return i.Joined() && i.Pod != nil && !i.Stopping() && serverProblem(i.Report.Server) == "" &&
 		(i.Report.Server.State == protocol.ServerDown || i.Report.Server.State == protocol.ServerStarting)

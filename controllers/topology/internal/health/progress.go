@@ -33,7 +33,7 @@ func Percent(pr *protocol.Provision) int32 {
 	return pr.Percent / 10 * 10
 }
 
-// Progress is how far the making of an instance is, in words.
+// Progress describes how far an instance's provisioning has come.
 func Progress(name string, i *snapshot.Instance) string {
 	switch {
 	case i == nil || i.Pod == nil:
@@ -49,5 +49,5 @@ func Progress(name string, i *snapshot.Instance) string {
 	case i.Report.MySQL == nil:
 		return name + " is starting its server"
 	}
-	return name + " is taking its role"
+	return name + " is applying its role"
 }

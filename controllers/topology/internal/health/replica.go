@@ -9,13 +9,14 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// HasRecorded tells that an instance holds what is recorded of the primary. Under load nobody holds what that has just reported.
+// HasRecorded reports whether an instance has the primary's recorded GTID set. Under load, no replica ever has the
+// primary's latest reported set.
 func HasRecorded(view *plan.View, name string) bool {
 	recorded, err := view.Snapshot.Timeline.Parse(view.Cluster.Status.GTIDExecutedByInstance[view.Status.CurrentPrimary])
 	return err == nil && view.Instance(name).Report.MySQL.Held().Contains(recorded)
 }
 
-// Stopped tells that a fenced instance has no server any more. An operator that has just started believes what was known.
+// Stopped reports whether a fenced instance's server has stopped. An operator that has just started trusts the status.
 func Stopped(view *plan.View, i *snapshot.Instance) bool {
 	switch {
 	case !view.Fenced(i.Name) || i.Pod == nil:
@@ -28,8 +29,9 @@ func Stopped(view *plan.View, i *snapshot.Instance) bool {
 	return i.Report.Server.State == protocol.ServerFenced
 }
 
-// Broken tells that an instance's replication stopped with an error, or cannot go on, or does not reach a primary that is well. A
-// connection that was lost because the primary changes or is down is no fault. An operator that has just started believes what was known.
+// Broken reports whether replication stopped with an error, cannot continue, or cannot reach a healthy primary. A
+// connection lost because the primary is changing or down is not a fault. An operator that has just started trusts the
+// status.
 func Broken(view *plan.View, i *snapshot.Instance) bool {
 	if _, is := NeedsPurged(view, i); is {
 		return true
@@ -45,8 +47,8 @@ func Broken(view *plan.View, i *snapshot.Instance) bool {
 	return fault != nil && (fault.Applier || settled) || settled && cannotConnect(view, i)
 }
 
-// Disconnected tells that nothing is wrong with a replica but that it does not reach the primary, which is well. One that is not let in
-// has another password than the primary: a copy of that has the right one.
+// Disconnected reports whether a replica's only fault is that it cannot reach a healthy primary. A replica that is
+// denied access does not count: its password differs from the primary's, which a clone fixes.
 func Disconnected(view *plan.View, i *snapshot.Instance) bool {
 	if !i.Running() || i.Report.MySQL.Replication.Fault() != nil || i.Report.MySQL.Replication.Refused() {
 		return false
@@ -55,26 +57,27 @@ func Disconnected(view *plan.View, i *snapshot.Instance) bool {
 	return !outrun && Broken(view, i)
 }
 
-// connectTimeout is how long a replica may take to reach a primary that is well.
+// connectTimeout is how long a replica may take to reach a healthy primary.
 const connectTimeout = 30 * time.Second
 
-// cannotConnect tells that a replica tries in vain to reach the primary, and has heard nothing of it for too long while that was well.
+// cannotConnect reports whether a replica keeps failing to connect, and has received nothing for connectTimeout while
+// the primary was healthy.
 func cannotConnect(view *plan.View, i *snapshot.Instance) bool {
 	r, well := i.Report.MySQL.Replication, view.Status.PrimaryHealthySince
 	silence := time.Duration(r.HeartbeatAgeMillis) * time.Millisecond
 	if silence < 0 {
-		// It has heard nothing since its server was started.
+		// It has received nothing since its server started.
 		silence = i.Report.ReadAt.Sub(i.Report.Server.Since)
 	}
 	return r.Unconnected() != "" && silence >= connectTimeout && well != nil && view.Snapshot.Now.Sub(well.Time) >= connectTimeout
 }
 
-// Following tells that an instance is a replica that follows the primary, however far behind, and is to go on with that.
+// Following reports whether an in-service replica receives and applies from the primary, whatever its lag.
 func Following(view *plan.View, i *snapshot.Instance) bool {
 	return Receiving(view, i) && i.Report.MySQL.Replication.SQLRunning
 }
 
-// Receiving tells the same, whether it applies what it receives or not.
+// Receiving is like Following, but ignores the applier.
 func Receiving(view *plan.View, i *snapshot.Instance) bool {
 	if !i.Running() || i.Name == view.Status.LeavingInstance || i.Stopping() || i.Source() != view.Status.CurrentPrimary || view.Diverged(i.Name) || view.Fenced(i.Name) || view.Discarding(i.Name) {
 		return false
@@ -83,13 +86,13 @@ func Receiving(view *plan.View, i *snapshot.Instance) bool {
 	return r.IORunning && r.Connected
 }
 
-// MaxSecondsBehind is how many seconds a replica may be behind that gets the role when nothing hurries: until it has applied that,
-// nobody can write.
+// MaxSecondsBehind is the lag allowed for the target of a planned promotion. Writes are down until it has applied that
+// backlog.
 const MaxSecondsBehind = 10
 
-// CaughtUp reports whether a fit replica is no further behind, as its server says, which knows of what it has received alone, and holds
-// what is recorded of the primary. The heartbeat would know of both; but it compares the clocks of two machines, and where these differ
-// nobody would ever have caught up.
+// CaughtUp reports whether an eligible replica is within MaxSecondsBehind and has the primary's recorded GTID set. Both
+// are needed, because the server's lag covers only what it has received. The heartbeat covers both, but compares the
+// clocks of two nodes: with clock skew, no replica would ever catch up.
 func CaughtUp(view *plan.View, i *snapshot.Instance) bool {
 	behind := i.Report.MySQL.Replication.SecondsBehind
 	return behind != nil && *behind <= MaxSecondsBehind && HasRecorded(view, i.Name)

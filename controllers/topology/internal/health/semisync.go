@@ -33,7 +33,7 @@ func AckWarning(c *api.Cluster, removed ...string) string {
 	if timeout := c.Spec.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.DefaultSemiSyncTimeout {
 		limit = fmt.Sprintf(" for up to %s, and then continue unacknowledged,", time.Duration(timeout)*time.Millisecond)
 	}
-	return fmt.Sprintf("commits will block%s while %s is out of service: they need %s, and only %d can be given. To keep writing, first %s",
+	return fmt.Sprintf("commits will block%s while %s is out of service: they need %s, and only %d would be available. To keep writing, first %s",
 		limit, names, api.Acknowledgements(need), left, AckRemedy(c))
 }
 
@@ -74,15 +74,15 @@ func CannotAcknowledge(view *plan.View, i *snapshot.Instance) bool {
 	return view.Cluster.SemiSyncEnabled() && i.Running() && i.Report.MySQL.SemiSync.ReplicaMissing
 }
 
-// Lapsed reports whether the primary went on without acknowledgements, and the replicas were not seen to have caught up since.
+// Lapsed reports whether the primary committed without acknowledgements, and the replicas have not been seen to catch
+// up since.
 func Lapsed(view *plan.View) bool {
 	s := view.Status.SemiSync
 	return view.Cluster.SemiSyncEnabled() && s != nil && s.Lapse != nil && s.Lapse.Generation == view.Status.CurrentPrimaryGeneration
 }
 
-// AckCount is how many replicas held a commit before it was answered; 0 without semi-synchronous
-// replication. While it is configured and nobody has seen yet how many the primary waits for, it is one: a
-// primary with that switched on waits for no fewer.
+// AckCount is how many replicas had a commit before it returned; 0 without semi-sync. If semi-sync is configured but
+// the primary's wait count has not been observed yet, it is 1, the lowest possible wait count.
 func AckCount(view *plan.View) int {
 	effective := 0
 	if s := view.Status.SemiSync; s != nil {

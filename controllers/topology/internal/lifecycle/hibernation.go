@@ -13,38 +13,38 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// WakeTimeout is how long the primary of a Cluster that is woken is waited for before another may be promoted: the nodes for its
-// Pods may have to be made first.
+// WakeTimeout is how long to wait for the primary after hibernation before a replica may be promoted. The nodes may
+// have to be created first.
 const WakeTimeout = 10 * time.Minute
 
-// Hibernation decides whether the Cluster sleeps. The condition Hibernated is the memory of that: while it is True, and until the
-// primary is back, nobody is promoted, whatever becomes of Pods and of the operator meanwhile.
+// Hibernation decides whether the Cluster hibernates. The condition Hibernated persists the decision: while it is True,
+// and until the primary is back, no replica is promoted, whatever happens to the Pods or the operator.
 func Hibernation(p *plan.Plan) {
 	const kind = api.ConditionHibernated
 	text := p.Cluster.Annotations[api.AnnotationHibernation]
 	on, known := api.ParseHibernation(text)
 	asleep, waking := p.Hibernated(), p.Waking()
 	if !known {
-		// What nobody understands changes nothing.
+		// An invalid value changes nothing.
 		on = asleep
 	}
 	switch why := sourceProblem(p); {
 	case on && (asleep || waking != nil || why == ""):
 		if !asleep {
-			p.Event(api.EventHibernating, "all instances are stopped, as a person asked; %s stays the primary", p.Status.CurrentPrimary)
+			p.Event(api.EventHibernating, "stopping all instances as requested; %s remains the primary", p.Status.CurrentPrimary)
 		}
 		reportHibernation(p)
 	case on:
-		p.AddWait("to be hibernated; waiting: " + why)
+		p.AddWait("hibernation is pending: " + why)
 		p.SetCondition(kind, false, api.ReasonHibernationWaits, "waiting: "+why)
 	case asleep || waking != nil && !woken(p, waking):
 		if asleep {
-			p.Event(api.EventWaking, "the instances are made again; %s resumes as the primary", p.Status.CurrentPrimary)
+			p.Event(api.EventWaking, "recreating the instances; %s resumes as the primary", p.Status.CurrentPrimary)
 		}
-		p.SetCondition(kind, false, api.ReasonWaking, fmt.Sprintf("being woken; %s resumes as the primary once its server is up, and for %d minutes no other is promoted unless a person asks for one (kubectl cnmsql promote %s INSTANCE)",
+		p.SetCondition(kind, false, api.ReasonWaking, fmt.Sprintf("waking up; %s resumes as the primary once its server is up, and for %d minutes no replica is promoted unless you request it (kubectl cnmsql promote %s INSTANCE)",
 			p.Status.CurrentPrimary, int(WakeTimeout.Minutes()), p.Cluster.Name))
 	case !known:
-		problem := fmt.Sprintf("the annotation %s is %q, which is neither on nor off: correct it", api.AnnotationHibernation, text)
+		problem := fmt.Sprintf("the annotation %s is %q, but must be on or off", api.AnnotationHibernation, text)
 		p.AddWait(problem)
 		p.SetCondition(kind, false, api.ReasonInvalid, problem)
 	default:
@@ -52,17 +52,17 @@ func Hibernation(p *plan.Plan) {
 	}
 }
 
-// reportHibernation says how far it is.
+// reportHibernation reports the progress of stopping the instances.
 func reportHibernation(p *plan.Plan) {
-	reason, text := api.ReasonHibernated, fmt.Sprintf("no instance runs, and all that they have is kept; to wake it: kubectl annotate mysql %s %s-", p.Cluster.Name, api.AnnotationHibernation)
+	reason, text := api.ReasonHibernated, fmt.Sprintf("all instances are stopped and their volumes are kept; to wake the Cluster: kubectl annotate mysql %s %s-", p.Cluster.Name, api.AnnotationHibernation)
 	if left := p.Names(func(i *snapshot.Instance) bool { return i.Pod != nil }); len(left) > 0 {
-		reason, text = api.ReasonHibernating, "being stopped, the primary first: "+strings.Join(left, ", ")
+		reason, text = api.ReasonHibernating, "stopping, primary first: "+strings.Join(left, ", ")
 	}
 	p.SetCondition(api.ConditionHibernated, true, reason, text)
 }
 
-// woken tells that the primary is back, or is not waited for any longer: it cannot resume, or a person wants another, and who could
-// take over is up.
+// woken reports whether the wait for the primary is over: it is back, or a successor is up and the primary cannot
+// resume or the user requested another.
 func woken(p *plan.Plan, waking *metav1.Condition) bool {
 	if waking.LastTransitionTime.After(p.Snapshot.Now) {
 		waking.LastTransitionTime = metav1.NewTime(p.Snapshot.Now)
@@ -81,7 +81,8 @@ func woken(p *plan.Plan, waking *metav1.Condition) bool {
 	return false
 }
 
-// othersRun tells that the servers of all others run that can. Who is up first may lack what another holds.
+// othersRun reports whether all other servers that can run are running. The first one up may lack transactions that
+// another has.
 func othersRun(p *plan.Plan) bool {
 	return !slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool {
 		i := p.Instance(name)
@@ -89,8 +90,8 @@ func othersRun(p *plan.Plan) bool {
 	})
 }
 
-// stopAll deletes the Pods of a Cluster that sleeps, one after the other. The primary's goes first: its manager waits until a
-// replica holds all that was committed.
+// stopAll deletes the Pods of a hibernating Cluster, one at a time. The primary goes first, because its manager waits
+// until a replica has every commit.
 func stopAll(p *plan.Plan) {
 	primary := p.Primary()
 	for n := range p.Snapshot.Instances {

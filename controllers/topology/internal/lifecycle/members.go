@@ -10,8 +10,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Reconcile decides which instances there are, and that each has its volumes and its Pod. It runs whatever
-// the rule about the primary said: a Cluster without a primary heals only if its Pods are made.
+// Reconcile decides which instances exist, and ensures that each has its volumes and Pod. It runs whichever primary
+// rule applied: a Cluster without a primary recovers only if its Pods are created.
 func Reconcile(p *plan.Plan) {
 	if p.Hibernated() {
 		stopAll(p)
@@ -25,19 +25,19 @@ func Reconcile(p *plan.Plan) {
 		ensure(p, name)
 	}
 	if p.Status.CurrentPrimary == "" {
-		// Without a primary the list of instances may be what was lost.
+		// Without a primary, the list of instances may have been lost with the status.
 		return
 	}
 	for _, i := range p.Snapshot.Instances {
 		if i.Pod != nil && !i.Stopping() && !p.IsMember(i.Name) && i.Name != p.Status.CurrentPrimary && !p.Disrupted {
 			p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "the instance was removed",
-				Done: plan.OnDone(api.EventInstanceDeleted, "the Pod %s is deleted; its volumes are kept", i.Name)})
+				Done: plan.OnDone(api.EventInstanceDeleted, "deleted Pod %s; its volumes are kept", i.Name)})
 		}
 	}
 }
 
-// scaleUp names the next instance once all others have their data and the one before is Ready: each is cloned
-// from the primary in turn. A number is never given twice.
+// scaleUp names the next instance once all others have their data and the previous one is Ready, so that they are
+// cloned from the primary in turn. An ordinal is never reused.
 func scaleUp(p *plan.Plan) {
 	if len(p.Status.InstanceNames) >= int(p.Cluster.Spec.Instances) || p.Pending() != nil || !p.PrimaryWritable() {
 		return
@@ -50,8 +50,8 @@ func scaleUp(p *plan.Plan) {
 		return
 	}
 	for n, name := range p.Status.InstanceNames {
-		// One that once was well and has failed since does not keep another from being made, unless it is the
-		// last: that a second would fail like it is too likely. That does not apply to faults of its own data.
+		// An instance that failed after being healthy does not block a new one, unless it is the last: the new one
+		// would probably fail the same way. That does not apply to faults in its own data.
 		i := p.Instance(name)
 		if last := n == len(p.Status.InstanceNames)-1; last && !i.Ready() && !badData(p, name) {
 			return
@@ -69,7 +69,7 @@ func badData(p *plan.Plan, name string) bool {
 	return p.Diverged(name) || slices.Contains(p.Status.ReplicationBrokenInstances, name) && !p.Standing(name).Replica().Disconnected
 }
 
-// ensure makes what an instance lacks.
+// ensure creates an instance's missing volumes and Pod.
 func ensure(p *plan.Plan, name string) {
 	if p.Discarding(name) {
 		return
@@ -105,25 +105,25 @@ func ensure(p *plan.Plan, name string) {
 		return
 	}
 	p.Act(plan.Action{Kind: plan.CreatePod, Instance: name, Why: "the instance has no Pod",
-		Done: plan.OnDone(api.EventInstanceCreated, "the Pod %s is created", name)})
+		Done: plan.OnDone(api.EventInstanceCreated, "created Pod %s", name)})
 }
 
-// correctVolumes has volume claims made anew that wait for a volume which nobody wants any more, such as one of a storage class
-// that there is not. Nothing is lost by it: they never had one.
+// correctVolumes recreates unbound PVCs that no longer match the spec, such as those of a missing storage class. No
+// data is lost: they never had a volume.
 func correctVolumes(p *plan.Plan, i *snapshot.Instance) {
 	if RefusedSpec(p) != "" {
 		return
 	}
 	for _, v := range i.Volumes {
 		if v.Misfit && v.Ours && !v.Terminating {
-			p.Act(plan.Action{Kind: plan.DeleteUnbound, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID, Why: "it never had a volume and the specification has changed",
-				Done: plan.OnDone(api.EventInstanceReplaced, "the volume claim %s, which never had a volume, is made again from the present specification", v.Name)})
+			p.Act(plan.Action{Kind: plan.DeleteUnbound, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID, Why: "it was never bound and the spec has changed",
+				Done: plan.OnDone(api.EventInstanceReplaced, "recreating PVC %s from the current spec: it was never bound", v.Name)})
 		}
 	}
 }
 
-// RefusedSpec is why no Pod is made by the present specification: before there are data whatever is wrong with it, from then
-// on what would endanger them. Anything else is no reason to do without an instance.
+// RefusedSpec is why no Pod is created from the current spec. Before there is data, any error in the spec counts.
+// Afterwards only errors that endanger the data do: others do not justify a missing instance.
 func RefusedSpec(p *plan.Plan) string {
 	if p.Cluster.Established() {
 		return p.Snapshot.SpecDanger
@@ -131,9 +131,8 @@ func RefusedSpec(p *plan.Plan) string {
 	return p.Snapshot.SpecProblem
 }
 
-// replace deletes a Pod that cannot come to anything: one that has ended, or one that is stuck, or tries in vain, and was made
-// from another specification than the present one. One whose container was killed is started again as it was: what has
-// changed since waits for a person, and may be wrong.
+// replace deletes a Pod that cannot recover: it has terminated, or it is outdated and either stuck or failing its
+// retries. A killed container restarts unchanged, because later spec changes may be wrong and wait for the user.
 func replace(p *plan.Plan, i *snapshot.Instance) {
 	if i.Stopping() || p.Disrupted {
 		return
@@ -141,9 +140,9 @@ func replace(p *plan.Plan, i *snapshot.Instance) {
 	switch {
 	case i.Pod.Ended != "":
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it is " + i.Pod.Ended,
-			Done: plan.OnDone(api.EventInstanceReplaced, "the Pod %s has ended (%s) and is made again", i.Name, i.Pod.Ended)})
+			Done: plan.OnDone(api.EventInstanceReplaced, "recreating Pod %s: it has terminated (%s)", i.Name, i.Pod.Ended)})
 	case i.Pod.Outdated && (i.Pod.Stuck || health.RetriesFail(i)) && RefusedSpec(p) == "":
-		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "its server does not run and the specification has changed",
-			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s does not run; its Pod is made again from the present specification", i.Name)})
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "its server is not running and the spec has changed",
+			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s is not running; recreating its Pod from the current spec", i.Name)})
 	}
 }

@@ -14,17 +14,17 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// ReinitGrace is how long the Pod of an instance whose data go may take to end. There is nothing to be saved.
+// ReinitGrace is the grace period of a Pod whose data is discarded. It has nothing to save.
 const ReinitGrace = 10 * time.Second
 
-// RefusalRetention is how long the condition tells of an order that was refused.
+// RefusalRetention is how long the condition reports a refused request.
 const RefusalRetention = 10 * time.Minute
 
-// reinitOrders is what becomes of what the annotation asks for.
+// reinitOrders tracks the requests in the reinit annotation.
 type reinitOrders struct {
-	// asked are the names in it, left those that stay there.
+	// asked are the names in the annotation, and left those that stay in it.
 	asked, left []string
-	// refused and waits say why of each instance; done are those whose data are gone.
+	// refused and waits hold a message per instance. done lists the instances whose data is gone.
 	refused, waits, done []string
 }
 
@@ -32,12 +32,12 @@ func (o *reinitOrders) take(name string) {
 	o.left = slices.DeleteFunc(o.left, func(n string) bool { return n == name })
 }
 
-// reinitialize makes instances anew that a person named: the Pod and the volume claims are deleted, and then made as those
-// of any instance that has none.
+// reinitialize re-clones the instances that the user named. Their Pods and PVCs are deleted, then created like any that
+// are missing.
 //
-// The status names what goes before any of it does, by its UID, and until all of it is gone. It forgets that only when
-// the annotation does not ask for this instance any more: so each order is followed once, however often the operator
-// starts anew in between, and whoever asks again afterwards asks for the new data to be discarded.
+// The status lists the objects by UID before the first is deleted and until all are gone. The entry is dropped only
+// once the annotation no longer names the instance. So each request is followed once, even if the operator restarts,
+// and a later request discards the new data.
 func reinitialize(p *plan.Plan) {
 	asked := api.ParseReinit(p.Cluster.Annotations[api.AnnotationReinit])
 	o := &reinitOrders{asked: asked, left: slices.Clone(asked)}
@@ -51,22 +51,22 @@ func reinitialize(p *plan.Plan) {
 		switch why, refused := reinitBlocker(p, name); {
 		case refused:
 			o.take(name)
-			o.refused = append(o.refused, fmt.Sprintf("%s is not re-initialised: %s", name, why))
-			p.Warn(api.EventReinitRefused, "%s is not re-initialised: %s", name, why)
+			o.refused = append(o.refused, fmt.Sprintf("%s cannot be re-cloned: %s", name, why))
+			p.Warn(api.EventReinitRefused, "%s cannot be re-cloned: %s", name, why)
 		case why != "":
-			o.waits = append(o.waits, fmt.Sprintf("%s waits to be re-initialised: %s", name, why))
+			o.waits = append(o.waits, fmt.Sprintf("%s is waiting to be re-cloned: %s", name, why))
 		default:
 			startDiscard(p, name)
 		}
 	}
 	if len(o.left) < len(o.asked) {
-		p.Act(plan.Action{Kind: plan.RewriteReinit, Instance: p.Cluster.Name, Value: p.Cluster.Annotations[api.AnnotationReinit], Next: api.FormatReinit(o.left), Why: "it was answered"})
+		p.Act(plan.Action{Kind: plan.RewriteReinit, Instance: p.Cluster.Name, Value: p.Cluster.Annotations[api.AnnotationReinit], Next: api.FormatReinit(o.left), Why: "the request was handled"})
 	}
 	p.AddWait(strings.Join(o.waits, "; "))
 	reinitCondition(p, o)
 }
 
-// reinitBlocker says what keeps an instance from being made anew; empty when nothing does.
+// reinitBlocker returns what blocks a re-clone; empty when nothing does.
 func reinitBlocker(p *plan.Plan, name string) (why string, refused bool) {
 	for _, r := range ReinitRules {
 		if why := r.keeps(p, name); why != "" {
@@ -76,7 +76,7 @@ func reinitBlocker(p *plan.Plan, name string) (why string, refused bool) {
 	return "", false
 }
 
-// forget is the end of an order.
+// forget drops an instance's entry from status.reinit.
 func forget(p *plan.Plan, name string) {
 	p.Status.Reinit = slices.DeleteFunc(p.Status.Reinit, func(r api.ReinitStatus) bool { return r.Instance == name })
 	if len(p.Status.Reinit) == 0 {
@@ -84,7 +84,7 @@ func forget(p *plan.Plan, name string) {
 	}
 }
 
-// startDiscard writes down what goes, and begins.
+// startDiscard records the objects to delete, and starts deleting them.
 func startDiscard(p *plan.Plan, name string) {
 	i := p.InstanceOrEmpty(name)
 	r := api.ReinitStatus{Instance: name, StartedAt: metav1.NewTime(p.Snapshot.Now)}
@@ -97,16 +97,16 @@ func startDiscard(p *plan.Plan, name string) {
 	p.Status.Reinit = append(p.Status.Reinit, r)
 	lost := ""
 	if m := p.Divergence(name); m != nil {
-		lost = fmt.Sprintf(", and with them %d transactions that the primary does not hold (%s)", m.Count, m.GTIDSet)
+		lost = fmt.Sprintf(", including %d transactions that the primary does not have (%s)", m.Count, m.GTIDSet)
 	} else if more := p.LastRecorded(name).Minus(p.LastSeen()); !i.Running() && !more.IsEmpty() {
-		lost = fmt.Sprintf(", and with them what it was last seen to hold and the primary does not (%s)", more)
+		lost = fmt.Sprintf(", including transactions last recorded on it that the primary does not have (%s)", more)
 	}
-	p.Event(api.EventReinitialising, "%s is re-initialised as was asked for: its Pod and its volume claims are deleted%s; it is cloned anew from %s%s",
+	p.Event(api.EventReinitialising, "re-cloning %s as requested: its Pod and PVCs are deleted%s; the clone source is %s%s",
 		name, lost, p.Status.CurrentPrimary, p.Standing(name).OutageWarning())
 	discard(p, i)
 }
 
-// continueDiscard goes on with what the status names of an instance.
+// continueDiscard continues the re-clone that the status records for an instance.
 func continueDiscard(p *plan.Plan, name string, o *reinitOrders) {
 	i := p.InstanceOrEmpty(name)
 	switch {
@@ -117,18 +117,18 @@ func continueDiscard(p *plan.Plan, name string, o *reinitOrders) {
 	case p.Discarded(i):
 		forget(p, name)
 		o.done = append(o.done, name)
-		p.Event(api.EventDataDiscarded, "the data of %s are gone; it is made anew", name)
+		p.Event(api.EventDataDiscarded, "the data of %s was discarded; a new clone follows", name)
 	case intact(p, i) && sourceProblem(p) != "":
-		// Not while nobody is known who could be cloned in its place.
+		// Do not delete data while there is no clone source.
 		CancelUnsafeReinit(p, i)
 	default:
 		discard(p, i)
 	}
 }
 
-// CancelUnsafeReinit forgets what goes of an instance as long as nothing is lost yet, when nobody could be cloned in its place: these
-// may be the last data. The order waits where it was written, or is refused. It comes before the rules about the primary,
-// and again after them. A primary that merely does not answer, as none does that was not asked yet, is waited for.
+// CancelUnsafeReinit cancels a re-clone that has deleted no data yet if there is no clone source: this may be the last
+// copy. The request then waits in the annotation, or is refused. It runs before and after the primary rules. It waits
+// for a primary that is merely unreachable, as is every primary before its first query.
 func CancelUnsafeReinit(p *plan.Plan, i *snapshot.Instance) {
 	if !intact(p, i) {
 		return
@@ -138,16 +138,16 @@ func CancelUnsafeReinit(p *plan.Plan, i *snapshot.Instance) {
 	}
 }
 
-// intact tells that nothing that the status names has begun to go but the Pod, which can be made again.
+// intact reports whether no PVC listed in the status is being deleted yet. The Pod does not count: it can be recreated.
 func intact(p *plan.Plan, i *snapshot.Instance) bool {
 	r, there := p.Status.Discarding(i.Name), p.DiscardedVolumes(i)
 	return r != nil && len(there) > 0 && len(there) == len(r.Claims) && !slices.ContainsFunc(there, func(v snapshot.Volume) bool { return v.Terminating })
 }
 
-// discard deletes what is still there of an instance whose data go, all of it at once: while the Pod is there Kubernetes
-// keeps its claims.
+// discard deletes the remaining Pod and PVCs of an instance together, because Kubernetes keeps a PVC while its Pod
+// exists.
 func discard(p *plan.Plan, i *snapshot.Instance) {
-	const why = "a person asked for it to be made anew"
+	const why = "a re-clone was requested"
 	if p.Disrupted {
 		return
 	}
@@ -161,39 +161,39 @@ func discard(p *plan.Plan, i *snapshot.Instance) {
 	}
 }
 
-// DiscardProgress says what of an instance still has to go.
+// DiscardProgress describes what is still to be deleted.
 func DiscardProgress(p *plan.Plan, i *snapshot.Instance) string {
-	text := i.Name + " is being re-initialised"
+	text := i.Name + " is being re-cloned"
 	if i.Pod != nil {
-		return text + ": waiting for its Pod to end"
+		return text + ": waiting for its Pod to terminate"
 	}
 	var names []string
 	for _, v := range p.DiscardedVolumes(i) {
 		names = append(names, v.Name)
 	}
 	if len(names) > 0 {
-		return text + ": waiting for its volume claims to go: " + strings.Join(names, ", ")
+		return text + ": waiting for its PVCs to be deleted: " + strings.Join(names, ", ")
 	}
 	return text
 }
 
-// reinitCondition tells what became of the last order.
+// reinitCondition reports the result of the last request.
 func reinitCondition(p *plan.Plan, o *reinitOrders) {
 	const kind = api.ConditionReinitFollowed
 	last := meta.FindStatusCondition(p.Status.Conditions, kind)
 	switch {
 	case len(o.refused) > 0:
-		// Its time is that of the last refusal.
+		// The transition time is that of the last refusal.
 		p.RemoveCondition(kind)
 		p.SetCondition(kind, false, api.ReasonReinitRefused, strings.Join(slices.Concat(o.refused, o.waits), "; "))
 	case len(p.Status.Reinit) > 0:
 		var all []string
 		for _, r := range p.Status.Reinit {
-			all = append(all, r.Instance+" is being re-initialised")
+			all = append(all, r.Instance+" is being re-cloned")
 		}
 		p.SetCondition(kind, true, api.ReasonReinitialising, strings.Join(append(all, o.waits...), "; "))
 	case len(o.done) > 0:
-		p.SetCondition(kind, true, api.ReasonReinitialised, fmt.Sprintf("the data of %s are gone; it is made anew", strings.Join(o.done, ", ")))
+		p.SetCondition(kind, true, api.ReasonReinitialised, fmt.Sprintf("the data of %s was discarded; a new clone follows", strings.Join(o.done, ", ")))
 	case len(o.waits) > 0:
 		p.SetCondition(kind, false, api.ReasonReinitWaits, strings.Join(o.waits, "; "))
 	case last == nil || last.Reason == api.ReasonReinitialised:

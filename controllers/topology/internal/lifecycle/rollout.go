@@ -13,20 +13,20 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// restartOrder is what a person asks for now.
+// restartOrder is the user's current restart request.
 func restartOrder(p *plan.Plan) api.RestartOrder {
 	return api.ParseRestart(p.Cluster.Annotations[api.AnnotationRestart])
 }
 
-// RestartPending tells that an instance has not been restarted yet as was asked for. Each Pod carries the order that there was
-// when it was made: so each order is followed once, however often the operator starts anew in between.
+// RestartPending reports whether a requested restart of an instance is outstanding. Each Pod carries the request that
+// was current at its creation, so a request is followed once, even if the operator restarts.
 func RestartPending(p *plan.Plan, i *snapshot.Instance) bool {
 	o := restartOrder(p)
 	return i != nil && i.Pod != nil && p.IsMember(i.Name) && o.Means(i.Name) && i.Pod.RestartOrder != o.Value
 }
 
-// restartsLeft are the instances that are still to be restarted: the replicas, and then the primary. One that is in trouble
-// already comes first: nothing more is lost by it, and it may be back before the next one is taken.
+// restartsLeft lists the instances still to be restarted: replicas, then the primary. An instance that already has a
+// problem comes first: restarting it costs nothing, and it may be back before the next one goes down.
 func restartsLeft(p *plan.Plan) []string {
 	left := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return !RestartPending(p, p.Instance(name)) })
 	turn := func(name string) int {
@@ -43,8 +43,8 @@ func restartsLeft(p *plan.Plan) []string {
 	return left
 }
 
-// restart deletes the Pod of the next instance that is to be restarted, when all others are well. The primary comes last,
-// and where another can take the role it is a replica by then.
+// restart deletes the next Pod to be restarted once all others are healthy. The primary comes last, after a switchover
+// if one is possible.
 func restart(p *plan.Plan) {
 	left, why := restartsLeft(p), ""
 	if len(left) > 0 {
@@ -53,7 +53,7 @@ func restart(p *plan.Plan) {
 	restartCondition(p, left, why)
 }
 
-// restartNext says what is waited for; empty when the Pod is being deleted.
+// restartNext returns what the restart waits for; empty when the Pod is being deleted.
 func restartNext(p *plan.Plan, i *snapshot.Instance) string {
 	if i.Stopping() {
 		return ""
@@ -64,17 +64,17 @@ func restartNext(p *plan.Plan, i *snapshot.Instance) string {
 	if handsOver(p, i) {
 		return p.Standing(i.Name).Handover()
 	}
-	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "a person asked for a restart",
-		Done: plan.OnDone(api.EventRestarting, "the Pod %s is deleted and made again: a restart was asked for%s", i.Name, p.Standing(i.Name).OutageWarning())})
+	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "a restart was requested",
+		Done: plan.OnDone(api.EventRestarting, "recreating Pod %s: a restart was requested%s", i.Name, p.Standing(i.Name).OutageWarning())})
 	return ""
 }
 
-// handsOver tells that an instance gives its role to another before it is restarted.
+// handsOver reports whether an instance switches over before it is restarted.
 func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 	return i.Name == p.Status.CurrentPrimary && len(p.Status.InstanceNames) > 1 && p.SwitchoverOnDrain()
 }
 
-// restartBlocker says what keeps an instance from being restarted now; empty when nothing does.
+// restartBlocker returns what blocks an instance's restart; empty when nothing does.
 func restartBlocker(p *plan.Plan, name string) string {
 	for _, keeps := range []func(*plan.Plan, string) string{primaryChanges, sourceUnhealthy, cannotRecreate, validatingConfig, oneAtATime, anotherIsNotReady} {
 		if why := keeps(p, name); why != "" {
@@ -84,13 +84,14 @@ func restartBlocker(p *plan.Plan, name string) string {
 	return ""
 }
 
-// anotherIsNotReady keeps two from being away at once, and the primary from being without acknowledgements. One that no restart
-// mends is not waited for; one that does not start, or does not reach the primary, is: it may have been restarted into that.
+// anotherIsNotReady prevents two instances from being down at once, and the primary from losing its acknowledgements.
+// It ignores faults that no restart fixes. It does wait for an instance that cannot start or reach the primary, because
+// the restart may be the cause.
 func anotherIsNotReady(p *plan.Plan, name string) string {
 	this, restarted := p.Instance(name), p.Standing(name).Replica()
 	problem, _ := health.Problem(this)
 	if restarted.Disconnected || problem != "" && !this.Running() {
-		// It serves nobody, and the others may be waiting for their own restart.
+		// It serves no clients, and the others may be waiting for their own restart.
 		return ""
 	}
 	var away []string
@@ -124,7 +125,7 @@ func awaitsNewSeries(p *plan.Plan, i *snapshot.Instance) bool {
 	return i.DataGone() && OtherSeries(p, "") != ""
 }
 
-// restartCondition tells how far the order is.
+// restartCondition reports the progress of the restart request.
 func restartCondition(p *plan.Plan, left []string, why string) {
 	const kind = api.ConditionRestartFollowed
 	before := meta.FindStatusCondition(p.Status.Conditions, kind)
@@ -135,18 +136,18 @@ func restartCondition(p *plan.Plan, left []string, why string) {
 	}
 	switch names := strings.Join(left, ", "); {
 	case len(left) > 0 && why != "":
-		text := fmt.Sprintf("to be restarted, one after the other: %s; waiting: %s", names, why)
+		text := fmt.Sprintf("to be restarted, one at a time: %s; waiting: %s", names, why)
 		p.AddWait(text)
 		p.SetCondition(kind, false, api.ReasonRestartWaits, text)
 	case len(left) > 0:
-		p.SetCondition(kind, true, api.ReasonRestarting, "to be restarted, one after the other: "+names)
+		p.SetCondition(kind, true, api.ReasonRestarting, "to be restarted, one at a time: "+names)
 	case len(unknown) > 0:
-		p.SetCondition(kind, false, api.ReasonUnknownInstance, fmt.Sprintf("the annotation %s names %s, which is no instance: correct it", api.AnnotationRestart, strings.Join(unknown, ", ")))
+		p.SetCondition(kind, false, api.ReasonUnknownInstance, fmt.Sprintf("the annotation %s names %s, which is not an instance of this Cluster: correct the annotation", api.AnnotationRestart, strings.Join(unknown, ", ")))
 	case before != nil && (before.Reason == api.ReasonRestarting || before.Reason == api.ReasonRestartWaits):
-		p.SetCondition(kind, true, api.ReasonRestarted, "all that were to be restarted have a new Pod")
-		p.Event(api.EventRestarted, "all that were to be restarted have a new Pod")
+		p.SetCondition(kind, true, api.ReasonRestarted, "all requested instances have a new Pod")
+		p.Event(api.EventRestarted, "all requested instances have a new Pod")
 	default:
-		p.SetCondition(kind, true, api.ReasonRestarted, "all that were to be restarted have a new Pod")
+		p.SetCondition(kind, true, api.ReasonRestarted, "all requested instances have a new Pod")
 	}
 }
 

@@ -11,36 +11,36 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// ReinitRule is one thing that keeps an instance from being made anew although a person asked for that.
+// ReinitRule is one reason not to re-clone an instance that the user asked to re-clone.
 type ReinitRule struct {
 	// Code identifies the rule. It is stable across releases.
 	Code string
-	// Name is the situation, Does what follows, for the documentation.
+	// Name is the situation and Does the consequence, for the documentation.
 	Name, Does string
-	// Refuses tells that the order is taken out; else it waits.
+	// Refuses is set if the request is removed. Otherwise it waits.
 	Refuses bool
-	// keeps says why in this case; empty when it does not apply.
+	// keeps returns the message for this instance; empty when the rule does not apply.
 	keeps func(p *plan.Plan, name string) string
 }
 
-// ReinitRules is tried in order, the first that applies speaks. When none does, the instance's data are discarded: this
-// is the only way in which the operator comes to delete a volume claim.
+// ReinitRules are tried in order, and the first match wins. If none matches, the instance's data is discarded. This is
+// the only way for the operator to delete a bound PVC.
 var ReinitRules = []ReinitRule{
 	{"NoSuchInstance", "there is no such instance", "Correct the name.", true, noSuchInstance},
-	{"BeingRemoved", "it is being removed", "Lowering `instances` keeps its volume. Once it is gone, `kubectl cnmsql destroy` discards that.", true, reinitOfLeaving},
-	{"IsPrimary", "it is the primary", "The others are cloned from it. Promote another, then ask again.", true, reinitOfPrimary},
-	{"IsTargetPrimary", "it is about to become the primary", "Ask again when that is over, if it is still wanted.", true, reinitOfTarget},
-	{"Fenced", "it is fenced", "A fence keeps the data for somebody. End it (`kubectl cnmsql fence off`), then ask again.", true, reinitOfFenced},
-	{"ForeignVolume", "a volume claim is not this Cluster's", "Nobody knows whose data these are. Delete that claim and the Pod yourself.", true, foreignClaim},
-	{"OnlyDisconnected", "it only lacks a connection to the primary", "A clone would take the same way. Mend that: its data are whole.", true, onlyDisconnected},
-	{"PrimaryChanging", "the primary is being changed", "It goes on by itself.", false, primaryChanges},
-	{"NoCloneSource", "there is no primary, and none is about to come", "These may be the last data that there are. Bring a primary back, then ask again.", true, noSource},
-	{"PrimaryUnhealthy", "the primary is not well", "It goes on by itself once the primary is writable and has room.", false, sourceUnhealthy},
-	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Nothing can be cloned from it. Restart the Cluster so that the primary runs the new image, or set `imageName` back.", false, OtherSeries},
-	{"CannotRecreate", "it could not be made anew", "It goes on by itself once the specification, the credentials and the certificates are in order, and the API server would take its Pod.", false, cannotRecreate},
-	{"OtherDisruption", "a Pod is being deleted in this very moment", "It goes on by itself: one thing at a time is taken away.", false, oneAtATime},
-	{"ReplicaCatchingUp", "another has much to receive", "It goes on by itself. Until that one has what the primary had a while ago, this may be the only replica that holds it.", false, anotherCatchesUp},
-	{"ReplicaAway", "it follows the primary, and another does not yet", "It goes on by itself once that one is back, so that not all are away at once. One that has diverged, is broken, fenced or in trouble is not waited for; and whoever does not follow the primary need not wait for others.", false, anotherIsAway},
+	{"BeingRemoved", "it is being removed", "Scaling down keeps its volume. After the removal, `kubectl cnmsql destroy` deletes it.", true, reinitOfLeaving},
+	{"IsPrimary", "it is the primary", "It is the clone source. Promote another instance, then retry.", true, reinitOfPrimary},
+	{"IsTargetPrimary", "it is about to become the primary", "Retry after the promotion, if still needed.", true, reinitOfTarget},
+	{"Fenced", "it is fenced", "Fencing preserves the data. Unfence it (`kubectl cnmsql fence off`), then retry.", true, reinitOfFenced},
+	{"ForeignVolume", "a volume claim is not this Cluster's", "The owner of the data is unknown. Delete that PVC and the Pod yourself.", true, foreignClaim},
+	{"OnlyDisconnected", "it only lacks a connection to the primary", "Its data is intact, and a clone would use the same network path. Fix the network.", true, onlyDisconnected},
+	{"PrimaryChanging", "the primary is being changed", "Continues after the change.", false, primaryChanges},
+	{"NoCloneSource", "there is no primary, and none is about to come", "This may be the last copy of the data. Restore a primary, then retry.", true, noSource},
+	{"PrimaryUnhealthy", "the primary is not well", "Continues once the primary is writable and has disk space.", false, sourceUnhealthy},
+	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Cloning does not work across series. Restart the Cluster so that the primary runs the new image, or revert `imageName`.", false, OtherSeries},
+	{"CannotRecreate", "it could not be made anew", "Continues once the spec, credentials and certificates are valid and the API server would accept its Pod.", false, cannotRecreate},
+	{"OtherDisruption", "a Pod is being deleted in this very moment", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
+	{"ReplicaCatchingUp", "another has much to receive", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
+	{"ReplicaAway", "it follows the primary, and another does not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
 	{"NeededForAcks", "commits need its acknowledgements", "Commits would block until it is back. First raise `spec.instances`, lower a `spec.minSyncReplicas` above 1, or disable `spec.mysql.semiSync`.", true, indispensable},
 }
 
@@ -48,26 +48,26 @@ func noSuchInstance(p *plan.Plan, name string) string {
 	if p.IsMember(name) {
 		return ""
 	}
-	return "there is no such instance; there are " + strings.Join(p.Status.InstanceNames, ", ")
+	return "there is no such instance; the instances are " + strings.Join(p.Status.InstanceNames, ", ")
 }
 
 func reinitOfLeaving(p *plan.Plan, name string) string {
 	if name != p.Status.LeavingInstance {
 		return ""
 	}
-	return fmt.Sprintf("it is being removed, and its volume stays; once it is gone discard that with kubectl cnmsql destroy %s %s", p.Cluster.Name, name)
+	return fmt.Sprintf("it is being removed, and its volume is kept; after the removal, delete the volume with kubectl cnmsql destroy %s %s", p.Cluster.Name, name)
 }
 
 func reinitOfPrimary(p *plan.Plan, name string) string {
 	if name != p.Status.CurrentPrimary {
 		return ""
 	}
-	return fmt.Sprintf("it is the primary, which the others are cloned from: promote another first (kubectl cnmsql promote %s INSTANCE)", p.Cluster.Name)
+	return fmt.Sprintf("it is the primary, and so the clone source: promote another instance first (kubectl cnmsql promote %s INSTANCE)", p.Cluster.Name)
 }
 
 func reinitOfTarget(p *plan.Plan, name string) string {
 	if t := p.Pending(); t != nil && t.To == name || p.Status.TargetPrimary == name {
-		return "it is about to become the primary: ask again when that is over"
+		return "it is about to become the primary: retry after the promotion"
 	}
 	return ""
 }
@@ -76,13 +76,13 @@ func reinitOfFenced(p *plan.Plan, name string) string {
 	if !p.Fenced(name) {
 		return ""
 	}
-	return fmt.Sprintf("it is fenced, which keeps its data for somebody: end that first (kubectl cnmsql fence off %s %s)", p.Cluster.Name, name)
+	return fmt.Sprintf("it is fenced, which preserves its data: unfence it first (kubectl cnmsql fence off %s %s)", p.Cluster.Name, name)
 }
 
 func foreignClaim(p *plan.Plan, name string) string {
 	for _, v := range p.InstanceOrEmpty(name).Volumes {
 		if !v.Ours {
-			return fmt.Sprintf("the volume claim %s does not belong to this Cluster, by its owner reference: delete it and the Pod %s yourself", v.Name, name)
+			return fmt.Sprintf("PVC %s is not owned by this Cluster: delete it and the Pod %s yourself", v.Name, name)
 		}
 	}
 	return ""
@@ -93,14 +93,14 @@ func onlyDisconnected(p *plan.Plan, name string) string {
 	if !s.Replica().Disconnected {
 		return ""
 	}
-	return "its data are whole, and a clone would take the same way: it " + s.Problem()
+	return "its data is intact, and a clone would use the same network path: it " + s.Problem()
 }
 
 func primaryChanges(p *plan.Plan, _ string) string {
 	if p.Status.CurrentPrimary == "" || p.Pending() == nil && (p.Status.TargetPrimary == "" || p.Status.TargetPrimary == p.Status.CurrentPrimary) {
 		return ""
 	}
-	return "the primary is being changed"
+	return "a primary change is in progress"
 }
 
 func noSource(p *plan.Plan, name string) string {
@@ -108,12 +108,12 @@ func noSource(p *plan.Plan, name string) string {
 	if failed := p.Judge.Primary().Failed && p.Outcome.Phase != api.PhaseFailingOver && p.Waking() == nil; !hopeless && !failed {
 		return ""
 	}
-	return fmt.Sprintf("there is no writable primary to clone it from, and none is about to come: the data of %s may be the last that there are. Bring a primary back first (kubectl cnmsql explain %s)", name, p.Cluster.Name)
+	return fmt.Sprintf("there is no writable primary to clone it from, and none is expected: %s may have the last copy of the data. Restore a primary first (kubectl cnmsql explain %s)", name, p.Cluster.Name)
 }
 
 func sourceUnhealthy(p *plan.Plan, _ string) string { return sourceProblem(p) }
 
-// sourceProblem says why nothing can be cloned from the primary now; empty when it can.
+// sourceProblem returns why the primary cannot be cloned now; empty when it can.
 func sourceProblem(p *plan.Plan) string {
 	if why := primaryChanges(p, ""); why != "" {
 		return why
@@ -130,32 +130,32 @@ func sourceProblem(p *plan.Plan) string {
 	return ""
 }
 
-// OtherSeries says why nothing can be cloned while the servers are on their way to another version.
+// OtherSeries returns why cloning is impossible while the servers move to another MySQL series.
 func OtherSeries(p *plan.Plan, _ string) string {
 	next, unknown := flavor.ForImage(p.Cluster.Spec.ImageName)
 	now, unread := flavor.Detect(p.Status.ServerVersion)
 	if unknown != nil || unread != nil || next.Version.ClonesFrom(now.Version) {
 		return ""
 	}
-	return fmt.Sprintf("MySQL %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or set imageName back",
+	return fmt.Sprintf("MySQL %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or revert spec.imageName",
 		next.Version, p.Status.CurrentPrimary, now.Version, p.Cluster.Name)
 }
 
 func cannotRecreate(p *plan.Plan, name string) string {
 	switch {
 	case p.Snapshot.SpecProblem != "":
-		return "the specification cannot be carried out: " + p.Snapshot.SpecProblem
+		return "the spec is invalid: " + p.Snapshot.SpecProblem
 	case configurationRefused(p) != "":
-		return "it could not be made anew: " + configurationRefused(p)
+		return "its Pod could not be recreated: " + configurationRefused(p)
 	case p.Snapshot.NextPodRefused != "":
 		p.Recheck(plan.PollInterval)
-		return "it could not be made anew: " + p.Snapshot.NextPodRefused
+		return "its Pod could not be recreated: " + p.Snapshot.NextPodRefused
 	case p.Snapshot.NotReadyYet != "":
-		return "it could not be made anew yet, for want of " + p.Snapshot.NotReadyYet
+		return "its Pod cannot be recreated yet: waiting for " + p.Snapshot.NotReadyYet
 	case !p.InstanceOrEmpty(name).CertificateReady:
-		return "it could not be made anew yet, for want of its certificate"
+		return "its Pod cannot be recreated yet: waiting for its certificate"
 	case p.Snapshot.UnfitCertificates != "":
-		return "it would use a certificate that others do not accept: " + p.Snapshot.UnfitCertificates
+		return "it would use a certificate that other instances reject: " + p.Snapshot.UnfitCertificates
 	}
 	return ""
 }
@@ -164,13 +164,13 @@ func oneAtATime(p *plan.Plan, _ string) string {
 	if !p.Disrupted {
 		return ""
 	}
-	return "one thing at a time is taken away"
+	return "another Pod or PVC is being deleted"
 }
 
 func anotherCatchesUp(p *plan.Plan, name string) string {
 	for _, other := range p.Status.InstanceNames {
 		if s := p.Standing(other); other != name && s.Replica().Following && !s.UpToDate() {
-			return other + " has still to receive what the primary had a while ago"
+			return other + " has not caught up with the primary yet"
 		}
 	}
 	return ""
@@ -192,16 +192,16 @@ func anotherIsAway(p *plan.Plan, name string) string {
 	if len(away) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s does not follow the primary yet", strings.Join(away, ", "))
+	return fmt.Sprintf("%s is not replicating from the primary yet", strings.Join(away, ", "))
 }
 
-// needsRepair tells that something is the matter with an instance that does not pass by itself.
+// needsRepair reports whether an instance has a problem that does not resolve by itself.
 func needsRepair(p *plan.Plan, name string) bool {
 	message, _ := health.Problem(p.Instance(name))
 	return message != "" || outOfService(p, name)
 }
 
-// outOfService tells that an instance is out of service for what no restart mends.
+// outOfService reports whether an instance is out of service for a reason that no restart fixes.
 func outOfService(p *plan.Plan, name string) bool {
 	return p.Diverged(name) || p.Fenced(name) || slices.Contains(p.Status.ReplicationBrokenInstances, name)
 }

@@ -9,13 +9,12 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// scaleDown takes replicas out of the Cluster, one at a time, in the order of removalRank. Each may be the only one that
-// holds what was acknowledged last. So it leaves only while others can stand in for it: it is told to receive nothing more,
-// which makes final what it holds, and goes when enough of the others hold that. Until then it belongs to the Cluster, like any
-// other when the primary fails.
+// scaleDown removes replicas one at a time, in the order of removalRank. Each may be the only one with the latest
+// acknowledged commits, so it leaves only while others can replace it. It first stops receiving, which makes its GTID
+// set final, and is removed once enough others have that set. Until then it is a member, also in a failover.
 //
-// Nobody takes over from a single instance, so for that nobody need hold anything. The others go together, lest one that lacks
-// something be left to take over.
+// Scaling to one instance leaves no failover target, so no replica needs those commits. All are removed together, so
+// that an incomplete one is never left to be promoted.
 func scaleDown(p *plan.Plan) {
 	told := p.Status.LeavingInstance
 	p.Status.LeavingInstance = ""
@@ -30,7 +29,7 @@ func scaleDown(p *plan.Plan) {
 	}
 	leave, stay := others[from:], others[:from]
 	if n := slices.IndexFunc(leave, p.Fenced); n >= 0 {
-		p.AddWait(fmt.Sprintf("%s is not removed while it is fenced, which keeps it as it is for somebody: end that first (kubectl cnmsql fence off %s %s)", leave[n], p.Cluster.Name, leave[n]))
+		p.AddWait(fmt.Sprintf("%s is not removed while it is fenced: unfence it first (kubectl cnmsql fence off %s %s)", leave[n], p.Cluster.Name, leave[n]))
 		return
 	}
 	switch name := leave[0]; p.Standing(name).Removal(stay, told == name) {

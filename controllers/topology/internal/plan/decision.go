@@ -8,32 +8,33 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Decision is what one pass came to.
+// Decision is the result of one pass.
 type Decision struct {
-	// Rule is the name of the rule about the primary that spoke.
+	// Rule is the name of the primary rule that applied.
 	Rule string
 	// Code is the stable code of that rule.
 	Code string
-	// Refresh asks for a Snapshot whose reports were all read anew; nothing else of the decision counts.
+	// Refresh requests a Snapshot with fresh reports. The rest of the decision is ignored.
 	Refresh bool
-	// First are actions that rest on the status as it is stored, and are not to wait until it is written anew.
+	// First are actions that depend only on the stored status, and run before the status is written.
 	First []Action
-	// FirstOnly reports whether nothing else of the decision is carried out: another is made from what these change.
+	// FirstOnly is set if nothing else of the decision is carried out. The next decision starts from the result of
+	// First.
 	FirstOnly bool
 	// Status is what the status becomes. It is written before any other action, and only if it differs.
 	Status api.ClusterStatus
-	// Actions are carried out in order. One that fails ends those of its instance; and after a label that could
-	// not be changed no primary's label is given.
+	// Actions run in order. A failure skips the remaining actions of that instance. After a failed label change, the
+	// primary label is not added.
 	Actions []Action
-	// Events tell of what the status now says.
+	// Events announce the changes in Status.
 	Events []Event
 	// Logs are lines of the log whose message is a contract.
 	Logs []Log
-	// Promoted is the promotion that this decision closes the books on; nil when it closes none.
+	// Promoted is the promotion that this decision completes; nil for none.
 	Promoted *Promotion
 	// Risk is what the failover that this decision starts may lose; zero when it starts none.
 	Risk Risk
-	// Brake is how long failoverPolicy.minTimeBetweenFailovers would now hold a failover back.
+	// Brake is the remaining failover cooldown, failoverPolicy.minTimeBetweenFailovers.
 	Brake time.Duration
 	// Recheck is when to look again although nothing happened; zero for never.
 	Recheck time.Duration
@@ -59,19 +60,17 @@ const (
 	CreatePod     ActionKind = "create Pod"
 	DeletePod     ActionKind = "delete Pod"
 	LabelPod      ActionKind = "label Pod"
-	// FreeLease gives the primary lease back for a holder that has ended.
+	// FreeLease releases the primary lease of a holder that has exited.
 	FreeLease ActionKind = "free lease"
-	// RecordFailover rests on the status as it is stored, and is done also when it cannot be written anew.
+	// RecordFailover depends only on the stored status, and runs even if the status write fails.
 	RecordFailover ActionKind = "record failover"
-	// DeleteVolume deletes a volume claim, with what is in it: only one that status.reinit names.
+	// DeleteVolume deletes a PVC and its data, only if status.reinit lists it.
 	DeleteVolume ActionKind = "delete volume claim"
-	// DeleteUnbound deletes a volume claim that never had a volume, and so holds nothing: only one of which the API server says
-	// so in that moment.
+	// DeleteUnbound deletes a PVC that never had a volume, only if the API server confirms that at the time.
 	DeleteUnbound ActionKind = "delete unbound volume claim"
-	// RewriteReinit takes names out of the annotation by which a person asked for instances to be made anew, if it is
-	// still the one that was read.
+	// RewriteReinit removes names from the reinit annotation, if it is unchanged since it was read.
 	RewriteReinit ActionKind = "rewrite reinit"
-	// ClearAcceptLoss removes the annotation by which a person accepted a loss, if it is still the one that was read.
+	// ClearAcceptLoss removes the accept-loss annotation, if it is unchanged since it was read.
 	ClearAcceptLoss ActionKind = "clear accept-loss"
 )
 
@@ -79,13 +78,14 @@ const (
 type Action struct {
 	Kind     ActionKind
 	Instance string
-	// PodUID is the Pod that DeletePod, LabelPod and FreeLease mean: any other of the same name is left alone.
+	// PodUID is the target of DeletePod, LabelPod and FreeLease. Another Pod of the same name is left alone.
 	PodUID string
-	// Boot is the manager that FreeLease means: a lease that another has taken is left alone.
+	// Boot is the manager process whose lease FreeLease releases. A lease that another has acquired is left alone.
 	Boot string
-	// Grace is how long DeletePod leaves the Pod at most; zero is as long as the Pod's own specification says.
+	// Grace is the grace period of DeletePod; zero for the Pod's own.
 	Grace time.Duration
-	// Volume and VolumeUID are the claim that DeleteVolume and DeleteUnbound mean: any other of the same name is left alone.
+	// Volume and VolumeUID are the target of DeleteVolume and DeleteUnbound. Another PVC of the same name is left
+	// alone.
 	Volume, VolumeUID string
 	// Role and Routable are what LabelPod sets, in a Generation of the primary; an empty role removes the label. Seen is the
 	// generation in which the Pod's labels were last written, as it was read: they are left alone if that has changed.
@@ -96,17 +96,17 @@ type Action struct {
 	Record *FailoverRecord
 	// Value is what ClearAcceptLoss removes, or RewriteReinit replaces by Next; by nothing when that is empty.
 	Value, Next string
-	// Why is for people.
+	// Why is the cause, for the user.
 	Why string
-	// Done is told when it is done; nil for nothing.
+	// Done is emitted when the action succeeds; nil for no event.
 	Done *Event
 }
 
 // Promotion is a change of primary that was completed.
 type Promotion struct {
 	Cause api.TransitionCause
-	// Took is how long it took: from when the former one was first seen to have failed, or for a planned change from its
-	// transition, to the claim of the role as the operator saw it.
+	// Took runs from the first observation of the failure, or from the start of a planned transition, until the
+	// operator saw the promotion recorded.
 	Took time.Duration
 }
 
@@ -117,15 +117,15 @@ type Log struct {
 	Fields []any
 }
 
-// Event is something that happened, for people.
+// Event is a Kubernetes event.
 type Event struct {
 	Warning bool
 	Reason  string
 	Message string
 }
 
-// FailoverRecord is the memory of the last automatic promotion. It is kept twice, in the status and in annotations
-// of the Cluster, because the two are written by different ways, and may fail one without the other.
+// FailoverRecord records the last automatic promotion. It is stored in both the status and the annotations, because
+// these are separate writes and either can fail alone.
 type FailoverRecord struct {
 	// At has the precision of a second, in which both copies are written.
 	At         time.Time

@@ -31,7 +31,7 @@ func (view *View) WithErrant(errant map[string]gtid.Set) *View {
 	return &next
 }
 
-// SetDivergence makes these the marks, by ordinal.
+// SetDivergence replaces the divergence marks, sorted by ordinal.
 func (p *Plan) SetDivergence(marks []api.Divergence) {
 	p.Status.Divergence, p.Status.DivergedInstances = nil, nil
 	for _, i := range p.Snapshot.Instances {
@@ -44,19 +44,19 @@ func (p *Plan) SetDivergence(marks []api.Divergence) {
 	}
 }
 
-// NewDivergence makes or renews the mark of an instance.
+// NewDivergence creates or updates an instance's divergence mark.
 func (p *Plan) NewDivergence(name, primary string, errant gtid.Set, mark *api.Divergence) *api.Divergence {
 	if mark == nil {
 		now := metav1.NewTime(p.Snapshot.Now)
 		mark = &api.Divergence{Instance: name, Since: &now}
-		p.Warn(api.EventDiverged, "%s holds transactions that the primary %s does not, and is kept out of service with its data: %s", name, primary, errant)
+		p.Warn(api.EventDiverged, "%s has errant transactions that the primary %s lacks; it is out of service and its data is kept: %s", name, primary, errant)
 	}
 	mark.GTIDSet = errant.String()
 	mark.Count = int64(min(errant.Count(), math.MaxInt64)) // #nosec G115 -- bounded
 	return mark
 }
 
-// MarkDiverged marks an instance with this much, whatever it was marked with.
+// MarkDiverged marks an instance with this errant set, replacing any previous one.
 func (p *Plan) MarkDiverged(name, primary string, errant gtid.Set) {
 	next := p.NewDivergence(name, primary, errant, p.Divergence(name))
 	p.Status.Divergence = append(slices.DeleteFunc(p.Status.Divergence, func(d api.Divergence) bool { return d.Instance == name }), *next)

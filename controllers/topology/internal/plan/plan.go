@@ -44,7 +44,7 @@ func New(s *snapshot.Snapshot) *Plan {
 // Standing is the replication mode's judgment of an instance.
 func (p *Plan) Standing(name string) Standing { return p.Judge.Standing(name) }
 
-// Outcome is what a rule about the primary says of the whole.
+// Outcome is a primary rule's summary of the Cluster.
 type Outcome struct {
 	Phase           api.Phase
 	Reason, Message string
@@ -96,7 +96,8 @@ func (p *Plan) Recheck(d time.Duration) {
 	}
 }
 
-// StartTransition writes a transition: from here on the instances act. Without a successor the primary stops, and nobody begins.
+// StartTransition records a transition, which the instances then act on. Without a successor, the primary steps down
+// and no replica is promoted.
 func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCause, to, why string) {
 	t := &api.PrimaryTransition{
 		Attempt: p.Snapshot.NewAttempt, Kind: kind, From: p.Status.CurrentPrimary, To: to,
@@ -106,7 +107,7 @@ func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCaus
 		deadline := metav1.NewMicroTime(p.Snapshot.Now.Add(p.MaxSwitchoverDelay()))
 		t.Deadline = &deadline
 	}
-	// That no client is led to the primary counts anew from the end of this.
+	// The timer for an unroutable primary restarts after the transition.
 	p.Status.PrimaryTransition, p.Status.PrimaryUnroutedSince = t, nil
 	if to != "" {
 		now := p.Now()
@@ -122,13 +123,13 @@ func WithCause(what, detail string) string {
 	return what + ": " + detail
 }
 
-// AddNote adds something to what is said of the phase.
+// AddNote appends to the phase reason.
 func (p *Plan) AddNote(text string) { p.Outcome.Message = Join(p.Outcome.Message, text) }
 
-// AddWait adds something that is waited for beside the primary.
+// AddWait records a wait that does not concern the primary role.
 func (p *Plan) AddWait(text string) { p.Waiting = Join(p.Waiting, text) }
 
-// Join are two sentences, either of which may be empty.
+// Join joins two sentences, either of which may be empty.
 func Join(a, b string) string { return strings.Trim(a+"; "+b, "; ") }
 
 // SetCondition sets a condition of the status.

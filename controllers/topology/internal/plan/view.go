@@ -64,13 +64,13 @@ func (view *View) HadReason(reason string) bool {
 	return c != nil && c.Reason == reason
 }
 
-// Hibernated tells that no instance is to run. Where the status does not name the primary any more, it is found out who was, for which
-// all have to answer.
+// Hibernated reports whether all instances should be stopped. If the status no longer names the primary, they must run,
+// because recovering it needs a report from each.
 func (view *View) Hibernated() bool {
 	return meta.IsStatusConditionTrue(view.Status.Conditions, api.ConditionHibernated) && view.Status.CurrentPrimary != ""
 }
 
-// Waking is the condition of a Cluster that is being woken; nil for any other.
+// Waking is the Hibernated condition of a Cluster that is waking up; nil otherwise.
 func (view *View) Waking() *metav1.Condition {
 	c := meta.FindStatusCondition(view.Status.Conditions, api.ConditionHibernated)
 	if c == nil || c.Reason != api.ReasonWaking {
@@ -84,22 +84,22 @@ func (view *View) PrimaryWritable() bool {
 	return view.Primary().Writable(view.Status.CurrentPrimaryGeneration)
 }
 
-// Discarding tells that the data of an instance go.
+// Discarding reports whether an instance's data is being discarded.
 func (view *View) Discarding(name string) bool { return view.Status.Discarding(name) != nil }
 
-// Discarded tells that they are gone.
+// Discarded reports whether the discarded Pod and PVCs are gone.
 func (view *View) Discarded(i *snapshot.Instance) bool {
 	r := view.Status.Discarding(i.Name)
 	return r != nil && len(view.DiscardedVolumes(i)) == 0 && (i.Pod == nil || i.Pod.UID != r.PodUID)
 }
 
-// DiscardedVolumes are the volume claims that go and are still there.
+// DiscardedVolumes are the PVCs to discard that still exist.
 func (view *View) DiscardedVolumes(i *snapshot.Instance) []snapshot.Volume {
 	r := view.Status.Discarding(i.Name)
 	return slices.DeleteFunc(slices.Clone(i.Volumes), func(v snapshot.Volume) bool { return !r.Names(v.Name, v.UID) })
 }
 
-// InstanceOrEmpty is an instance, also one of which there is nothing.
+// InstanceOrEmpty is like Instance, but returns an empty instance instead of nil.
 func (view *View) InstanceOrEmpty(name string) *snapshot.Instance {
 	if i := view.Instance(name); i != nil {
 		return i
@@ -107,7 +107,7 @@ func (view *View) InstanceOrEmpty(name string) *snapshot.Instance {
 	return &snapshot.Instance{Name: name}
 }
 
-// Errant is what an instance is marked with; empty when with nothing, or that cannot be read.
+// Errant is the errant set in an instance's divergence mark; empty when there is none or it cannot be parsed.
 func (view *View) Errant(name string) gtid.Set {
 	if m := view.Divergence(name); m != nil {
 		if set, err := view.Snapshot.Timeline.Parse(m.GTIDSet); err == nil {
@@ -127,7 +127,7 @@ func (view *View) Divergence(name string) *api.Divergence {
 	return nil
 }
 
-// Fenced tells that a person took an instance out of service.
+// Fenced reports whether the user took an instance out of service.
 func (view *View) Fenced(name string) bool { return slices.Contains(view.Status.FencedInstances, name) }
 
 // Diverged reports whether an instance is marked as diverged.
@@ -155,19 +155,19 @@ func (view *View) LastRecorded(name string) gtid.Set {
 	return s
 }
 
-// PrimaryUnlabeled reports whether the primary has claimed its role and its Pod does not show that yet.
+// PrimaryUnlabeled reports whether the promotion is recorded but the primary's Pod does not have the label yet.
 func (view *View) PrimaryUnlabeled() bool {
 	i := view.Primary()
 	return view.Pending() == nil && i != nil && i.Pod != nil && i.Pod.Role != api.RolePrimary && !view.Fenced(i.Name)
 }
 
-// AcceptLossCommand is the command by which a person is shown a loss, and accepts it.
+// AcceptLossCommand is the command that shows a loss and lets the user accept it.
 func (view *View) AcceptLossCommand(instance string) string {
 	return "kubectl cnmsql accept-loss " + view.Cluster.Name + " " + instance
 }
 
-// RequestedPrimary is the instance that a person wants as the primary in place of the present one; empty when none, or when somebody is
-// taking the role already.
+// RequestedPrimary is the instance that the user wants as the new primary; empty for none, or while a promotion is in
+// progress.
 func (view *View) RequestedPrimary() string {
 	to := view.Status.TargetPrimary
 	if t := view.Pending(); t != nil && t.To != "" || to == view.Status.CurrentPrimary || !view.IsMember(to) {
@@ -176,7 +176,7 @@ func (view *View) RequestedPrimary() string {
 	return to
 }
 
-// SwitchoverOnDrain reports whether the role is moved away before a primary's Pod ends.
+// SwitchoverOnDrain reports whether a switchover precedes the termination of the primary's Pod.
 func (view *View) SwitchoverOnDrain() bool {
 	return view.Cluster.Spec.EnableSwitchoverOnDrain == nil || *view.Cluster.Spec.EnableSwitchoverOnDrain
 }
