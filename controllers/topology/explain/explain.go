@@ -29,12 +29,12 @@ type Explanation struct {
 	Lease    string `json:"lease"`
 	// Decision is what Decide makes of the snapshot.
 	Decision Outcome `json:"decision"`
-	// Instances are what may be chosen from, by ordinal.
+	// Instances are the candidates, by ordinal.
 	Instances []Prospect `json:"instances"`
 	// WithoutPrimary is what would follow if the primary died now, or if a failed one did not come back, in the order
 	// in which it would come; empty while there is no primary, or when it is what is decided now.
 	WithoutPrimary []Step `json:"withoutPrimary,omitempty"`
-	// NotAsked are the other instances that were not asked, so that nobody can tell what would follow.
+	// NotAsked are the other instances that were not queried, which makes a prediction impossible.
 	NotAsked []string `json:"notAsked,omitempty"`
 	// Failover is WithoutPrimary, also where that begins with what is decided now.
 	Failover []Step `json:"-"`
@@ -42,7 +42,7 @@ type Explanation struct {
 
 // Outcome is a decision in words.
 type Outcome struct {
-	// Number is the rule's place among PrimaryRules, from 1; 0 when none was asked.
+	// Number is the rule's position in PrimaryRules, from 1; 0 when no rule was evaluated.
 	Number int    `json:"number"`
 	Rule   string `json:"rule"`
 	// Code is the stable code of the rule.
@@ -53,25 +53,25 @@ type Outcome struct {
 	Reason string    `json:"reason,omitempty"`
 	// Message is the reason in a sentence; empty when nothing is wrong.
 	Message string `json:"message,omitempty"`
-	// Blocked reports whether a failover is held back.
+	// Blocked reports whether a failover is blocked.
 	Blocked bool `json:"blocked,omitempty"`
-	// WaysOn is what lets it go on when nobody is promoted and something is waited for.
+	// WaysOn is the remedy when the operator is waiting and no instance is being promoted.
 	WaysOn string `json:"waysOn,omitempty"`
-	// Winner is who is being promoted, or resumes; empty for nobody. Election is who was considered by this decision
-	// and why not chosen; nil when there was no election.
+	// Winner is the instance that is being promoted or resumes; empty for none. Election is the candidates and their
+	// verdicts; nil when there was no election.
 	Winner   string        `json:"winner,omitempty"`
 	Election *api.Election `json:"election,omitempty"`
-	// Writes are the fields of the status that change, Actions what is done, Events what is told.
+	// Writes are the status fields that change, Actions the actions taken, and Events the events emitted.
 	Writes  []Change `json:"writes,omitempty"`
 	Actions []string `json:"actions,omitempty"`
 	Events  []string `json:"events,omitempty"`
-	// Recheck is when the operator looks again although nothing happened.
+	// Recheck is when the operator reconciles again even if nothing changes.
 	Recheck *metav1.Duration `json:"recheck,omitempty"`
 }
 
 // Step is one decision of those that would follow.
 type Step struct {
-	// Assuming is what is taken for granted.
+	// Assuming is the assumption behind this step.
 	Assuming string  `json:"assuming"`
 	Outcome  Outcome `json:"outcome"`
 }
@@ -107,7 +107,7 @@ func Explain(s snapshot.Snapshot) Explanation {
 	return e
 }
 
-// follow is what comes of a snapshot, and of waiting until its brake lets go.
+// follow returns the decision for a snapshot and, if the failover cooldown blocks it, the decision after the cooldown.
 func follow(s snapshot.Snapshot, assuming string) []Step {
 	d := decide.Run(s)
 	steps := []Step{{assuming, outcomeOf(&s, d)}}
@@ -121,7 +121,7 @@ func follow(s snapshot.Snapshot, assuming string) []Step {
 	return append(steps, Step{assuming, outcomeOf(&s, decide.Run(s))})
 }
 
-// advance lets time go by in which nothing happens, and nobody stamps or vouches.
+// advance simulates idle time, without heartbeat writes or peer lease confirmations.
 func advance(s *snapshot.Snapshot, d time.Duration) {
 	s.Now = s.Now.Add(d)
 	s.Instances = slices.Clone(s.Instances)
@@ -130,8 +130,8 @@ func advance(s *snapshot.Snapshot, d time.Duration) {
 	}
 }
 
-// withoutPrimary is the snapshot in which the primary is dead, its lease has expired, failoverDelay is over, and
-// everybody was asked anew. What is known of a primary that has failed stays as it is.
+// withoutPrimary returns the snapshot in which the primary is dead, its lease has expired, failoverDelay has passed,
+// and every instance was queried again. What is known of an already failed primary is kept.
 func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assuming string) {
 	s = *p.Snapshot
 	s.Fresh, s.Cluster, s.Instances = true, s.Cluster.DeepCopy(), slices.Clone(s.Instances)
@@ -150,7 +150,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 		return s, assuming
 	}
 	if p.RequestedPrimary() != "" {
-		// What a person asks for is decided before.
+		// A requested switchover would be decided earlier.
 		st.TargetPrimary = st.CurrentPrimary
 	}
 	for n := range s.Instances {
@@ -178,7 +178,7 @@ func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
 	return i
 }
 
-// waysOn are what lets a failover go on that is held back, by the condition's reason.
+// waysOn are the remedies for a blocked failover, by the condition's reason.
 var waysOn = map[string]string{
 	api.ReasonNoSafeCandidate:   "bring back the primary or the named instances, and the operator continues automatically; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that limit blocks the failover; or accept a loss with kubectl cnmsql accept-loss",
 	api.ReasonWitnessesMissing:  "bring back the primary, or bring back (or unfence) enough of the named instances, and the operator continues automatically; or set mysql.semiSync.dataDurability to preferred, and lose the transactions that only they have; or accept a loss with kubectl cnmsql accept-loss",
@@ -192,21 +192,21 @@ var waysOn = map[string]string{
 	api.ReasonPrimaryFailed:     "bring the instance back: there is no replica to promote",
 }
 
-// WaysOn is what lets a Cluster go on that waits for something while nobody is being promoted; empty for any other.
+// WaysOn returns the remedy for a Cluster that is waiting while no instance is being promoted, and "" otherwise.
 func WaysOn(st *api.ClusterStatus) string {
 	ready := meta.FindStatusCondition(st.Conditions, api.ConditionReady)
 	switch {
 	case ready == nil || st.PendingTransition() != nil:
 		return ""
 	case ready.Reason == api.ReasonFenced && !slices.Contains(st.FencedInstances, st.CurrentPrimary):
-		return "" // a replica is, and nothing waits for that
+		return "" // only a replica is fenced, which blocks nothing
 	case ready.Reason == api.ReasonPrimaryFailed && st.Phase == api.PhaseFailingOver:
 		return "" // there are others, and one is promoted after failoverDelay
 	}
 	return waysOn[ready.Reason]
 }
 
-// lagging is the instance when nothing was stamped for a time.
+// lagging returns the instance after a period without heartbeat writes.
 func lagging(i snapshot.Instance, d time.Duration) snapshot.Instance {
 	lag, known := i.Report.Lag()
 	if !known {
@@ -218,7 +218,7 @@ func lagging(i snapshot.Instance, d time.Duration) snapshot.Instance {
 	return i
 }
 
-// withoutVouch is the instance when it has not vouched for a while.
+// withoutVouch returns the instance after it has stopped confirming the primary's lease.
 func withoutVouch(i snapshot.Instance) snapshot.Instance {
 	if i.Report != nil && i.Report.Lease.Vouching {
 		report := *i.Report

@@ -64,7 +64,7 @@ func outcomeOf(s *snapshot.Snapshot, d plan.Decision) Outcome {
 	return o
 }
 
-// same reports whether two outcomes come to the same, whatever had to be written for it.
+// same reports whether two outcomes are equivalent, ignoring their status writes.
 func (o Outcome) same(other Outcome) bool {
 	return o.Code == other.Code && o.Reason == other.Reason && o.Message == other.Message && o.Winner == other.Winner
 }

@@ -13,12 +13,12 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// Prospect is one instance with what speaks for and against it.
+// Prospect is one instance and its eligibility for promotion.
 type Prospect struct {
 	Instance string `json:"instance"`
 	// Role is primary or replica, leaving for one that is no member any more, or unknown where the status names no members.
 	Role string `json:"role"`
-	// Answers is how it stands with its manager; Age is how old its last report is.
+	// Answers is the state of its manager and server; Age is the age of its last report.
 	Answers string           `json:"answers"`
 	Age     *metav1.Duration `json:"age,omitempty"`
 	// The counts are of transactions. Executed, Received and Held (both together) are its own; Unapplied is what it
@@ -32,12 +32,12 @@ type Prospect struct {
 	// Errant is what it holds and the primary does not, ErrantCount how many.
 	Errant      string `json:"errant,omitempty"`
 	ErrantCount uint64 `json:"errantCount,omitempty"`
-	// Error is that at which its replication stopped, in the server's words.
+	// Error is the server's text of the error that stopped replication.
 	Error string `json:"error,omitempty"`
-	// Source is whom it replicates from; LagSeconds is the server's own figure.
+	// Source is the instance that it replicates from; LagSeconds is the server's own figure.
 	Source     string `json:"source,omitempty"`
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
-	// HeartbeatAge is how long ago it heard its source; absent when never.
+	// HeartbeatAge is the time since its last contact with its source; absent if there was none.
 	HeartbeatAge *metav1.Duration `json:"heartbeatAge,omitempty"`
 	// Preference is its place in failoverPolicy.preferredPrimary, from 1; 0 when it is not named.
 	Preference int `json:"preference,omitempty"`
@@ -45,7 +45,7 @@ type Prospect struct {
 	Switchover string `json:"switchover"`
 }
 
-// prospect is what there is to say of one instance, now.
+// prospect describes the current state of one instance.
 func prospect(p *plan.Plan, i *snapshot.Instance) Prospect {
 	out := Prospect{Instance: i.Name, Role: "replica", Answers: answers(i), Error: p.Status.ReplicationErrorByInstance[i.Name], Switchover: "fit"}
 	if n := slices.Index(election.Preferred(p.View), i.Name); n >= 0 {
@@ -92,7 +92,7 @@ func prospect(p *plan.Plan, i *snapshot.Instance) Prospect {
 	return out
 }
 
-// primaryHad is what the primary is known to have executed. The record of one that does not answer may be older than
+// primaryHad returns what the primary is known to have executed. The record of an unreachable primary may be older than
 // what its replicas hold.
 func primaryHad(p *plan.Plan) gtid.Set {
 	had := p.LastSeen()
@@ -109,7 +109,7 @@ func primaryHad(p *plan.Plan) gtid.Set {
 	return had
 }
 
-// answers says how it stands with an instance's manager and server.
+// answers describes the state of an instance's manager and server.
 func answers(i *snapshot.Instance) string {
 	switch {
 	case i.Pod == nil:

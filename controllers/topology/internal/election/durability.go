@@ -16,8 +16,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// award gives the role to the best candidate, unless something holds it back: an acknowledged commit may be with instances that
-// were not read, and these are expected back or the specification does not allow to go on without it.
+// award makes the best candidate the winner, unless a holdback applies: an acknowledged commit may exist only on
+// instances that were not read, and either they are expected back or the spec forbids losing it.
 func award(view *plan.View, e *Result, best int) {
 	c := &e.candidates[best]
 	for _, q := range Holdbacks {
@@ -34,10 +34,10 @@ func award(view *plan.View, e *Result, best int) {
 	e.Winner, e.Verdict, e.Reason = c.name, merits(view, e, c), ""
 }
 
-// HoldbackRule is one question about the best candidate, which has no fault of its own, before it is promoted.
+// HoldbackRule is one check that can delay or block the promotion of the best candidate, although it is eligible.
 type HoldbackRule struct {
-	// Asks is the question, Waits what follows if the answer is no, Reasons what the conditions show, and Ends what lets it go on: for the
-	// documentation.
+	// For the documentation: Asks is the question, Waits what follows if the answer is no, Reasons the condition
+	// reasons, and Ends what lets the failover proceed.
 	Asks, Waits string
 	Reasons     []string
 	Ends        string
@@ -47,14 +47,14 @@ type HoldbackRule struct {
 // holdback is why the best candidate is not promoted.
 type holdback struct {
 	reason, verdict string
-	// whom it waits for, and left for how much longer at most; zero for as long as it takes.
+	// whom is the instances that it waits for. left is the longest remaining wait; zero means no limit.
 	whom string
 	left time.Duration
-	// bound is for how long it waits in all; zero is ReturnTimeout.
+	// bound is the total wait; zero means ReturnTimeout.
 	bound time.Duration
 }
 
-// Holdbacks are looked for in this order; the first that is found counts.
+// Holdbacks are checked in this order; the first that applies decides.
 var Holdbacks = []HoldbackRule{
 	{
 		"Would it be writable before the primary is back?",
@@ -84,7 +84,7 @@ var Holdbacks = []HoldbackRule{
 	},
 }
 
-// merits says why the winner may have the role, and what may be lost by that.
+// merits explains why the winner may be promoted, and what that may lose.
 func merits(view *plan.View, e *Result, c *candidate) string {
 	text := "it holds all known transactions of the primary"
 	if c.missing > 0 {
@@ -112,14 +112,14 @@ func unwitnessed(view *plan.View, e *Result, c *candidate) bool {
 	return witnessesMissing(view, e) && !isAuthor(view, c) && !authorRead(view, e, c)
 }
 
-// durabilityRequired reports whether nobody is promoted who may lack an acknowledged commit.
+// durabilityRequired reports whether the spec forbids promoting an instance that may lack an acknowledged commit.
 func durabilityRequired(view *plan.View) bool {
 	s := view.Cluster.Spec.MySQL.SemiSync
 	return s != nil && s.DataDurability == api.DurabilityRequired
 }
 
-// externalAckers holds back who may lack what the primary answered last, since servers that are no instances acknowledged it: no
-// record of the primary is young enough to tell.
+// externalAckers blocks a candidate that may lack the primary's last commits because external replicas acknowledged
+// them. No record of the primary is recent enough to rule that out.
 func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
 	if !durabilityRequired(view) || !health.Lapsed(view) || !view.Status.SemiSync.Lapse.Outsiders || isAuthor(view, c) || authorRead(view, e, c) {
 		return nil
@@ -130,7 +130,7 @@ func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
 		describeLapse(view), c.name, old, c.name, view.AcceptLossCommand(c.name))}
 }
 
-// lapseLost holds back who lacks some of what the primary committed without acknowledgements.
+// lapseLost blocks a candidate that lacks transactions which the primary committed without acknowledgements.
 func lapseLost(view *plan.View, _ *Result, c *candidate) *holdback {
 	if !durabilityRequired(view) || !health.Lapsed(view) || c.missing == 0 {
 		return nil
@@ -141,7 +141,7 @@ func lapseLost(view *plan.View, _ *Result, c *candidate) *holdback {
 		old, c.name, c.missing, old, c.name)}
 }
 
-// witnessesRequired waits for as many witnesses as it takes to know of every acknowledged commit.
+// witnessesRequired waits until enough potential semi-sync ackers are reachable to cover every acknowledged commit.
 func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
 	if !durabilityRequired(view) || !unwitnessed(view, e, c) {
 		return nil
@@ -152,7 +152,7 @@ func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
 		listNames(view, unread), atLeast(len(unread)-health.AckCount(view)+1), c.name)}
 }
 
-// witnessesReturn waits for those who are expected back.
+// witnessesReturn waits for potential semi-sync ackers that are expected back.
 func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
 	if !unwitnessed(view, e, c) {
 		return nil
@@ -170,7 +170,8 @@ func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
 		who, since, int(bound.Seconds()))}
 }
 
-// timeoutFor is for how long an election waits before a candidate is promoted. Who asks for another primary waits no longer than where others stayed up.
+// timeoutFor is how long an election waits before it promotes a candidate. A requested promotion never gets the longer
+// wait of a full outage.
 func timeoutFor(view *plan.View, c *candidate) time.Duration {
 	if startedSince(view, c) && view.RequestedPrimary() == "" {
 		return OutageTimeout
@@ -178,14 +179,14 @@ func timeoutFor(view *plan.View, c *candidate) time.Duration {
 	return snapshot.ReturnTimeout
 }
 
-// startedSince tells that a candidate's server was started after the primary was lost: it has never heard that. Then others may be on their
-// way that went down together with both.
+// startedSince reports whether a candidate's server started after the primary was lost, and so never reached it. Other
+// instances may then have gone down with both, and be on their way back.
 func startedSince(view *plan.View, c *candidate) bool {
 	r := view.Instance(c.name).Report.MySQL.Replication
 	return r != nil && r.HeartbeatAgeMillis < 0
 }
 
-// describeLapse says what the primary did then.
+// describeLapse describes how the primary committed during a semi-sync lapse.
 func describeLapse(view *plan.View) string {
 	if view.Status.SemiSync.Lapse.Outsiders {
 		return view.Status.CurrentPrimary + " accepted acknowledgements from external replicas"
@@ -193,18 +194,18 @@ func describeLapse(view *plan.View) string {
 	return view.Status.CurrentPrimary + " committed without acknowledgements"
 }
 
-// witnessesMissing reports whether as many replicas were not read as acknowledge a commit.
+// witnessesMissing reports whether the unread replicas are enough to have acknowledged a commit on their own.
 func witnessesMissing(view *plan.View, e *Result) bool {
 	need := health.AckCount(view)
 	return need > 0 && len(unreadAckers(view, e)) >= need
 }
 
-// OutageTimeout is for how long it waits for them where all went down together, as when power fails: machines boot one after the other, and
-// some take minutes for it.
+// OutageTimeout is the wait for potential ackers after all instances went down together, as in a power failure. Nodes
+// boot one after another, and some take minutes.
 const OutageTimeout = 10 * time.Minute
 
-// awaited are the instances that could have acknowledged a commit, were not read, and are expected back; empty when there are
-// none, or they were waited for long enough. left is after how long that is to be looked at again.
+// awaited returns the unread instances that could have acknowledged a commit and are expected back, or "" if there are
+// none or the wait is over. left is when to check again.
 func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left time.Duration) {
 	if left = waitLeft(view, bound); left <= 0 {
 		return "", 0
@@ -219,12 +220,12 @@ func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left 
 	return strings.Join(names, ", "), left
 }
 
-// primaryHasMore holds back who lacks some of what the primary had, a commit among that of which a client was told may be on instances
-// that were not read, or on the primary alone, and the primary still has it all: a person has fenced it and has but to end a fence, or it
-// is being started. The latter is waited for as long as other witnesses are; and where it alone may have them, so is one whose Pod was
-// deleted, and is made again.
+// primaryHasMore holds back a candidate that lacks some of the primary's transactions, when a commit confirmed to a
+// client may exist only on unread instances or on the primary, and the primary still has its data. A fenced primary
+// blocks the failover, since the user only has to unfence it. A starting primary gets the same wait as other potential
+// ackers. So does one whose Pod is being recreated, if it alone may have the commits.
 func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
-	// Where nobody had to acknowledge, no replica need have it.
+	// If no acknowledgement was required, possibly no replica has the commit.
 	alone := health.AckCount(view) == 0 || health.Lapsed(view)
 	if c.missing == 0 || !alone && !unwitnessed(view, e, c) {
 		return nil
@@ -241,7 +242,7 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	}
 	h.bound = snapshot.ReturnTimeout
 	if unwitnessed(view, e, c) {
-		// The longer wait for witnesses goes on meanwhile.
+		// The longer wait for potential ackers runs concurrently.
 		h.bound = timeoutFor(view, c)
 	}
 	switch left := waitLeft(view, h.bound) - (h.bound - snapshot.ReturnTimeout); {
@@ -259,8 +260,8 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	return h
 }
 
-// primaryReturns waits for a failed primary whose server is about to run again, where the best candidate has so much to apply that
-// it could open only long afterwards. It goes on applying meanwhile, so that little is lost by waiting.
+// primaryReturns waits for a failed primary that is restarting, when the best candidate has such a backlog that it
+// would become writable much later. The candidate keeps applying meanwhile, so waiting costs little.
 func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 	old, left := view.Primary(), snapshot.ReturnTimeout
 	if since := view.Status.PrimaryFailingSince; since != nil {
@@ -273,8 +274,8 @@ func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 		"it is restarting; waiting up to %d s for it, because %s needs longer to apply its relay log", int(snapshot.ReturnTimeout.Seconds()), c.name)}
 }
 
-// revived tells that the container of the one who last held the lease has ended, and is started again by the kubelet, or was a moment ago: its
-// manager does not answer yet, or has not come to start the server.
+// revived reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just
+// has: its manager is not reachable yet, or has not started the server yet.
 func revived(view *plan.View, i *snapshot.Instance) bool {
 	if i == nil || i.Pod == nil || i.Stopping() || i.Pod.Ended != "" || i.Pod.Stuck || !slices.Contains(i.Pod.EndedBoots, view.Snapshot.Lease.Boot) {
 		return false
@@ -285,8 +286,8 @@ func revived(view *plan.View, i *snapshot.Instance) bool {
 	return i.Report.Server.State == protocol.ServerProvisioning && (i.Report.Provision == nil || i.Report.Provision.Unseen())
 }
 
-// waitingSince is since when the elections after this failure of the primary have waited, without one between them that had a
-// winner. One that nobody went on with when it was over was of an operator that is gone, as everybody else may have been since.
+// waitingSince returns when the elections for this primary failure began to wait, with no winner since. A wait that
+// expired without being acted on is ignored: the operator was down, and all instances may have been down since.
 func waitingSince(view *plan.View, bound time.Duration) metav1.MicroTime {
 	last, failing := view.Status.LastElection, view.Status.PrimaryFailingSince
 	if last == nil || last.WaitingSince == nil || failing != nil && last.WaitingSince.Before(failing) || view.Snapshot.Now.Sub(last.WaitingSince.Time) > bound+15*time.Second {
@@ -295,19 +296,19 @@ func waitingSince(view *plan.View, bound time.Duration) metav1.MicroTime {
 	return *last.WaitingSince
 }
 
-// waitLeft is for how much longer elections may wait.
+// waitLeft is how much longer elections may wait.
 func waitLeft(view *plan.View, bound time.Duration) time.Duration {
 	return bound - view.Snapshot.Now.Sub(waitingSince(view, bound).Time)
 }
 
-// isAuthor reports whether a candidate is the current primary and lost nothing that is known of it: it held each commit
-// of this generation before anybody acknowledged that.
+// isAuthor reports whether a candidate is the current primary and has lost none of its known transactions. It held
+// every commit of this generation before any replica acknowledged it.
 func isAuthor(view *plan.View, c *candidate) bool {
 	return c.name == view.Status.CurrentPrimary && c.missing == 0
 }
 
-// authorRead reports whether the current primary was read after it had stopped, and is not known to have lost anything. Whoever is
-// chosen holds what it holds, and so needs no other witness.
+// authorRead reports whether the current primary was read after it stopped writing, and is not known to have lost
+// anything. The winner holds everything that it holds, so no other acker is needed.
 func authorRead(view *plan.View, e *Result, best *candidate) bool {
 	theirs := view.Snapshot.Timeline.BySource(best.held, view.Status.CurrentPrimaryServerUUID)
 	return view.Snapshot.Lease.Free() && slices.ContainsFunc(e.candidates, func(c candidate) bool {
@@ -322,8 +323,8 @@ func atLeast(n int) string {
 	return fmt.Sprintf("%d", n)
 }
 
-// unreadAckers are the replicas that could have acknowledged a commit and whose data was not read: they had their data
-// once, and either do not answer or are being made anew.
+// unreadAckers returns the replicas that could have acknowledged a commit and whose data was not read. They once had
+// data, and are now unreachable or being re-cloned.
 func unreadAckers(view *plan.View, e *Result) []string {
 	var names []string
 	for _, c := range e.candidates {
@@ -334,7 +335,7 @@ func unreadAckers(view *plan.View, e *Result) []string {
 	return names
 }
 
-// listNames names instances, and tells which of them a person fenced.
+// listNames lists instances and marks the fenced ones.
 func listNames(view *plan.View, names []string) string {
 	all := make([]string, 0, len(names))
 	for _, name := range names {

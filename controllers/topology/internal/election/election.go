@@ -22,33 +22,33 @@ import (
 type candidate struct {
 	name    string
 	ordinal int32
-	// held is what it holds, but for what is marked: that no primary had, or a person has given up.
+	// held excludes transactions marked as errant: those that no primary had, or whose loss the user accepted.
 	held gtid.Set
-	// preference is its place among the preferred, the lower the more.
+	// preference is its rank among the preferred instances; lower wins.
 	preference int
-	// refused reports whether it was elected for this failover, and did not take the role.
+	// refused reports whether it was elected in this failover and refused the promotion.
 	refused bool
 	backlog uint64
 	missing uint64
 	// lacks is what is reported as missing. It adds what only the best candidate is known to have received.
 	lacks uint64
-	// lag is how far behind it was when the primary failed; nil where nobody can say.
+	// lag is how far behind it was when the primary failed; nil if unknown.
 	lag *time.Duration
-	// late reports whether it has so much to apply that it could open only long after all others.
+	// late reports whether its backlog would make it writable much later than the others.
 	late bool
 	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
 	unarchived bool
 	// unfit is why it cannot be promoted; empty when it can.
 	unfit string
-	// passed is why another is promoted that is as fit.
+	// passed is why another, equally eligible candidate wins.
 	passed string
-	// unread reports whether it did not answer, so that what it holds is not known.
+	// unread reports whether it was unreachable, so that its transactions are unknown.
 	unread bool
-	// behind reports whether nothing but its loss speaks against it.
+	// behind reports whether only the loss limits make it ineligible.
 	behind bool
 }
 
-// Result is who was considered and what came of it.
+// Result is the candidates and the outcome of an election.
 type Result struct {
 	candidates []candidate
 	// Winner is the instance to promote; empty when there is none. Verdict explains the result.
@@ -62,12 +62,13 @@ type Result struct {
 	// Waits is set while an instance that may hold more is expected back. Recheck is when to elect again then.
 	Waits   bool
 	Recheck time.Duration
-	// bound is for how long it waits in all.
+	// bound is the total wait.
 	bound time.Duration
 }
 
-// Elect chooses the instance that holds everything that every other holds, whether that could be promoted or not: what was
-// acknowledged last may be there alone. The snapshot is fresh: the old primary could not write any more when the sets were read.
+// Elect chooses the instance that holds every transaction of every other instance, eligible or not, since the last
+// acknowledged commit may exist only on an ineligible one. The snapshot must be fresh: the GTID sets were read after
+// the old primary could no longer write.
 func Elect(view *plan.View) Result {
 	e := Result{Reason: api.ReasonNoSafeCandidate}
 	known, problem := health.PrimaryHistory(view)
@@ -84,7 +85,7 @@ func Elect(view *plan.View) Result {
 		}
 		c := consider(view, i, known)
 		if i.Name == view.Status.CurrentPrimary && c.unfit == "" && !cameBack(view, i) {
-			// While it can be read its replicas can catch up, and nobody who holds less takes the role.
+			// While it is readable its replicas can catch up, and no replica that holds less is promoted.
 			c.unfit = "has failed"
 		}
 		e.candidates = append(e.candidates, c)
@@ -128,7 +129,7 @@ func (e Result) measure(all gtid.Set) {
 	}
 }
 
-// remedy says what lets a failover go on that needs what an instance holds which cannot be promoted.
+// remedy returns how to unblock a failover that needs the transactions of an ineligible instance.
 func remedy(view *plan.View, c *candidate) string {
 	if view.Diverged(c.name) {
 		return fmt.Sprintf("promote it as it is (%s), or name another instance in that command and accept the loss", view.AcceptLossCommand(c.name))
@@ -154,20 +155,20 @@ func bestCandidate(view *plan.View, e *Result) int {
 		}
 	}
 	if author >= 0 && witnessesMissing(view, e) && e.candidates[author].held.Contains(e.candidates[best].held) {
-		// It needs no witnesses.
+		// It needs no other acker.
 		return author
 	}
 	return best
 }
 
-// cameBack reports whether the former primary runs again while its replacement cannot finish: it may then hold
-// more than anybody else, and is a candidate like the others.
+// cameBack reports whether the former primary is running again while its replacement cannot finish. It may hold more
+// than any replica, so it is a candidate like the others.
 func cameBack(view *plan.View, i *snapshot.Instance) bool {
 	t := view.Pending()
 	return t != nil && i.Running() && i.Joined() && i.Report.Role.ResumeRefused == "" && knows(i, t)
 }
 
-// passOver notes why the winner is promoted rather than this one, which could be.
+// passOver records why the winner is promoted instead of this eligible candidate.
 func (c *candidate) passOver(winner *candidate) {
 	if less := winner.held.Minus(c.held); !less.IsEmpty() {
 		c.unfit = fmt.Sprintf("is missing %d of the transactions of %s", less.Count(), winner.name)
@@ -180,8 +181,8 @@ func (c *candidate) passOver(winner *candidate) {
 	c.passed = fmt.Sprintf("holds the same transactions; %s ranks first: %s", winner.name, why)
 }
 
-// consider looks at one instance. A dead source's connection error, an unknown lag or a failed readiness
-// probe do not count against it.
+// consider evaluates one instance. A connection error to a dead source, an unknown lag or a failed readiness probe does
+// not count against it.
 func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 	c := candidate{name: i.Name, ordinal: i.Ordinal, preference: Rank(view, i.Name), refused: refusedRole(view, i)}
 	if c.unfit = firstBar(view, i, nil, unreadBars); c.unfit != "" {
@@ -200,19 +201,19 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 	return c
 }
 
-// applies reports whether a replica is further behind in applying, as its server says. By the heartbeat a difference of clocks looks like
-// that; by the server's own figure a long transaction does.
+// applies reports whether the server's own lag figure exceeds a duration. Neither measure suffices alone: clock skew
+// inflates the heartbeat lag, and a long transaction inflates the server's figure.
 func applies(r *protocol.Replication, longer time.Duration) bool {
 	return r != nil && r.SecondsBehind != nil && time.Duration(*r.SecondsBehind)*time.Second > longer
 }
 
-// refusedRole reports whether an instance was elected for the failover under way and did not take the role.
+// refusedRole reports whether an instance was elected in the current failover and refused the promotion.
 func refusedRole(view *plan.View, i *snapshot.Instance) bool {
 	t, last := view.Pending(), view.Status.LastElection
 	return t != nil && (i.RefusesPromotion(t) || last != nil && slices.ContainsFunc(last.Candidates, func(c api.Candidate) bool { return c.Refused && c.Instance == i.Name }))
 }
 
-// refusals says why each candidate was refused.
+// refusals lists why each candidate is ineligible.
 func (e Result) refusals() string {
 	if len(e.candidates) == 0 {
 		return "there is no replica"
@@ -235,7 +236,7 @@ func (e Result) refusals() string {
 // record is the election as the status keeps it.
 func (e Result) record(now time.Time) *api.Election {
 	r := &api.Election{At: metav1.NewTime(now), Verdict: e.Verdict, Winner: e.Winner}
-	// When all have refused, it begins anew.
+	// Once all candidates have refused, start over.
 	again := slices.ContainsFunc(e.candidates, func(c candidate) bool { return c.refused && c.name == e.Winner })
 	for _, c := range e.candidates {
 		next := api.Candidate{
@@ -253,8 +254,8 @@ func (e Result) record(now time.Time) *api.Election {
 	return r
 }
 
-// keepLags takes over what the last of several elections in a row found: the same moment measured again comes out a little
-// different, and each difference would be a write.
+// keepLags copies the lags from the previous election. Measuring the same moment again gives slightly different values,
+// and each difference would cause a status write.
 func keepLags(next, last *api.Election) {
 	for n := range next.Candidates {
 		for _, c := range last.Candidates {
@@ -272,7 +273,7 @@ func Record(view *plan.View, e Result) *api.Election {
 	if e.Waits {
 		next.WaitingSince = new(waitingSince(view, e.bound))
 	} else if last := view.Status.LastElection; last != nil && e.Winner == "" {
-		// One that came to nothing, since somebody did not answer in time, ends no wait.
+		// An election that failed because an instance did not respond in time does not reset the wait.
 		next.WaitingSince = last.WaitingSince
 	}
 	if last := view.Status.LastElection; last != nil && e.Winner == "" && last.Winner == "" && last.Verdict == next.Verdict {

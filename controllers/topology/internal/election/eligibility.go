@@ -11,18 +11,18 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Bar is one thing that keeps an instance from being promoted where no primary hands over.
+// Bar is one eligibility check for a promotion without a handoff.
 type Bar struct {
-	// Verdict is how an election begins to say it, and Ends what puts an end to it, for the documentation.
+	// For the documentation: Verdict is how the reason begins, and Ends is what clears it.
 	Verdict, Ends string
-	// why says it of an instance; empty when it is not so. The candidate is nil for all but lossBars.
+	// why returns the reason for an instance, or "" if it passes. The candidate is nil for all but lossBars.
 	why func(*plan.View, *snapshot.Instance, *candidate) string
 }
 
-// Bars are looked for in order; the first that is found is the verdict.
+// Bars are checked in order; the first that fails gives the verdict.
 func Bars() []Bar { return slices.Concat(unreadBars, holdsMoreBars, roleBars, aloneBars, lossBars) }
 
-// unreadBars are those of who was not read: what it holds is not known, so that it may be a witness that is missing.
+// unreadBars match an instance that was not read. Its transactions are unknown, so it may be a missing semi-sync acker.
 var unreadBars = []Bar{
 	{"is unreachable", "the operator reaches its instance manager", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.Report == nil, "is unreachable")
@@ -50,7 +50,7 @@ var holdsMoreBars = []Bar{
 	}},
 }
 
-// roleBars keep an instance from the role, however it would come by it and whatever it holds.
+// roleBars apply to every kind of promotion, whatever the instance holds.
 var roleBars = []Bar{
 	{"is fenced", "[it is unfenced](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(view.Fenced(i.Name), "is fenced")
@@ -66,7 +66,7 @@ var roleBars = []Bar{
 	}},
 }
 
-// aloneBars do so where no primary hands over: after a failure, an accepted loss, or the loss of the status.
+// aloneBars apply when there is no handoff: after a failure, an accepted loss, or the loss of the status.
 var aloneBars = []Bar{
 	{"is unreachable", "its server runs and has its data", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(!i.Running() || !i.Joined(), "is unreachable")
@@ -105,7 +105,7 @@ func when(so bool, why string) string {
 	return ""
 }
 
-// firstBar is what keeps an instance from being promoted, of these lists; empty when nothing does.
+// firstBar returns the reason of the first check in these lists that fails, or "".
 func firstBar(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Bar) string {
 	for _, bars := range lists {
 		for _, b := range bars {
@@ -117,25 +117,25 @@ func firstBar(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Ba
 	return ""
 }
 
-// Ineligible says why an instance may not take the role, however it would come by it and whatever it holds; empty when it may.
+// Ineligible returns why an instance is ineligible for every kind of promotion, whatever it holds, or "".
 func Ineligible(view *plan.View, i *snapshot.Instance) string {
 	return firstBar(view, i, nil, roleBars)
 }
 
-// IneligibleWithoutHandoff says the same where no primary hands over.
+// IneligibleWithoutHandoff adds the checks for a promotion without a handoff.
 func IneligibleWithoutHandoff(view *plan.View, i *snapshot.Instance) string {
 	return firstBar(view, i, nil, roleBars, aloneBars)
 }
 
-// Preference is one thing by which the first of several candidates is found.
+// Preference is one criterion for ranking candidates.
 type Preference struct {
 	// Says is how the verdict names it.
 	Says string
-	// before is negative when the first of two comes first by it, and 0 when it does not tell them apart.
+	// before is negative if the first candidate ranks first, and 0 on a tie.
 	before func(a, b *candidate) int
 }
 
-// Preferences are asked in order; the first that tells two candidates apart counts.
+// Preferences are applied in order; the first that breaks the tie decides.
 var Preferences = []Preference{
 	{"it holds more transactions", func(a, b *candidate) int {
 		switch {
@@ -149,7 +149,7 @@ var Preferences = []Preference{
 	{"it did not refuse the promotion", func(a, b *candidate) int { return falseFirst(a.refused, b.refused) }},
 	{fmt.Sprintf("it has at most %d s of relay log to apply", int(snapshot.ReturnTimeout.Seconds())), func(a, b *candidate) int {
 		if min(a.preference, b.preference) < 0 {
-			return 0 // a person asks for one of them
+			return 0 // the user requested one of them
 		}
 		return falseFirst(a.late, b.late)
 	}},
@@ -179,11 +179,12 @@ func (c *candidate) precedes(other *candidate) (before bool, why string) {
 	return false, ""
 }
 
-// NoticeTimeout is how long it may take until an instance that reaches the API server knows of a change of primary.
+// NoticeTimeout is how long an instance that reaches the API server may take to see a change of primary.
 const NoticeTimeout = 10 * time.Second
 
-// Partitioned reports whether an instance does not get through to the API server, and so can take no role: a while after a change of primary
-// was decided it does not know of that, or has let the lease expire that it took for it, or has not taken one that is free for it.
+// Partitioned reports whether an instance cannot reach the API server, and so cannot be promoted. Some time after a
+// change of primary was decided, it has not seen the change, has let the lease that it acquired expire, or has not
+// acquired a lease that is free for it.
 func Partitioned(view *plan.View, i *snapshot.Instance) bool {
 	t := view.Pending()
 	if t == nil {
@@ -197,11 +198,11 @@ func Partitioned(view *plan.View, i *snapshot.Instance) bool {
 		return true
 	}
 	free := t.Kind == api.TransitionFailover || HandedOver(view, t)
-	// It may have promised not to take it.
+	// After confirming the old primary's lease, it must not acquire the lease for a while.
 	return t.To == i.Name && free && view.Snapshot.Lease.Free() && min(d, view.Snapshot.Lease.Unchanged) >= NoticeTimeout+api.PrimaryLeaseTTL
 }
 
-// knows reports whether an instance has seen this change of primary, as far as its manager tells.
+// knows reports whether an instance has seen this change of primary, as far as its manager reports.
 func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
 	return i.Report == nil || i.Report.Role.Attempt == nil || *i.Report.Role.Attempt == t.Attempt
 }
@@ -209,13 +210,13 @@ func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
 // unknownPeer is why an instance that the primary does not know is not promoted.
 const unknownPeer = "was created after the last contact with the primary, which can stay writable on lease confirmations from the peers it knows until it releases its lease"
 
-// UnknownPeer tells that an instance was made after the primary last read the Cluster, as far as is known. A lease that was
-// given back binds nobody any more.
+// UnknownPeer reports whether an instance was created after the primary is last known to have read the Cluster. That no
+// longer matters once the lease is released.
 func UnknownPeer(view *plan.View, name string) bool {
 	return len(view.Status.PrimaryKnows) > 0 && view.Snapshot.Lease.Holder != "" && !slices.Contains(view.Status.PrimaryKnows, name)
 }
 
-// HandedOver reports whether the old primary has stopped and said what it had.
+// HandedOver reports whether the old primary has stopped writing and published its GTID set.
 func HandedOver(view *plan.View, t *api.PrimaryTransition) bool {
 	return view.Snapshot.Lease.HandoffAttempt == t.Attempt && view.Snapshot.Lease.Handoff != nil
 }

@@ -11,10 +11,10 @@ import (
 
 // Loss is what is given up when an instance is promoted as it is.
 type Loss struct {
-	// Lost is what the instance lacks of all that those who answer hold, and that the primary is known to have had. It is what a
-	// person has to accept.
+	// Lost is what the instance lacks of the reachable instances' transactions and the primary's known ones. The user
+	// must accept this set.
 	Lost gtid.Set
-	// Holders are those who answer and hold some of it: they are marked as diverged.
+	// Holders are the reachable instances that hold some of Lost. They are marked as diverged.
 	Holders []Holder
 	// Unread are the instances whose servers were not read. What they hold beyond Lost is not known, and is lost as well.
 	Unread []string
@@ -26,7 +26,7 @@ type Holder struct {
 	More     gtid.Set
 }
 
-// NoInstance says that a name is none of the Cluster's instances; empty when it is one.
+// NoInstance returns a message if the name is not an instance of the Cluster, and "" otherwise.
 func NoInstance(view *plan.View, name string) string {
 	return when(view.Instance(name) == nil || !view.IsMember(name), fmt.Sprintf("there is no instance %q", name))
 }
@@ -57,12 +57,12 @@ func LossOf(view *plan.View, to string) (l Loss, problem string) {
 	return l, ""
 }
 
-// NotRead are the instances of whose data nothing was read.
+// NotRead returns the instances whose data was not read.
 func NotRead(view *plan.View) []string {
 	return view.Names(func(i *snapshot.Instance) bool { return view.IsMember(i.Name) && (!i.Running() || !i.Joined()) })
 }
 
-// Holders are those who answer and hold what this instance does not.
+// Holders returns the reachable instances that hold transactions which this instance lacks.
 func Holders(view *plan.View, to string) []Holder {
 	held := view.Instance(to).Report.MySQL.Held()
 	var all []Holder

@@ -10,8 +10,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Rank is an instance's place in failoverPolicy.preferredPrimary; who is not named comes after all who are, and whom a
-// person asks for now before them.
+// Rank is an instance's position in failoverPolicy.preferredPrimary. Unlisted instances rank last, and the requested
+// primary ranks first.
 func Rank(view *plan.View, name string) int {
 	if name == view.RequestedPrimary() {
 		return -1
@@ -31,7 +31,7 @@ func Preferred(view *plan.View) []string {
 	return view.Cluster.Spec.FailoverPolicy.PreferredPrimary
 }
 
-// tooFarBehind says that more would be lost than failoverPolicy allows; empty when not.
+// tooFarBehind returns a reason if the loss exceeds maxTransactionsBehind, and "" otherwise.
 func tooFarBehind(view *plan.View, missing uint64) string {
 	f := view.Cluster.Spec.FailoverPolicy
 	if f == nil || f.MaxTransactionsBehind == nil || missing <= uint64(max(*f.MaxTransactionsBehind, 0)) { // #nosec G115 -- not negative
@@ -40,8 +40,8 @@ func tooFarBehind(view *plan.View, missing uint64) string {
 	return fmt.Sprintf("is missing %d of the primary's last known transactions, more than maxTransactionsBehind (%d)", missing, *f.MaxTransactionsBehind)
 }
 
-// tooLate says that an instance which misses transactions had fallen behind the primary by more than failoverPolicy
-// allows when that failed; empty when not.
+// tooLate returns a reason if an instance that is missing transactions lagged by more than maxReplicationLag when the
+// primary failed, and "" otherwise.
 func tooLate(view *plan.View, i *snapshot.Instance) string {
 	f := view.Cluster.Spec.FailoverPolicy
 	if f == nil || f.MaxReplicationLag == nil {

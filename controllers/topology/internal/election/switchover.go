@@ -10,8 +10,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// TargetBlocker is why a requested switchover to an instance is refused; empty when it is not. Beyond unfit, the target
-// must be Ready. A primary that is being stopped does not insist on that: its alternative is a failover.
+// TargetBlocker returns why a requested switchover to an instance is refused, or "". The target must be eligible and
+// Ready. A primary that is being stopped does not require Ready, because its alternative is a failover.
 func TargetBlocker(view *plan.View, name string) string {
 	if why := SwitchoverBlocker(view, name); why != "" {
 		return why
@@ -46,7 +46,7 @@ func AwaitsProbe(view *plan.View, name string) bool {
 	return recent(i.Report.Server.Since) || promoted != nil && recent(promoted.Time)
 }
 
-// SwitchoverBlocker says why an instance may not be the target of a switchover; nothing was demoted yet.
+// SwitchoverBlocker returns why an instance cannot be the target of a switchover. It runs before any demotion.
 func SwitchoverBlocker(view *plan.View, name string) string {
 	i := view.Instance(name)
 	switch {
@@ -92,8 +92,8 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 	return ""
 }
 
-// BestReplica is the fit instance that is least behind, of those that may be; empty when there is none. One on a
-// cordoned node comes after all others.
+// BestReplica returns the eligible instance with the least lag among those that may accepts, or "". Instances on
+// cordoned nodes rank last.
 func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 	var best *snapshot.Instance
 	var least uint64

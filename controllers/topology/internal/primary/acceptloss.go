@@ -15,9 +15,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// lossAccepted follows a person who named an instance and what may be lost by promoting it. That lifts the bounds
-// of an election and nothing of the rest: the old primary cannot write any more, and what is lost is no more than was
-// said, as far as anybody who answers knows.
+// lossAccepted handles the accept-loss annotation, which names an instance and the transactions that may be lost. It
+// lifts only the election's loss limits: the old primary must be unable to write, and the loss, as far as reachable
+// instances show, must not exceed the accepted set.
 func lossAccepted(p *plan.Plan) bool {
 	text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]
 	if !there || p.Status.CurrentPrimary == "" {
@@ -50,8 +50,8 @@ func lossAccepted(p *plan.Plan) bool {
 	return answer(p, text, to, accepted, problem)
 }
 
-// lossAcceptedWithoutStatus does the same where the status names no primary. Nothing tells who was the primary, or whom it knew, so
-// the word of the others does not show that it has stopped: each instance must say that of itself.
+// lossAcceptedWithoutStatus does the same when the status names no primary. The former primary and its peers are
+// unknown, so other instances cannot prove that it has stopped: each instance must report that itself.
 func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 	text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]
 	if !there {
@@ -61,7 +61,7 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 	switch {
 	case problem != "":
 	case p.Snapshot.Lease.Free() && whoMayWrite(p) != "" && PeersConfirmLease(p):
-		// It may go on by the word of the others for as long as it is cut off.
+		// Peer lease confirmations can keep it writable for as long as the partition lasts.
 		problem = whoMayWrite(p)
 	case !p.Snapshot.Lease.Free() || PeersConfirmLease(p):
 		p.Block(api.ReasonLeaseHeld, "the status names no primary; %s will be promoted with an accepted loss; waiting until the lease is released, or has expired and no peer confirms it", to)
@@ -78,7 +78,7 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 	return answer(p, text, to, accepted, problem)
 }
 
-// needless says why there is no loss to accept, as it stands with the primary; empty when there may be.
+// needless returns why the primary's state leaves no loss to accept, or "" if there may be one.
 func needless(p *plan.Plan, v health.Verdict) string {
 	switch {
 	case p.Hibernated():
@@ -89,20 +89,20 @@ func needless(p *plan.Plan, v health.Verdict) string {
 	return ""
 }
 
-// unsettled says what has to end, one way or the other, before an accepted loss is looked at; empty for nothing.
+// unsettled returns what must be resolved before an accepted loss is considered, or "".
 func unsettled(p *plan.Plan, v health.Verdict) string {
 	switch t := p.Pending(); {
 	case v.State != health.Failed && (v.State != health.StorageFailed || health.TimeLeft(p.View) > 0):
 		// It may be alive. It will come back, or be known to have failed.
 		return plan.WithCause("the primary "+p.Status.CurrentPrimary+" is not known to have failed", v.Why)
 	case t != nil && p.Snapshot.Lease.HeldBy(t.To):
-		// Whoever takes the role finishes, or is made to give the lease back.
+		// The instance being promoted either finishes or is forced to release the lease.
 		return t.To + " is being promoted"
 	}
 	return ""
 }
 
-// whoMayWrite names an instance that does not show that its server takes no writes; empty when all do.
+// whoMayWrite names an instance that is not known to be read-only or stopped, or returns "".
 func whoMayWrite(p *plan.Plan) string {
 	for _, name := range p.Status.InstanceNames {
 		switch i := p.Instance(name); {
@@ -116,7 +116,7 @@ func whoMayWrite(p *plan.Plan) string {
 	return ""
 }
 
-// answer has the annotation removed, and follows it unless there is a problem. It reports whether it was followed.
+// answer removes the annotation and, unless there is a problem, starts the promotion. It reports whether it did.
 func answer(p *plan.Plan, text, to string, accepted gtid.Set, problem string) bool {
 	if problem != "" {
 		refuseLoss(p, text, problem)
@@ -153,7 +153,7 @@ func readAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, pr
 	return to, accepted, ""
 }
 
-// acceptable says why an instance cannot be promoted even so.
+// acceptable returns why an instance cannot be promoted despite the accepted loss.
 func acceptable(p *plan.Plan, to string, accepted gtid.Set) string {
 	l, problem := election.LossOf(p.View, to)
 	if beyond := l.Lost.Minus(accepted); problem == "" && !beyond.IsEmpty() {
@@ -162,8 +162,8 @@ func acceptable(p *plan.Plan, to string, accepted gtid.Set) string {
 	return problem
 }
 
-// promoteWithLoss writes the transition. Who holds more is marked as diverged, so that nobody waits for it and its
-// data stay; the one that was chosen is the truth from now on.
+// promoteWithLoss writes the transition. Instances that hold more are marked as diverged, so that nothing waits for
+// them and their data is kept. The chosen instance is authoritative from now on.
 func promoteWithLoss(p *plan.Plan, to string, accepted gtid.Set) {
 	if p.Status.CurrentPrimary != "" {
 		markFailing(p)
@@ -178,7 +178,7 @@ func promoteWithLoss(p *plan.Plan, to string, accepted gtid.Set) {
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted with an accepted loss", to)
 }
 
-// unrestorable says why no loss can be accepted for a status that names no primary; empty when one can.
+// unrestorable returns why no loss can be accepted while the status names no primary, or "".
 func unrestorable(p *plan.Plan) string {
 	switch {
 	case p.Pending() != nil:
@@ -189,8 +189,8 @@ func unrestorable(p *plan.Plan) string {
 	return whoMayWrite(p)
 }
 
-// LossOf is what would be lost by promoting an instance, or why no accepted loss would be followed for it now. It does
-// not check the lease: the operator waits until that is free, and then checks again.
+// LossOf returns what promoting an instance would lose, or why accept-loss would be refused now. It does not check the
+// lease: the operator waits until that is free, and then checks again.
 func LossOf(p *plan.Plan, to string) (l election.Loss, problem string) {
 	if p.Status.CurrentPrimary == "" {
 		problem = unrestorable(p)

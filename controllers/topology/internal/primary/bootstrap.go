@@ -12,8 +12,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// statusLost refuses to begin anew where volumes, a lease or the record of a failover tell that there was something before. Where the data are
-// there, they may show who is the primary.
+// statusLost refuses to bootstrap when volumes, a lease or a failover record show that the Cluster existed before.
+// Existing data may identify the primary.
 func statusLost(p *plan.Plan) bool {
 	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
 		return false
@@ -52,7 +52,7 @@ func statusLost(p *plan.Plan) bool {
 	return false
 }
 
-// refuseBootstrap says why no empty primary is made, and tells it once.
+// refuseBootstrap reports why no empty primary is created, and emits the event once.
 func refuseBootstrap(p *plan.Plan, format string, args ...any) {
 	if !p.HadReason(api.ReasonBootstrapRefused) {
 		p.Warn(api.EventBootstrapRefused, format, args...)

@@ -12,21 +12,21 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Cooldown is what the brake says of an automatic change of primary.
+// Cooldown is the effect of the failover cooldown on an automatic change of primary.
 type Cooldown struct {
-	// Left is how long it is still held back; 0 when it is not.
+	// Left is the remaining cooldown; 0 when there is none.
 	Left time.Duration
 	// until is when that ends.
 	until time.Time
-	// problem is why the last failover cannot be known, so that everything is held back; empty when it can.
+	// problem is why the last failover is unknown, which blocks every automatic change; empty when it is known.
 	problem string
 }
 
 // Active reports whether an automatic failover is blocked.
 func (c Cooldown) Active() bool { return c.Left > 0 || c.problem != "" }
 
-// FailoverCooldown judges by the last failover that was completed. Its time runs from when that had settled; one whose primary
-// was never seen healthy has settled with the promotion, so that it can be replaced, too.
+// FailoverCooldown computes the cooldown from when the last completed failover settled. A failover whose primary was
+// never seen healthy settles at the promotion, so that this primary can be replaced too.
 func FailoverCooldown(p *plan.Plan) Cooldown {
 	least, window := cooldownSettings(p)
 	switch {
@@ -39,7 +39,7 @@ func FailoverCooldown(p *plan.Plan) Cooldown {
 	}
 	from := p.LastFailover.At
 	if now := p.Snapshot.Now; from.After(now) {
-		// Nothing of it has passed, and no more than the whole is left.
+		// The record is in the future: the full cooldown remains, but no more.
 		return Cooldown{Left: least, until: from.Add(least)}
 	}
 	if window > 0 {
@@ -49,7 +49,7 @@ func FailoverCooldown(p *plan.Plan) Cooldown {
 	return Cooldown{Left: max(until.Sub(p.Snapshot.Now), 0), until: until}
 }
 
-// DescribeCooldown says until when the brake would hold an automatic failover back, and why; empty when it would not.
+// DescribeCooldown returns until when and why the cooldown would block an automatic failover, or "".
 func DescribeCooldown(c *api.Cluster, now time.Time) string {
 	p := plan.New(&snapshot.Snapshot{Now: now, Cluster: c})
 	loadHistory(p)
@@ -82,8 +82,8 @@ func settledAt(p *plan.Plan, window time.Duration) time.Time {
 	return p.LastFailover.At
 }
 
-// trackHealthyPeriod keeps the start of the primary's healthy stretch. What breaks one is a failure that was seen; that the
-// operator could not look, or was not there, breaks none.
+// trackHealthyPeriod records since when the primary has been healthy. Only an observed failure ends the period; a gap
+// in the operator's observations does not.
 func trackHealthyPeriod(p *plan.Plan) {
 	if p.Pending() != nil || Evidence(p, p.Primary()).State != health.Healthy {
 		return
@@ -98,7 +98,7 @@ func trackHealthyPeriod(p *plan.Plan) {
 	}
 }
 
-// EndHealthyPeriod ends a healthy stretch. One that was long enough has settled the last failover, for good.
+// EndHealthyPeriod ends a healthy period. One that was long enough settles the last failover permanently.
 func EndHealthyPeriod(p *plan.Plan, at time.Time) {
 	since := p.Status.PrimaryHealthySince
 	p.Status.PrimaryHealthySince = nil
@@ -110,12 +110,12 @@ func EndHealthyPeriod(p *plan.Plan, at time.Time) {
 	p.Status.LastFailoverSettled = &settled
 }
 
-// StartsCooldown reports whether a promotion is one of those that the brake counts: the operator's own answer to a failure.
+// StartsCooldown reports whether a promotion starts the cooldown: only automatic responses to a failure do.
 func StartsCooldown(t *api.PrimaryTransition) bool {
 	return t.Cause == api.CauseFailed || t.Cause == api.CauseUnreachable || t.Cause == "" && t.Kind == api.TransitionFailover
 }
 
-// blockedByCooldown holds an automatic failover back; false when it may go on.
+// blockedByCooldown blocks an automatic failover during the cooldown. It returns false if the failover may proceed.
 func blockedByCooldown(p *plan.Plan, why string) bool {
 	h := FailoverCooldown(p)
 	if !h.Active() {
@@ -139,7 +139,7 @@ func blockedByCooldown(p *plan.Plan, why string) bool {
 	return true
 }
 
-// String says until when, so that it stays the same while nothing changes.
+// String gives the end time rather than the time left, so that the text is stable.
 func (c Cooldown) String() string {
 	if c.problem != "" {
 		return "blocked because the last failover is unknown: " + c.problem

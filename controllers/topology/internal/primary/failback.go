@@ -19,7 +19,7 @@ const FirstFailbackPause = 10 * time.Minute
 // LongestFailbackPause bounds that pause, which doubles with each aborted attempt.
 const LongestFailbackPause = 24 * time.Hour
 
-// failBack moves the role from a healthy primary to an instance that is preferred to it.
+// failBack switches over from a healthy primary to a more preferred instance.
 func failBack(p *plan.Plan) bool {
 	if p.Pending() != nil || p.Status.CurrentPrimary == "" {
 		return false
@@ -41,7 +41,7 @@ func failBack(p *plan.Plan) bool {
 	return true
 }
 
-// preferredEligible is the most preferred instance that could take the role now; empty when that is the primary, or
+// preferredEligible returns the most preferred instance that could be promoted now, or "" if that is the primary or
 // there is none.
 func preferredEligible(p *plan.Plan) string {
 	for _, name := range election.Preferred(p.View) {
@@ -55,7 +55,7 @@ func preferredEligible(p *plan.Plan) string {
 	return ""
 }
 
-// failbackWaits says what a return waits for, and for how long if that is known.
+// failbackWaits returns what a failback waits for, and for how long if that is known.
 func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if h := FailoverCooldown(p); h.Active() {
 		return "the failover cooldown: " + h.String(), h.Left
@@ -74,7 +74,7 @@ func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	return failbackPaused(p, to)
 }
 
-// failbackPaused says until when, because the last move to an instance had to be ended.
+// failbackPaused returns until when switchovers to an instance are paused because the last one was aborted.
 func failbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
 	f := p.Status.Failback
 	if f == nil || f.Instance != to && f.Instance != p.Status.CurrentPrimary {
@@ -87,7 +87,7 @@ func failbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
 	return fmt.Sprintf("%s, because the last attempt was aborted: %s", again.UTC().Format(time.RFC3339), f.Reason), left
 }
 
-// FailbackPause is how long to wait after so many tries that were ended.
+// FailbackPause is the pause after the given number of aborted attempts.
 func FailbackPause(attempts int32) time.Duration {
 	pause := FirstFailbackPause
 	for n := int32(1); n < attempts && pause < LongestFailbackPause; n++ {
@@ -96,8 +96,8 @@ func FailbackPause(attempts int32) time.Duration {
 	return min(pause, LongestFailbackPause)
 }
 
-// rememberFailback keeps that a return had to be ended, and whose fault that was, so that it is not tried again at once: no return to that
-// instance, and none at all away from it.
+// rememberFailback records an aborted automatic switchover and the instance at fault, so that it is not retried at
+// once. The pause covers switchovers to that instance or, if it is the primary, away from it.
 func rememberFailback(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
 	if t.Cause != api.CausePreferred && t.Cause != api.CauseCordoned && t.Cause != api.CauseRestart {
 		return

@@ -29,7 +29,7 @@ func primaryFailed(p *plan.Plan) bool {
 		soleInstanceFailed(p, v.Why)
 		return true
 	}
-	// Who asks for another primary waits for nothing but safety.
+	// A requested promotion waits only for the safety checks.
 	asked := p.RequestedPrimary() != ""
 	delay := time.Duration(p.Cluster.Spec.FailoverDelay) * time.Second
 	if left := delay - max(p.Snapshot.Now.Sub(p.Status.PrimaryFailingSince.Time), 0); left > 0 && !asked {
@@ -37,7 +37,7 @@ func primaryFailed(p *plan.Plan) bool {
 		p.Recheck(left)
 		return true
 	}
-	// A person who fences the primary wants it moved, too.
+	// Fencing the primary is also a request to replace it.
 	if !asked && !p.Fenced(p.Status.CurrentPrimary) && blockedByCooldown(p, v.Why) {
 		stopPrimaryPod(p, v.Why)
 		return true
@@ -52,10 +52,9 @@ func primaryFailed(p *plan.Plan) bool {
 	return true
 }
 
-// stopPrimaryPod ends a wait that would otherwise have no end: the manager of a primary that has not served for
-// too long answers, and goes on renewing the lease, for instance beside a server that hangs. Its Pod is
-// stopped, upon which the manager steps down or kills the server, and gives the lease back. That of a fenced one stays:
-// its manager does the same for the fence.
+// stopPrimaryPod ends an otherwise endless wait: the primary has not served for too long, but its manager is reachable
+// and keeps renewing the lease, for example while mysqld hangs. Stopping the Pod makes the manager step down or kill
+// the server, and release the lease. A fenced primary keeps its Pod, because fencing has the same effect.
 func stopPrimaryPod(p *plan.Plan, why string) {
 	i := p.Primary()
 	if i == nil || i.Pod == nil || i.Report == nil || i.Stopping() || p.Fenced(i.Name) || i.Report.Role.ResumeRefused != "" || health.TimeLeft(p.View) > 0 {
@@ -68,11 +67,12 @@ func stopPrimaryPod(p *plan.Plan, why string) {
 	p.Warn(api.EventInstanceReplaced, "recreating the Pod %s: it holds the primary lease but is not serving (%s)", i.Name, why)
 }
 
-// FreeLease gives the primary lease back for a manager that cannot do so any more: its container has ended, and its server with it.
-// The next manager of the same Pod is another, and names itself on the lease before it opens the server.
+// FreeLease releases the primary lease for a manager whose container has exited, and its server with it. The next
+// manager in the same Pod has another boot ID, and writes that to the lease before it makes the server writable.
 //
-// That is what the kubelet says. A container runtime that has lost sight of a container may take it for ended while it runs: so nobody may
-// hear the instance either. One whose next container runs needs no help.
+// The exit is the kubelet's claim. A container runtime that has lost track of a container may report it as exited while
+// it runs, so neither the operator nor a replica may be able to reach the instance. If the next container is already
+// running, it needs no help.
 func FreeLease(p *plan.Plan) *plan.Action {
 	l := p.Snapshot.Lease
 	i := p.Instance(api.HolderInstance(l.Holder))
@@ -94,7 +94,7 @@ func onlyOne(p *plan.Plan) bool {
 	return true
 }
 
-// soleInstanceFailed waits for the one instance to come back. Its data is never replaced by an empty server.
+// soleInstanceFailed waits for the only instance to come back. Its data is never replaced by an empty server.
 func soleInstanceFailed(p *plan.Plan, why string) {
 	i := p.Primary()
 	if i.DataGone() {
@@ -110,7 +110,7 @@ func soleInstanceFailed(p *plan.Plan, why string) {
 	}
 }
 
-// failOver elects on fresh facts and writes the transition, or says why not.
+// failOver holds an election on a fresh snapshot and writes the transition, or reports why it cannot.
 func failOver(p *plan.Plan, why string) {
 	if recalled(p) && PeersConfirmLease(p) {
 		awaitStop(p, why)
@@ -126,7 +126,8 @@ func failOver(p *plan.Plan, why string) {
 		p.Recheck(e.Recheck)
 	}
 	if e.Winner != "" && PeersConfirmLease(p) {
-		// What they hold may be too little in a moment. That there is somebody is reason enough to have the primary stop.
+		// The primary may still commit, so this result may soon be stale. Having a winner is enough to stop the
+		// primary.
 		recall(p, failoverCause(p), why)
 		return
 	}
@@ -160,7 +161,7 @@ func failOver(p *plan.Plan, why string) {
 	}
 }
 
-// failoverCause tells the failover that a person caused from the operator's own. One under way keeps its cause.
+// failoverCause distinguishes a failover caused by the user from an automatic one. One in progress keeps its cause.
 func failoverCause(p *plan.Plan) api.TransitionCause {
 	t := p.Pending()
 	switch {
@@ -179,7 +180,8 @@ func failoverCause(p *plan.Plan) api.TransitionCause {
 	return api.CauseFailed
 }
 
-// ReelectionDelay is the least time between two elections when the elected refuses: it does so at once, and so may all others in turn.
+// ReelectionDelay is the minimum time between elections when the winner refuses promotion. A refusal is immediate, and
+// every other candidate may refuse in turn.
 const ReelectionDelay = time.Second
 
 // failoverRunning waits for the elected instance, and elects again when it cannot finish.
@@ -216,10 +218,11 @@ func failoverRunning(p *plan.Plan) bool {
 		return true
 	}
 	if t.From == "" {
-		// There is no history to elect by; the instances are looked at again.
+		// There is no primary history for an election, so the instances are examined again.
 		p.Status.PrimaryTransition, p.Status.TargetPrimary = nil, ""
 		if t.Cause == api.CauseAcceptedLoss {
-			// They were measured by one that did not become the primary, and would keep all others from the role.
+			// The marks are relative to an instance that did not become the primary, and would make all others
+			// ineligible.
 			p.SetDivergence(nil)
 		}
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonNoPrimary, "%s could not be promoted: %s", t.To, why)

@@ -13,12 +13,12 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// clockGrace is how far ahead of the operator's clock a record of a failover may be: clocks differ. One further
-// ahead is dropped, since it would hold failovers back for as long as the clock was wrong.
+// clockGrace is the clock skew allowed for a failover record. A record further in the future is dropped, since it would
+// block failovers for as long as the clock was wrong.
 const clockGrace = 5 * time.Minute
 
-// newerThan tells that a record is of a later failover than another: a later generation, then a later instant. A generation beyond
-// the present one was counted before the status was lost, and says nothing of the order.
+// newerThan reports whether a record is of a later failover than another, by generation and then by time. A generation
+// above the present one predates a loss of the status, and does not determine the order.
 func newerThan(r, other *plan.FailoverRecord, present int64) bool {
 	switch {
 	case r == nil || other == nil:
@@ -33,14 +33,14 @@ func newerThan(r, other *plan.FailoverRecord, present int64) bool {
 type recordCopy struct {
 	where  string
 	record *plan.FailoverRecord
-	// unreadable is why it says nothing although something is there; dropped is why what it says does not count.
+	// unreadable is why an existing copy cannot be parsed; dropped is why a parsed copy is ignored.
 	unreadable, dropped string
 }
 
-// loadHistory reads both copies, each alone, and makes them one. A copy that cannot be read gives way to the other, and
-// that is told; where neither of two can be read, nothing is changed and nothing is known.
+// loadHistory reads both copies independently and merges them. An unreadable copy yields to the other, with an event.
+// If both are unreadable, nothing is changed and the last failover is unknown.
 //
-// Without a primary the annotations may be all that is left of a Cluster: they stay as they are, for a person to remove.
+// Without a primary the annotations may be all that is left of a Cluster, so they stay until the user removes them.
 func loadHistory(p *plan.Plan) {
 	if p.Status.CurrentPrimary == "" {
 		return
@@ -62,7 +62,7 @@ func loadHistory(p *plan.Plan) {
 	storeHistory(p)
 }
 
-// historyAnnotations are those of the record that the Cluster carries, whatever they say.
+// historyAnnotations returns the keys of the failover annotations that the Cluster has, whatever their values.
 func historyAnnotations(p *plan.Plan) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys((*plan.FailoverRecord)(nil).Annotations())), func(key string) bool {
 		_, there := p.Cluster.Annotations[key]
@@ -70,7 +70,7 @@ func historyAnnotations(p *plan.Plan) []string {
 	})
 }
 
-// storeHistory makes both copies say the same.
+// storeHistory writes the same record to both copies.
 func storeHistory(p *plan.Plan) {
 	if p.LastFailover == nil {
 		p.Status.LastFailoverTimestamp, p.Status.LastFailoverTarget, p.Status.LastFailoverGeneration = nil, "", 0
@@ -87,7 +87,7 @@ func storeHistory(p *plan.Plan) {
 	}
 }
 
-// statusCopy reads the status's copy. One without a generation is of a time when none was kept.
+// statusCopy reads the copy in the status. One without a generation was written before generations were recorded.
 func statusCopy(p *plan.Plan) recordCopy {
 	m := recordCopy{where: "the status"}
 	at, target := p.Status.LastFailoverTimestamp, p.Status.LastFailoverTarget
@@ -132,7 +132,7 @@ func annotationCopy(p *plan.Plan) recordCopy {
 	return m
 }
 
-// validateCopy judges a copy that is whole.
+// validateCopy validates a complete copy.
 func validateCopy(p *plan.Plan, m recordCopy, r plan.FailoverRecord) recordCopy {
 	r.At = r.At.UTC().Truncate(time.Second)
 	if _, ok := p.Cluster.InstanceOrdinal(r.Target); !ok {

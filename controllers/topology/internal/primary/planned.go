@@ -13,10 +13,10 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// podReady tells that an instance's Pod is.
+// podReady reports whether an instance's Pod is Ready.
 func podReady(i *snapshot.Instance) bool { return i.Pod.Ready }
 
-// primaryRestarts moves the role away from a primary that is the last to be restarted.
+// primaryRestarts switches over when the primary is the last instance left to restart.
 func primaryRestarts(p *plan.Plan) bool {
 	if !lifecycle.PrimaryRestartDue(p) {
 		return false
@@ -31,7 +31,7 @@ func primaryRestarts(p *plan.Plan) bool {
 	return true
 }
 
-// Handover says what a primary that is to be restarted waits for before a replica takes over; empty for nothing.
+// Handover returns what a primary that needs a restart waits for before a replica takes over, or "".
 func Handover(p *plan.Plan) string {
 	_, why := successor(p, podReady)
 	if why != "" && election.BestReplica(p.View, podReady) == "" {
@@ -41,8 +41,8 @@ func Handover(p *plan.Plan) string {
 	return why
 }
 
-// primaryStopping moves the role away from a primary whose Pod is being stopped. Nobody is waited for who is behind: the primary's
-// manager gives the role up by itself after smartShutdownTimeout, and what follows then is a failover, which may be held back.
+// primaryStopping switches over when the primary's Pod is being stopped. It does not wait for a replica to catch up:
+// the primary's manager steps down by itself after smartShutdownTimeout, and the failover that follows may be blocked.
 func primaryStopping(p *plan.Plan) bool {
 	i := p.Primary()
 	if i == nil || !i.Stopping() || !p.SwitchoverOnDrain() || p.Pending() != nil || !i.Writable(p.Status.CurrentPrimaryGeneration) {
@@ -58,7 +58,7 @@ func primaryStopping(p *plan.Plan) bool {
 	return true
 }
 
-// primaryCordoned moves the role away from a healthy primary whose node is about to be emptied.
+// primaryCordoned switches over from a healthy primary whose node is about to be drained.
 func primaryCordoned(p *plan.Plan) bool {
 	i := p.Primary()
 	if i == nil || i.Pod == nil || !i.Pod.Cordoned || !p.SwitchoverOnDrain() || p.Pending() != nil {
@@ -80,8 +80,8 @@ func primaryCordoned(p *plan.Plan) bool {
 	return true
 }
 
-// successor is who gets the role of a primary that serves until then, or why nobody does now. It is the best replica of those
-// that have caught up: what another lacks it would apply while nobody can write.
+// successor returns the switchover target for a primary that is still serving, or why there is none yet. It is the best
+// caught-up replica: any other would have to apply its backlog while writes are blocked.
 func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
 	to = election.BestReplica(p.View, func(i *snapshot.Instance) bool { return may(i) && health.CaughtUp(p.View, i) })
 	if to == "" {

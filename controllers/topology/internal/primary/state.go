@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Evidence judges the primary. One whose storage has failed for too long counts as failed, since its commits hang and
-// it cannot hand over. That holds only if a replica could take over: it still serves reads.
+// Evidence assesses the primary. One whose storage has failed for too long counts as failed, since its commits hang and
+// it cannot hand over. That applies only if a replica could take over, because it still serves reads.
 func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	_, v := health.Primary(p.View, i)
 	if v.State != health.StorageFailed || v.Again > 0 {
@@ -24,14 +24,14 @@ func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	if h := FailoverCooldown(p); h.Active() {
 		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and a failover is " + h.String(), Again: max(h.Left, time.Second)}
 	}
-	// By what is known now. The election that counts is held on fresh facts.
+	// A trial election. The real one is held on a fresh snapshot.
 	if e := election.Elect(p.Stored()); e.Winner == "" {
 		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and no replica can take over: " + e.Verdict}
 	}
 	return health.Verdict{State: health.Failed, Why: v.Why}
 }
 
-// primaryStorageFailed says so, and lets its time run.
+// primaryStorageFailed reports the storage failure and starts the failure timer.
 func primaryStorageFailed(p *plan.Plan) bool {
 	v := Evidence(p, p.Primary())
 	if v.State != health.StorageFailed {
@@ -47,8 +47,8 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	return true
 }
 
-// trackServerStarts notes when the server of a primary that does not serve was started anew. It then has its own time to open:
-// without that a primary which took long to come back would be stopped for being late, again and again.
+// trackServerStarts records when the server of a non-serving primary restarted. Each start gets its own time to become
+// writable. Otherwise a primary that took long to come back would be stopped for being late, again and again.
 func trackServerStarts(p *plan.Plan) {
 	i := p.Primary()
 	run := ""
@@ -60,7 +60,7 @@ func trackServerStarts(p *plan.Plan) {
 		return
 	case i == nil || i.Pod == nil || i.Pod.Ended != "":
 	case i.Report == nil:
-		// Silence says nothing of the server.
+		// An unreachable manager reveals nothing about the server.
 		return
 	case i.Report.Server.State == protocol.ServerRunning:
 		run = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
@@ -73,7 +73,7 @@ func trackServerStarts(p *plan.Plan) {
 	}
 }
 
-// markFailing starts that time, unless it runs already.
+// markFailing starts the failure timer, unless it is already running.
 func markFailing(p *plan.Plan) (first bool) {
 	if p.Status.PrimaryFailingSince != nil {
 		return false
@@ -84,8 +84,8 @@ func markFailing(p *plan.Plan) (first bool) {
 	return true
 }
 
-// primaryFenced waits until the server of a primary that a person fenced has stopped. Nobody is asked to hand over: the
-// fence itself does that.
+// primaryFenced waits until the server of a fenced primary has stopped. No handoff is requested: fencing itself makes
+// the primary step down.
 func primaryFenced(p *plan.Plan) bool {
 	v := Evidence(p, p.Primary())
 	if p.Pending() != nil || v.State != health.Fencing {
@@ -97,7 +97,7 @@ func primaryFenced(p *plan.Plan) bool {
 	return true
 }
 
-// primaryUnreachable says so, and does nothing.
+// primaryUnreachable reports an unreachable primary. It replaces it only if it is also unroutable.
 func primaryUnreachable(p *plan.Plan) bool {
 	v := Evidence(p, p.Primary())
 	if v.State != health.Unreachable {
@@ -110,7 +110,7 @@ func primaryUnreachable(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
 	p.Recheck(v.Again)
-	// An operator that has just started says nothing before it has asked.
+	// An operator that has just started keeps the phase until it has queried the primary.
 	p.Outcome.Keep = !i.Asked && p.Status.Phase != "" && p.Snapshot.NotReadyYet == ""
 	if i.Asked && !p.HadReason(api.ReasonPrimaryUnreachable) {
 		p.Warn(api.EventPrimaryUnreachable, "the operator cannot reach the primary %s; it does not fail over while the primary may still be running", i.Name)
@@ -119,11 +119,11 @@ func primaryUnreachable(p *plan.Plan) bool {
 	return true
 }
 
-// OpeningQuietPeriod is for how long an opening is no more than that: each of its steps in the status would be one
-// more write, in the very moment in which a write of the status stands between the clients and their primary.
+// OpeningQuietPeriod is how long the status omits the steps by which a primary becomes writable. Each step would be one
+// more status write, just when a status write stands between clients and their primary.
 const OpeningQuietPeriod = 3 * time.Second
 
-// primaryOpening waits for an instance that claimed the role, or resumes it.
+// primaryOpening waits for a newly promoted or resuming primary to become writable.
 func primaryOpening(p *plan.Plan) bool {
 	v := Evidence(p, p.Primary())
 	if v.State != health.Opening {
@@ -147,7 +147,7 @@ func primaryOpening(p *plan.Plan) bool {
 	return true
 }
 
-// failureReasons are what the status says while a failed primary is not yet replaced.
+// failureReasons are the reasons in the status while a failed primary is not yet replaced.
 var failureReasons = []string{api.ReasonPrimaryFailed, api.ReasonLeaseHeld, api.ReasonNoSafeCandidate, api.ReasonWitnessesMissing, api.ReasonWitnessesAwaited, api.ReasonFailoverBraked, api.ReasonHistoryUnreadable}
 
 // primaryHealthy is the steady state.
@@ -159,7 +159,7 @@ func primaryHealthy(p *plan.Plan) bool {
 	return true
 }
 
-// hibernated speaks for a Cluster that sleeps or is being woken: that nobody serves is no failure then.
+// hibernated handles a Cluster that is hibernated or waking up. Having no serving instance is not a failure then.
 func hibernated(p *plan.Plan) bool {
 	asleep := p.Hibernated()
 	if !asleep && p.Waking() == nil {

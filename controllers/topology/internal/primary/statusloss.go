@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// recoverStatus finds the primary of a Cluster whose status was lost while its volumes are there. Every instance takes part
-// and must answer: who is silent might be the one. False when the volumes are not all this Cluster's own.
+// recoverStatus identifies the primary of a Cluster that lost its status but kept its volumes. Every instance must be
+// reachable, since an unreachable one might be the primary. It returns false unless all volumes belong to this Cluster.
 func recoverStatus(p *plan.Plan) bool {
 	if !inherit(p) {
 		if text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
@@ -47,10 +47,11 @@ func recoverStatus(p *plan.Plan) bool {
 	return true
 }
 
-// nothingInherited is why no loss is accepted where there is nobody to choose from.
+// nothingInherited is why accept-loss is refused when there is no instance to choose.
 const nothingInherited = "the status names no primary, and there are no PVCs, or some are being deleted or do not belong to this Cluster"
 
-// ownClaimsGoing are the claims that are being deleted, where others stay and all are this Cluster's own: these have the data.
+// ownClaimsGoing returns the PVCs that are being deleted, provided that all belong to this Cluster and some remain. The
+// remaining ones have the data.
 func ownClaimsGoing(p *plan.Plan) []string {
 	var going []string
 	stays := false
@@ -72,7 +73,7 @@ func ownClaimsGoing(p *plan.Plan) []string {
 	return going
 }
 
-// inherit makes those that have a volume the instances, and reports whether there are any.
+// inherit adopts the instances that have a volume as members, and reports whether there are any.
 func inherit(p *plan.Plan) bool {
 	names, latest := inherited(p)
 	if len(names) > 0 {
@@ -96,9 +97,9 @@ func inherited(p *plan.Plan) (names []string, latest int32) {
 	return names, latest
 }
 
-// evidentPrimary is the instance that must have been the primary, or could be it as well as any other: either all hold the
-// same, or the Lease names it as its last holder and it holds all that any other does. Whoever merely holds more than
-// the others may hold what no primary ever had.
+// evidentPrimary returns the instance that must have been the primary, or is as good as any other: either all hold the
+// same transactions, or it is the Lease's last holder and holds everything that the others do. An instance that merely
+// holds more than the others may have errant transactions.
 func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 	last := api.HolderInstance(p.Snapshot.Lease.Holder)
 	all, same := "", true

@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// switchoverRunning sees a switchover to its end. It ends with a writable primary or a failover, never with
-// two: before the old primary may resume, the target cannot write.
+// switchoverRunning drives a switchover to completion. It ends with one writable primary or a failover, never with
+// split-brain: the old primary may resume only once the target cannot write.
 func switchoverRunning(p *plan.Plan) bool {
 	t := p.Pending()
 	if t == nil || t.Kind != api.TransitionSwitchover {
@@ -57,13 +57,14 @@ func remaining(p *plan.Plan, t *api.PrimaryTransition) time.Duration {
 	return t.Deadline.Sub(p.Snapshot.Now)
 }
 
-// abortSwitchover ends a switchover before the target has the lease: the old primary resumes. fault is the instance that did not do its part.
+// abortSwitchover aborts a switchover before the target has the lease, and the old primary resumes. fault is the
+// instance that failed to do its part.
 func abortSwitchover(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
 	p.Status.PrimaryTransition = nil
 	p.Status.TargetPrimary = t.From
 	rememberFailback(p, t, fault, why)
 	if p.Status.PrimaryFailingSince != nil {
-		// Whoever wants to move the role again waits as long as for the first time.
+		// The next attempt waits as long as the first.
 		now := p.Now()
 		p.Status.PrimaryFailingSince = &now
 	}
@@ -76,14 +77,14 @@ func abortSwitchover(p *plan.Plan, t *api.PrimaryTransition, fault, why string) 
 func stopTargetPod(p *plan.Plan, t *api.PrimaryTransition, why string) {
 	p.SetOutcome(api.PhaseSwitchover, api.ReasonLeaseHeld, "%s cannot be promoted (%s); waiting until its lease is released or expired", t.To, why)
 	p.Recheck(p.Snapshot.Lease.Remaining())
-	// A Pod that was made anew meanwhile does not hold the lease, and a fenced one gives it back by itself.
+	// A Pod that was recreated meanwhile does not hold the lease, and a fenced one releases it by itself.
 	if i := p.Instance(t.To); i != nil && i.Pod != nil && !p.Fenced(t.To) && !i.Stopping() && p.Snapshot.Lease.Holder == api.LeaseHolder(t.To, i.Pod.UID) {
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: t.To, PodUID: i.Pod.UID, Why: "it is the target of a switchover that is being aborted and still holds the lease: " + why})
 	}
 }
 
-// sourceLost says why the old primary cannot hand over any more. That it is read-only is no reason: it is
-// what was asked of it. A handoff that the target holds in full needs no old primary.
+// sourceLost returns why the old primary can no longer hand over. Being read-only is no reason, since that was
+// requested. Once the target holds the whole handoff, the old primary is not needed.
 func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	i, to := p.Instance(t.From), p.Instance(t.To)
 	handedOver := election.HandedOver(p.View, t)
@@ -110,7 +111,7 @@ func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	case health.Failed:
 		return v.Why
 	case health.Opening:
-		// Its server hangs: the time that a primary may not serve runs.
+		// Its server hangs, so the failure timer runs.
 		markFailing(p)
 		p.Recheck(v.Again)
 		return ""
@@ -119,11 +120,11 @@ func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	}
 }
 
-// ReadOnlyTimeout is how long the server of a primary may take to become read-only: as long as statements run, which are ended.
+// ReadOnlyTimeout is how long a primary may take to become read-only. It has to wait for killed statements to finish.
 const ReadOnlyTimeout = time.Minute
 
-// sourceStays says why the old primary does not become read-only although it is well. Its clients are refused meanwhile. One whose Pod is
-// being stopped could not keep the role either.
+// sourceStays returns why a healthy old primary does not become read-only. Its clients are refused meanwhile. A primary
+// whose Pod is being stopped is exempt, because it could not resume anyway.
 func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
 	i := p.Instance(t.From)
 	if !i.Running() || i.Stopping() || i.StorageProblem() != "" || p.Fenced(t.From) || i.Report.MySQL.Closed() || !p.Snapshot.Lease.HeldBy(t.From) {
@@ -148,7 +149,7 @@ func replaceSwitchover(p *plan.Plan, t *api.PrimaryTransition, why string) {
 	failOver(p, fmt.Sprintf("%s failed during a switchover: %s", t.From, why))
 }
 
-// targetUnavailable says why the target of a transition is gone or refuses; empty when it only makes no progress.
+// targetUnavailable returns why the target of a transition is gone or refuses, or "" if it merely makes no progress.
 func targetUnavailable(p *plan.Plan, t *api.PrimaryTransition) string {
 	i := p.Instance(t.To)
 	switch {
@@ -176,7 +177,7 @@ func targetUnavailable(p *plan.Plan, t *api.PrimaryTransition) string {
 	return ""
 }
 
-// targetLost says why the target of a transition cannot finish.
+// targetLost returns why the target of a transition cannot finish.
 func targetLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	if why := targetUnavailable(p, t); why != "" {
 		return why
@@ -193,8 +194,8 @@ func targetLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	return targetStalled(p, t)
 }
 
-// targetStalled says why the target of a transition comes no further although its server runs; empty when it does. Its manager
-// would go on renewing the lease.
+// targetStalled returns why the target of a transition makes no progress although its server runs, or "". Its manager
+// would keep renewing the lease.
 func targetStalled(p *plan.Plan, t *api.PrimaryTransition) string {
 	i, moved := p.Instance(t.To), t.Kind == api.TransitionSwitchover
 	switch {
@@ -206,7 +207,7 @@ func targetStalled(p *plan.Plan, t *api.PrimaryTransition) string {
 		p.Recheck(api.PrimaryLeaseTTL - i.Unread)
 		return ""
 	case i.StorageProblem() != "" && (moved || election.Elect(p.Stored()).Winner != ""):
-		// After a failure it is waited for, unless another can take over by what is known now.
+		// A failover waits for it, unless a trial election finds another winner.
 		return i.StorageProblem()
 	case !moved || !election.HandedOver(p.View, t) || i.Report.MySQL.Held().Contains(*p.Snapshot.Lease.Handoff):
 		return ""
@@ -237,7 +238,7 @@ func switchoverRequested(p *plan.Plan) bool {
 		return true
 	}
 	if p.Primary().StorageProblem() != "" {
-		// It may not be able to hand over: the time that it may not serve runs.
+		// It may be unable to hand over, so the failure timer runs.
 		markFailing(p)
 	}
 	pause := ""

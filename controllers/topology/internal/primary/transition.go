@@ -9,15 +9,15 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// leaseSuperseded reports whether a lease which is not renewed is of a former Pod of the only instance, whose present one answers: it
-// has the volume, so that the former one serves nobody.
+// leaseSuperseded reports whether a non-renewed lease belongs to a former Pod of the only instance, whose current Pod
+// is reachable. The current Pod has the volume, so the former one cannot serve clients.
 func leaseSuperseded(p *plan.Plan) bool {
 	l := p.Snapshot.Lease
 	i := p.Instance(api.HolderInstance(l.Holder))
 	return l.Kept && len(p.Snapshot.Instances) == 1 && i != nil && i.Pod != nil && i.Report != nil && l.Holder != api.LeaseHolder(i.Name, i.Pod.UID)
 }
 
-// completeTransition closes the books on a transition whose target has claimed the role.
+// completeTransition finishes a transition whose target has recorded its promotion.
 func completeTransition(p *plan.Plan) {
 	t := p.Status.PrimaryTransition
 	if t == nil || p.Pending() != nil {
@@ -28,7 +28,7 @@ func completeTransition(p *plan.Plan) {
 		return
 	}
 	p.Status.Failback = nil
-	// The claim was written to the Cluster as it then was, with all instances that had been made.
+	// The target recorded its promotion on the Cluster as it was then, so it knows all instances created so far.
 	p.Status.PrimaryKnows = slices.Clone(p.Status.InstanceNames)
 	from := t.StartedAt.Time
 	if since := p.Status.PrimaryFailingSince; since != nil && t.Kind == api.TransitionFailover {
@@ -42,7 +42,7 @@ func completeTransition(p *plan.Plan) {
 		storeHistory(p)
 	}
 	if p.Status.PrimaryFailingSince != nil {
-		// That was of the former primary; this one has only just claimed the role.
+		// That time belonged to the former primary; this one has only just been promoted.
 		now := p.Now()
 		p.Status.PrimaryFailingSince = &now
 	}
@@ -53,8 +53,8 @@ func completeTransition(p *plan.Plan) {
 	p.Event(api.EventPromoted, "%s is the primary (%s, generation %d)", t.To, t.Kind, t.Generation)
 }
 
-// promotedAt is when the target of a transition took the role: a moment ago, unless there was no operator since. Then it is as the target's own
-// clock has it, but not before the order for it.
+// promotedAt returns when the target of a transition was promoted. That is now, unless the operator was down meanwhile.
+// Then it is the time by the target's clock, but no earlier than the start of the transition.
 func promotedAt(p *plan.Plan, t *api.PrimaryTransition) time.Time {
 	at := p.Status.CurrentPrimaryTimestamp
 	switch {

@@ -11,11 +11,12 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// A primary that the API server has lost sight of goes on by the word of all other instances. That keeps writes going through
-// an outage; where the API server is there and only the primary is cut off, it means that no client is led to it any more, for
-// its node's Pods are not Ready then, and that an expired lease does not yet show that nobody writes. What follows is about both.
+// A primary that cannot reach the API server stays writable while all its peers confirm its lease. That keeps writes
+// going through an API server outage. If only the primary is partitioned, there are two consequences, which this file
+// handles: -rw no longer routes to it, because its node's Pods are not Ready, and an expired lease does not prove that
+// it has stopped writing.
 
-// trackRouting notes since when no client is led to a primary that lives.
+// trackRouting records when -rw stopped routing to a running primary.
 func trackRouting(p *plan.Plan) {
 	i := p.Primary()
 	v := Evidence(p, i)
@@ -32,7 +33,7 @@ func trackRouting(p *plan.Plan) {
 	}
 }
 
-// primaryUnroutable moves the role away from a primary that is writable for nobody.
+// primaryUnroutable replaces a writable primary that -rw does not route to.
 func primaryUnroutable(p *plan.Plan) bool {
 	i := p.Primary()
 	if Evidence(p, i).State != health.Healthy {
@@ -42,8 +43,8 @@ func primaryUnroutable(p *plan.Plan) bool {
 	return replaceUnroutable(p, i)
 }
 
-// replaceUnroutable moves the role away from a primary that lives, once no client has been led to it for as long as a primary may not
-// serve; false while that is not due, or would help nobody: the Pod of who takes over must be Ready.
+// replaceUnroutable replaces a running primary once it has been unroutable for the failure timeout. It returns false
+// before that, or when it would not help: the successor's Pod must be Ready.
 func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	since := p.Status.PrimaryUnroutedSince
 	if since == nil || i.Report == nil && !i.Asked {
@@ -72,7 +73,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 		p.Status.PrimaryFailingSince = since
 	}
 	if !held {
-		// It cannot be asked to hand over.
+		// It cannot see a request to hand over.
 		recall(p, api.CauseUnreachable, "-rw does not route to it")
 		return true
 	}
@@ -82,13 +83,13 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	return true
 }
 
-// PeersConfirmLease reports whether the holder of an expired lease may still accept writes by the others' word. It needs that of each
-// instance that it knows, so one of these that gives none shows that it does not.
+// PeersConfirmLease reports whether peer confirmations may still keep the holder of an expired lease writable. The
+// holder needs one from every instance that it knows, so a single such instance that does not confirm rules that out.
 func PeersConfirmLease(p *plan.Plan) bool {
 	vouching := false
 	for n := range p.Snapshot.Instances {
 		i := &p.Snapshot.Instances[n]
-		// What one says whose server was not read may be of before this pass.
+		// The report of an instance whose server was not read may predate this pass.
 		if i.Name == api.HolderInstance(p.Snapshot.Lease.Holder) || !p.IsMember(i.Name) || election.UnknownPeer(p.View, i.Name) || !i.Running() {
 			continue
 		}
@@ -100,8 +101,9 @@ func PeersConfirmLease(p *plan.Plan) bool {
 	return vouching && p.Snapshot.Lease.Expired()
 }
 
-// recall makes the primary stop before its successor is elected, by a transition that names nobody yet. No instance vouches
-// for a primary that is to be replaced, so it is read-only within seconds; one that can read the Cluster hands over.
+// recall stops the primary before its successor is elected, with a transition that has no target yet. No peer confirms
+// the lease of a primary that is being replaced, so it is read-only within seconds. One that can read the Cluster hands
+// over.
 func recall(p *plan.Plan, cause api.TransitionCause, why string) {
 	if !recalled(p) {
 		p.StartTransition(api.TransitionFailover, cause, "", why)
@@ -110,7 +112,7 @@ func recall(p *plan.Plan, cause api.TransitionCause, why string) {
 	awaitStop(p, why)
 }
 
-// recalled reports whether a transition under way keeps the others from vouching for the holder of the lease.
+// recalled reports whether a pending transition stops peers from confirming the holder's lease.
 func recalled(p *plan.Plan) bool {
 	t := p.Pending()
 	return t != nil && t.To != api.HolderInstance(p.Snapshot.Lease.Holder)
@@ -121,8 +123,8 @@ func awaitStop(p *plan.Plan, why string) {
 	p.Recheck(max(p.Snapshot.Lease.Remaining(), time.Second))
 }
 
-// stopRunning waits until the primary has stopped, and has its successor elected. One that renews its lease again meanwhile
-// stays, and can be asked to hand over if still no client reaches it.
+// stopRunning waits until the primary has stopped, and then elects its successor. If it renews its lease again
+// meanwhile, it stays the primary; a switchover can follow if it is still unroutable.
 func stopRunning(p *plan.Plan, t *api.PrimaryTransition) {
 	switch {
 	case p.Snapshot.Lease.HeldBy(t.From):

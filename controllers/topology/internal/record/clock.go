@@ -6,8 +6,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// CorrectTimes makes the times count from now that lie in the future, where another operator wrote them on a machine
-// whose date is ahead: what waits for them would wait until this one's has come there.
+// CorrectTimes resets timestamps in the future to now. An operator on a node whose clock was ahead may have written
+// them, and timers based on them would stall until this clock catches up.
 func CorrectTimes(p *plan.Plan) {
 	correctRecords(p)
 	now, t := p.Now(), p.Status.PrimaryTransition
@@ -37,7 +37,7 @@ func CorrectTimes(p *plan.Plan) {
 	}
 }
 
-// correctRecords does the same for the times of what is recorded, which would not be recorded again until then.
+// correctRecords does the same for the timestamps of periodic records, which would not be refreshed until then.
 func correctRecords(p *plan.Plan) {
 	if h := p.Status.PrimaryHealthySince; h != nil && h.After(p.Snapshot.Now) {
 		p.Status.PrimaryHealthySince = new(p.Now())

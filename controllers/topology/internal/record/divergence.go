@@ -30,9 +30,9 @@ func markDisowned(p *plan.Plan) {
 	p.SetDivergence(p.Status.Divergence)
 }
 
-// recordDivergence marks instances that hold what the primary does not. Without a live primary nothing is
-// marked by comparison and nothing is cleared: there is nothing to compare with. But whoever holds more than is known of it is
-// not to take its role before it has answered or has failed.
+// recordDivergence marks instances that hold errant transactions. Without a live primary there is nothing to compare
+// with, so nothing is marked by comparison or cleared. An instance that holds more than the primary's known
+// transactions still must not be promoted until the primary has responded or failed.
 func recordDivergence(p *plan.Plan) {
 	primary := p.Primary()
 	live := primary.Writable(p.Status.CurrentPrimaryGeneration) && p.Pending() == nil
@@ -41,14 +41,14 @@ func recordDivergence(p *plan.Plan) {
 		i := &p.Snapshot.Instances[n]
 		mark := p.Divergence(i.Name)
 		if i.Name == p.Status.CurrentPrimary {
-			// It is marked only when it is given up with what nobody else has.
+			// The primary is marked only when it is replaced while holding transactions that no other instance has.
 			if t := p.Pending(); mark != nil && t != nil && t.To != i.Name {
 				kept = append(kept, *mark)
 			}
 			continue
 		}
 		if p.Discarded(i) {
-			// What it marks is gone.
+			// The marked data is gone.
 			continue
 		}
 		if live && i.Running() {
@@ -68,7 +68,8 @@ func recordDivergence(p *plan.Plan) {
 	}
 }
 
-// compare judges a reachable instance against the live primary. What was marked stays so until the primary has it.
+// compare checks a reachable instance against the live primary. A marked transaction stays marked until the primary has
+// it.
 func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) *api.Divergence {
 	executed := primary.Report.MySQL.Executed
 	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
@@ -83,20 +84,21 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	return p.NewDivergence(i.Name, primary.Name, errant, mark)
 }
 
-// hadBefore tells that an instance had some of this before the primary was last read, so that the primary lacks it indeed: an
-// instance that has lost its received set does not know any more what the primary sent. Where the instance was read later,
-// what is recorded of it tells; if that is too old it is recorded now, and the primary's next report decides.
+// hadBefore reports whether an instance had some of these transactions before the primary was last read, which proves
+// that the primary lacks them. An instance that lost its received set no longer knows what the primary sent. If the
+// instance was read later than the primary, its recorded set decides. If that is too old, it is recorded now and the
+// primary's next report decides.
 func hadBefore(p *plan.Plan, i, primary *snapshot.Instance, errant gtid.Set) bool {
 	if primary.Age <= i.Age {
 		return true
 	}
 	p.Recheck(time.Second)
 	if p.LastRecorded(i.Name).Intersect(errant).IsEmpty() {
-		// What is only in the relay log is recorded of nobody.
+		// Transactions that are only in the relay log are never recorded.
 		p.RecordNow = p.RecordNow || !i.Report.MySQL.Executed.Intersect(errant).IsEmpty()
 		return false
 	}
-	// The status has full seconds.
+	// The status stores whole seconds.
 	at := p.Status.GTIDExecutedUpdatedAt
 	return at != nil && p.Snapshot.Now.Add(-primary.Age).Sub(at.Time) >= time.Second
 }

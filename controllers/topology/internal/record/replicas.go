@@ -49,7 +49,7 @@ func warnBroken(p *plan.Plan, i *snapshot.Instance) {
 	p.Warn(api.EventReplicationBroken, "%s is not replicating: %s: %s", i.Name, fault, fault.Text)
 }
 
-// recordErrors keeps in full what the state has in brief: at which error each broken replica stopped.
+// recordErrors records the full text of the error that stopped each broken replica. The state has only a summary.
 func recordErrors(p *plan.Plan) {
 	before := p.Status.ReplicationErrorByInstance
 	p.Status.ReplicationErrorByInstance = map[string]string{}
@@ -77,7 +77,7 @@ func recordProvisioning(p *plan.Plan) {
 	}
 }
 
-// recordKnown keeps which instances the primary knows of, as its own reports tell.
+// recordKnown records which instances the primary knows, according to its own reports.
 func recordKnown(p *plan.Plan) {
 	i := p.Primary()
 	if !i.Writable(p.Status.CurrentPrimaryGeneration) || len(i.Report.Lease.Peers) == 0 {
@@ -126,8 +126,8 @@ func added(previous, next []string) []string {
 	return out
 }
 
-// recordLag keeps how far every replica is behind. What a replica that is not behind can be measured to be is recorded as
-// nothing, so that a Cluster to which nothing happens is not written.
+// recordLag records the lag of every replica. Lag within the measurement noise is recorded as zero, so that an idle
+// Cluster causes no status writes.
 func recordLag(p *plan.Plan) {
 	next := map[string]int64{}
 	for n := range p.Snapshot.Instances {
@@ -138,7 +138,7 @@ func recordLag(p *plan.Plan) {
 		}
 		next[i.Name] = health.RoundLag(p.View, lag).Milliseconds()
 		if health.Lagging(p.View, i) {
-			// However little it is, it keeps clients away.
+			// However small, this lag takes the replica out of service.
 			next[i.Name] = lag.Milliseconds()
 		}
 	}
@@ -153,8 +153,8 @@ func recordLag(p *plan.Plan) {
 	}
 }
 
-// warnProblems tells of every instance that got into trouble, or from one kind of it into another. What is new
-// is seen by the status alone, so that an operator that starts anew repeats nothing.
+// warnProblems emits an event for each instance with a new or changed problem. It compares only with the status, so
+// that a restarted operator repeats no event.
 func warnProblems(p *plan.Plan) {
 	for _, name := range p.Status.FailedInstances {
 		message, reason := health.Problem(p.Instance(name))
