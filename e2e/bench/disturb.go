@@ -22,6 +22,8 @@ type way struct {
 	do func(ctx context.Context, t *timeline, primary, other string) error
 	// heal, if set, undoes it when another instance has the role and accepts writes.
 	heal func(ctx context.Context, primary string) error
+	// mayResume is set if the primary can be back in a new Pod before a replica is promoted.
+	mayResume bool
 }
 
 // doing is a way's part that needs the Pod alone.

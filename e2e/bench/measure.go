@@ -85,6 +85,9 @@ func prepare(ctx context.Context, s *side, how way) error {
 	return nil
 }
 
+// resumeWithin is how long a way with mayResume waits for another primary.
+const resumeWithin = 20 * time.Second
+
 // disturb does it to the primary, waits until another instance has the role and all writers have written again, and heals.
 func disturb(ctx context.Context, s *side, name string, t *timeline, w *writers) error {
 	how := s.ways[name]
@@ -98,10 +101,18 @@ func disturb(ctx context.Context, s *side, name string, t *timeline, w *writers)
 		return err
 	}
 	t.add("bench", "the command has returned")
-	err = framework.Await(ctx, "another primary than "+primary, calmWithin, func(ctx context.Context) (bool, string, error) {
+	limit := calmWithin
+	if how.mayResume {
+		limit = resumeWithin
+	}
+	err = framework.Await(ctx, "another primary than "+primary, limit, func(ctx context.Context) (bool, string, error) {
 		now, err := s.primary(ctx)
 		return now != "" && now != primary, now, err
 	})
+	if err != nil && how.mayResume && ctx.Err() == nil {
+		t.add("bench", "%s is still the primary", primary)
+		return w.awaitWrites(ctx, time.Now())
+	}
 	if err != nil || how.heal == nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (b *bench) ourWays(key client.ObjectKey, names []string) map[string]way {
 		"switchover": {do: func(ctx context.Context, _ *timeline, _, other string) error { return promote(ctx, other) }},
 		"kill":       {do: doing(b.killServer)},
 		"delete":     {do: doing(b.deletePod)},
-		"force":      {do: doing(b.forceDeletePod)},
+		"force":      {do: doing(b.forceDeletePod), mayResume: true},
 		"oom":        {do: doing(b.exhaustMemory)},
 		"container":  {do: doing(b.killContainer)},
 		"node":       b.nodeWay(crashed, names, primary, move),
