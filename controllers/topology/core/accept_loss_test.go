@@ -54,7 +54,7 @@ func TestAnAcceptedLossIsRefusedWithTheReasonAndTheAnnotationRemoved(t *testing.
 		{"no instance", torn().accepting("c1-9", "3:1"), `there is no instance "c1-9"`},
 		{"no set", torn().with(api.AnnotationAcceptLoss, "c1-2"), "<instance>=<GTID set>"},
 		{"no readable set", torn().with(api.AnnotationAcceptLoss, "c1-2=everything"), "was refused"},
-		{"it does not answer", torn().silence(2).accepting("c1-2", "3:1"), "c1-2 does not answer"},
+		{"it does not answer", torn().silence(2).accepting("c1-2", "3:1"), "c1-2 is unreachable"},
 		{"its applier is broken", func() *world {
 			w := torn().accepting("c1-2", "3:1")
 			w.i(2).Report.MySQL.Replication.SQLErrno = 1062

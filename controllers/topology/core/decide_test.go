@@ -281,7 +281,7 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		says  string
 	}{
 		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, "because -rw does not route to the primary"},
-		{"a primary that has failed", failed, 30 * time.Second, "c1-2 is promoted"},
+		{"a primary that has failed", failed, 30 * time.Second, "promoting c1-2"},
 		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, "it has not been writable for 45 s"},
 		{"a switchover", switching, time.Minute, "it did not finish within maxSwitchoverDelay (60 s)"},
 		{"a failover", promoting, election.NoticeTimeout, "it cannot reach the API server"},

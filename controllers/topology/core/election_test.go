@@ -27,7 +27,7 @@ func TestElection(t *testing.T) {
 		{"between equals who has less to apply", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", ""},
 		{"the largest set is found wherever it stands", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", ""},
 		{"neither holds all", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-98:100", "") }, "", "each hold transactions that the other does not"},
-		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", "misses 4 transactions"},
+		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", "is missing 4 of the primary's"},
 		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", ""},
 		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", "unreachable and not checked: c1-3"},
 		{"an acknowledged commit may be with who does not answer", func(w *world) {
@@ -56,7 +56,7 @@ func TestElection(t *testing.T) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
 		}, "c1-3", "holds all known transactions"},
 		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds all known transactions"},
-		{"nobody answers", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 does not answer; c1-3 does not answer"},
+		{"nobody answers", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 is unreachable; c1-3 is unreachable"},
 		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", "promotionGTIDExecuted cannot be read"},
 		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not set"},
 	} {

@@ -50,7 +50,7 @@ func TestExplanationTellsWhoWouldBePromotedIfThePrimaryDied(t *testing.T) {
 		t.Fatalf("%+v", e)
 	}
 	step := e.WithoutPrimary[0]
-	if o := step.Outcome; o.Winner != "c1-3" || o.Rule != "the primary has failed" || !strings.HasPrefix(step.Assuming, "c1-1 died now") || len(o.Election.Candidates) != 2 {
+	if o := step.Outcome; o.Winner != "c1-3" || o.Rule != "the primary has failed" || !strings.HasPrefix(step.Assuming, "c1-1 fails now") || len(o.Election.Candidates) != 2 {
 		t.Errorf("%+v", step)
 	}
 	if after, err := w.Dump(); err != nil || string(before) != string(after) {
@@ -145,7 +145,7 @@ func TestWaysOnAreOnlyToldWhereSomethingIsWaitedFor(t *testing.T) {
 		"a fenced replica":                {sound().fence(2).halt(2), ""},
 		"a fenced primary":                {sound().fence(1), "once the server has stopped"},
 		"failoverDelay":                   {delayed, ""},
-		"the only instance has failed":    {alone(), "there is no other"},
+		"the only instance has failed":    {alone(), "there is no replica"},
 		"the lease of the failed primary": {func() *world { w := sound().crash(1); w.Lease.Holder = "c1-1/pod-1"; return w }(), "once the lease is released"},
 	} {
 		if o := Explain(tc.w.Snapshot).Decision; (tc.want == "") != (o.WaysOn == "") || !strings.Contains(o.WaysOn, tc.want) {

@@ -209,7 +209,7 @@ func TestAFencedInstanceIsNoCandidate(t *testing.T) {
 
 func TestASwitchoverToAnInstanceThatIsFencedMeanwhileEnds(t *testing.T) {
 	d := Decide(moving().fence(2).Snapshot)
-	says(t, d, "SwitchoverAborted: the switchover from c1-1 to c1-2 was ended: it is fenced")
+	says(t, d, "SwitchoverAborted: the switchover from c1-1 to c1-2 was aborted: it is fenced")
 	if d.Status.PrimaryTransition != nil {
 		t.Errorf("transition %+v", d.Status.PrimaryTransition)
 	}

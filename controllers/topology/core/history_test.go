@@ -57,7 +57,7 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 		{"the annotations of a later instant", sound().remember(time.Hour, 3).annotated(time.Minute, 3), kept{time.Minute, 3}, ""},
 		{"the annotations of before the status was lost", sound().remember(time.Minute, 2).annotated(time.Hour, 7), kept{time.Minute, 2}, ""},
 		{"a status from when no generation was kept", sound().remember(time.Hour, 0), kept{time.Hour, 0}, ""},
-		{"the annotations are no time", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailover, "yesterday"), kept{time.Hour, 3}, "in the annotations is dropped"},
+		{"the annotations are no time", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailover, "yesterday"), kept{time.Hour, 3}, "dropped the record of the last failover in the annotations"},
 		{"the annotations are half", sound().remember(time.Hour, 3).annotated(time.Minute, 9).without(api.AnnotationLastFailoverTarget), kept{time.Hour, 3}, "has no " + api.AnnotationLastFailoverTarget},
 		{"the annotations lack the generation", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailoverGeneration), none, "has no " + api.AnnotationLastFailoverGeneration},
 		{"the annotations lack the time", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailover), none, "has no " + api.AnnotationLastFailover},

@@ -28,22 +28,22 @@ func TestLossIsBounded(t *testing.T) {
 		winner string
 		says   string
 	}{
-		{"no bound: the loss is told", far(), "c1-2", "misses 20 transactions"},
+		{"no bound: the loss is told", far(), "c1-2", "is missing 20 of the primary's"},
 		{"more than the bound: the closest is named with its gap", far().loseAtMost(10), "",
 			"c1-2 is missing 20 of the primary's last known transactions, more than maxTransactionsBehind (10); c1-3 is missing 21"},
 		{"and what would let it go on", far().loseAtMost(10), "", "c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that"},
-		{"exactly the bound", far().loseAtMost(20), "c1-2", "misses 20 transactions"},
+		{"exactly the bound", far().loseAtMost(20), "c1-2", "is missing 20 of the primary's"},
 		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", "holds all known transactions"},
-		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", "misses 1 transactions"},
-		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", "misses 5 transactions"},
+		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", "is missing 1 of the primary's"},
+		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", "is missing 5 of the primary's"},
 		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", "holds all known transactions"},
-		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", "misses 1 transactions"},
-		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", "misses 20 transactions"},
+		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", "is missing 1 of the primary's"},
+		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", "is missing 20 of the primary's"},
 		{"what it had at its promotion counts where nothing was recorded", func() *world {
 			w := deadPrimary().loseAtMost(0).held(2, "1:1-40", "").held(3, "1:1-40", "")
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-1")
 			return w
-		}(), "", "misses 10 transactions"},
+		}(), "", "is missing 10 of the primary's"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)

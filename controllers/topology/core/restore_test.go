@@ -28,7 +28,7 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 		to     string
 		says   string
 	}{
-		{"all hold the same", func(*world) {}, "c1-1", "c1-1 is promoted"},
+		{"all hold the same", func(*world) {}, "c1-1", "promoting c1-1"},
 		{"all hold the same, one is preferred", func(w *world) { w.prefer("c1-3") }, "c1-3", ""},
 		{"the last holder of the Lease holds all", func(w *world) {
 			w.held(2, "1:1-101", "")
@@ -44,7 +44,7 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 		}, "", "hold different transactions"},
 		{"one holds more, and nobody knows why", func(w *world) { w.held(3, "1:1-100, 3:1", "") }, "", "hold different transactions"},
 		{"what was received counts", func(w *world) { w.held(3, "1:1-90", "1:91-100") }, "c1-1", ""},
-		{"one does not answer", func(w *world) { w.silence(3) }, "", "c1-3 does not answer"},
+		{"one does not answer", func(w *world) { w.silence(3) }, "", "c1-3 is unreachable"},
 		{"one is still writable", func(w *world) { w.i(2).Report.MySQL.ReadOnly, w.i(2).Report.MySQL.SuperReadOnly = false, false }, "", "c1-2 is still writable"},
 		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "", "waiting until the lease is released"},
 		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", "PVCs of an earlier Cluster"},
@@ -67,7 +67,7 @@ func TestOfALostStatusTheInstancesAreMadeAgainAndTheNextGenerationFollows(t *tes
 	w.Cluster.Status.CurrentPrimaryGeneration = 7
 	d := Decide(w.Snapshot)
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
-	says(t, d, "c1-1 does not answer")
+	says(t, d, "c1-1 is unreachable")
 	w = forgotten()
 	w.Cluster.Status.CurrentPrimaryGeneration = 7
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.Generation != 8 {

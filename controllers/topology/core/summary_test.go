@@ -150,7 +150,7 @@ func TestAProblemDuringAScaleUpIsDegraded(t *testing.T) {
 func TestTheCountsOfAnElectionAgree(t *testing.T) {
 	e := Explain(deadPrimary().held(3, "1:1-103", "1:90-103").Snapshot)
 	c := e.Decision.Election.Candidates[0]
-	if *c.Missing != 3 || c.Reason != "lacks 3 of the transactions of c1-3" || *e.Instances[1].Missing != 3 {
+	if *c.Missing != 3 || c.Reason != "is missing 3 of the transactions of c1-3" || *e.Instances[1].Missing != 3 {
 		t.Errorf("the election: missing %d, %q; the instances: missing %d", *c.Missing, c.Reason, *e.Instances[1].Missing)
 	}
 	if winner := e.Decision.Election.Candidates[1]; *winner.Missing != 0 || *e.Instances[2].Missing != 0 {

@@ -234,7 +234,7 @@ func TestRunningSwitchover(t *testing.T) {
 				t.Errorf("target %s", d.Status.TargetPrimary)
 			}
 			if tc.want == withdrawn {
-				says(t, d, api.EventSwitchoverAborted+": the switchover from c1-1 to c1-2 was ended: ")
+				says(t, d, api.EventSwitchoverAborted+": the switchover from c1-1 to c1-2 was aborted: ")
 			}
 			if tc.actions != nil {
 				does(t, d, tc.actions...)
