@@ -122,7 +122,7 @@ func TestNoLossIsAcceptedThatWouldNotBeFollowedOrWasNotConfirmed(t *testing.T) {
 	}{
 		"not confirmed":           {answer: "n"},
 		"kubectl cnmsql promote":  {before: func(l *live) { l.reports["c1-1"] = l.report("c1-1") }},
-		"c1-2 is unreachable":    {before: func(l *live) { l.silence("c1-2") }},
+		"c1-2 is unreachable":     {before: func(l *live) { l.silence("c1-2") }},
 		"no instance was queried": {before: func(l *live) { l.forbidden = []string{"Secret"} }},
 		"is promoting c1-3":       {before: func(l *live) { l.holds("c1-3", sourceC, sourceA+":1-100") }},
 		"c1-1 is not known to have failed": {before: func(l *live) {
