@@ -119,8 +119,8 @@ func TestWhatAHibernationWaitsFor(t *testing.T) {
 		says         string
 	}{
 		{"nothing", on(sound()), "the Cluster is hibernated", api.ReasonHibernating, "stopping, primary first: c1-1, c1-2, c1-3"},
-		{"a switchover", on(moving()), "a switchover is running", api.ReasonHibernationWaits, "waiting: the primary is being changed"},
-		{"a failover", on(deadPrimary()), "the primary has failed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is not well (has failed): its server is down"},
+		{"a switchover", on(moving()), "a switchover is running", api.ReasonHibernationWaits, "waiting: a primary change is in progress"},
+		{"a failover", on(deadPrimary()), "the primary has failed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is unhealthy (failed): its server is down"},
 		{"the first primary", on(bootstrapping()), "the first primary is being made", api.ReasonHibernationWaits, "waiting: there is no primary yet"},
 		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "the primary is healthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
 		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "the Cluster is hibernated", api.ReasonHibernated, "all instances are stopped"},

@@ -137,15 +137,15 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		{"it is fenced", "c1-3", func() *world { return sound().fence(3).halt(3) }, "kubectl cnmsql fence off c1 c1-3"},
 		{"a volume claim is not this Cluster's", "c1-3", func() *world { w := sound().claims(); w.i(3).Volumes[0].Ours = false; return w }, "PVC c1-3 is not owned by this Cluster"},
 		{"it only lacks a connection to the primary", "c1-3", func() *world { return sound().unreached(3) }, "check the network path to port 3306"},
-		{"the primary is being changed", "c1-3", moving, "the primary is being changed"},
-		{"the primary is being changed", "c1-3", failingOver, "the primary is being changed"},
+		{"the primary is being changed", "c1-3", moving, "a primary change is in progress"},
+		{"the primary is being changed", "c1-3", failingOver, "a primary change is in progress"},
 		{"there is no primary, and none is about to come", "c1-3", torn, "c1-3 may have the last copy of the data"},
 		{"there is no primary, and none is about to come", "c1-3", func() *world {
 			w := wiped()
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 			return w
 		}, "none is about to come"},
-		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is not well (has failed): its Pod is gone"},
+		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
 		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
 		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
 		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},

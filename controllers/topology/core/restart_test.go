@@ -64,7 +64,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 	w.then(d).again(3)
 
 	d = Decide(w.Snapshot)
-	restarts(t, d, "", api.ReasonRestartWaits, "c1-1; waiting: the primary is being changed")
+	restarts(t, d, "", api.ReasonRestartWaits, "c1-1; waiting: a primary change is in progress")
 	if m := d.Status.PrimaryTransition; d.Rule != "the primary is to be restarted" || m == nil || m.To != "c1-2" || m.Kind != api.TransitionSwitchover || m.Cause != api.CauseRestart {
 		t.Fatalf("rule %q, transition %+v", d.Rule, m)
 	}
@@ -213,8 +213,8 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 			w := sound().crash(1).with(api.AnnotationRestart, order)
 			w.Fresh = true
 			return w
-		}, "", api.ReasonRestartWaits, "the primary is being changed"},
-		{"a switchover is running", func() *world { return moving().with(api.AnnotationRestart, order) }, "", api.ReasonRestartWaits, "the primary is being changed"},
+		}, "", api.ReasonRestartWaits, "a primary change is in progress"},
+		{"a switchover is running", func() *world { return moving().with(api.AnnotationRestart, order) }, "", api.ReasonRestartWaits, "a primary change is in progress"},
 		{"no replica can take over", func() *world {
 			w := sound().with(api.AnnotationRestart, "c1-1@"+order)
 			for n := 2; n <= 3; n++ {
