@@ -117,7 +117,7 @@ func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
 	if b.pod("c1-2").UID != "pod-c1-2" || b.claim("c1-2").UID != "claim-2" || c.Status.Reinit != nil || c.Annotations[api.AnnotationReinit] == "" {
 		t.Fatalf("it is begun: %+v", c.Status.Reinit)
 	}
-	for _, word := range []string{"could not be made anew", "refuses to create its Pod", "unknown operator", "correct spec.affinity"} {
+	for _, word := range []string{"could not be recreated", "refuses to create its Pod", "unknown operator", "correct spec.affinity"} {
 		if !strings.Contains(c.Status.PhaseReason, word) {
 			t.Errorf("the status lacks %q: %s", word, c.Status.PhaseReason)
 		}
