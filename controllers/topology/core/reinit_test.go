@@ -144,7 +144,7 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 			w := wiped()
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 			return w
-		}, "none is about to come"},
+		}, "none is expected"},
 		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
 		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
 		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},

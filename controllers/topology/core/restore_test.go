@@ -123,7 +123,7 @@ func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
 		t.Fatalf("%+v: %s", l, problem)
 	}
 	d := Decide(w.accepting("c1-2", "3:1").Snapshot)
-	says(t, d, "c1-3 holds transactions that the primary c1-2 does not")
+	says(t, d, "c1-3 has errant transactions that the primary c1-2 lacks")
 	// Until it has claimed, the mark is what lets c1-2 get past its own comparison.
 	for range 3 {
 		tr, marks := d.Status.PrimaryTransition, d.Status.Divergence

@@ -43,7 +43,7 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		"image": {func(i *Instance) {
 			i.Pod, i.Report = &Pod{Trouble: "the image mysql:0 cannot be pulled: correct spec.imageName", TroubleReason: api.ReasonImagePull}, nil
 		}, []string{"c1-1: the image mysql:0", "correct spec.imageName"}},
-		"storage class": {func(i *Instance) { i.Volumes[0].Trouble = "the storage class fast does not exist" }, []string{"c1-1: volume claim c1-1: the storage class fast"}},
+		"storage class": {func(i *Instance) { i.Volumes[0].Trouble = "the storage class fast does not exist" }, []string{"c1-1: PVC c1-1: the storage class fast"}},
 		"parameter": {func(i *Instance) {
 			i.Report.Provision.LastError = "initialising the server: exit code 1: MY-000067 unknown variable 'nonsense=1'."
 		}, []string{"nonsense=1'; correct spec.mysql.parameters"}},
@@ -58,10 +58,10 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		}, []string{"signal 9 (killed)", "raise spec.resources.limits.memory"}},
 		"server without a process": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerDown, FailedStarts: 1, LastExit: protocol.NotStarted + "no such file"}
-		}, []string{"c1-1: the server does not start: no such file; kubectl"}},
+		}, []string{"c1-1: the server does not start: no such file; see kubectl"}},
 		"server that does not stay up": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerStarting, EndsInARow: 3, LastError: "MY-013183 Assertion failure: page0page.cc"}
-		}, []string{"c1-1: the server is crash-looping: MY-013183 Assertion failure: page0page.cc; kubectl"}},
+		}, []string{"c1-1: the server is crash-looping: MY-013183 Assertion failure: page0page.cc; see kubectl"}},
 		"what only the log explains": {func(i *Instance) { i.Report.Provision.LastError = "denied" }, []string{"c1-1: initialising failed: denied; see kubectl logs c1-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -191,7 +191,7 @@ func TestVolumesThatAreTooSmallAreNamed(t *testing.T) {
 	w.i(2).Volumes[0].Small = "asks for 1Gi and spec.storage.size is 2Gi"
 	d := Decide(w.Snapshot)
 	c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionUpToDate)
-	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "does not expand volumes: c1-2 requests 1Gi but spec.storage.size is 2Gi") {
+	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "does not expand volumes: c1-2 asks for 1Gi and spec.storage.size is 2Gi") {
 		t.Errorf("condition %+v", c)
 	}
 	if d.Status.Phase != api.PhaseReady {
