@@ -78,7 +78,7 @@ func TestWhoMayAloneHoldWhatWasAcknowledgedIsNotRemoved(t *testing.T) {
 		{"it is fenced itself", func(w *world) { w.Cluster.Status.FencedInstances = []string{"c1-3"} }, "c1-3 is not removed while it is fenced"},
 		{"the spec is invalid", func(w *world) { w.SpecProblem = "spec.minSyncReplicas: must be below instances" }, "must be below instances"},
 		{"the primary has no room", func(w *world) { w.i(1).Report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}} }, "volume is full"},
-		{"there is no primary", func(w *world) { w.silence(1) }, "may be alive"},
+		{"there is no primary", func(w *world) { w.silence(1) }, "may still be running"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := toScale(2)

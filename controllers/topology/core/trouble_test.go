@@ -188,7 +188,7 @@ func TestOnlyInstancesThatAreAddedCountAsProgress(t *testing.T) {
 
 func TestVolumesThatAreTooSmallAreNamed(t *testing.T) {
 	w := sound()
-	w.i(2).Volumes[0].Small = "asks for 1Gi and spec.storage.size is 2Gi"
+	w.i(2).Volumes[0].Small = "requests 1Gi but spec.storage.size is 2Gi"
 	d := Decide(w.Snapshot)
 	c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionUpToDate)
 	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "does not expand volumes: c1-2 asks for 1Gi and spec.storage.size is 2Gi") {
