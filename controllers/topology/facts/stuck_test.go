@@ -163,7 +163,7 @@ func TestClaimThatIsSmallerThanAskedForSaysSo(t *testing.T) {
 	c := aCluster()
 	claim := objects.PVCs(c, "c1-1")[0]
 	c.Spec.Storage.Size = resource.MustParse("2Gi")
-	if got := snapshotAt(start, c, claim).Instances[0].Volumes[0].Small; got != "asks for 1Gi and spec.storage.size is 2Gi" {
+	if got := snapshotAt(start, c, claim).Instances[0].Volumes[0].Small; got != "requests 1Gi but spec.storage.size is 2Gi" {
 		t.Errorf("small: %q", got)
 	}
 }
