@@ -51,7 +51,7 @@ func TestWhatWasJustMadeAndIsNotInTheCacheYetIsNoTrouble(t *testing.T) {
 		}
 	}
 	told := b.told()
-	if n := strings.Count(strings.Join(told, "\n"), "the Pod c1-1 is created"); n != 1 {
+	if n := strings.Count(strings.Join(told, "\n"), "created Pod c1-1"); n != 1 {
 		t.Errorf("the Pod was created once, which was told %d times", n)
 	}
 	for _, e := range told {
