@@ -83,7 +83,7 @@ func Receiving(view *plan.View, i *snapshot.Instance) bool {
 		return false
 	}
 	r := i.Report.MySQL.Replication
-	return r.IORunning && r.Connected
+	return r != nil && r.IORunning && r.Connected
 }
 
 // MaxSecondsBehind is the lag allowed for the target of a planned promotion. Writes are down until it has applied that
