@@ -186,7 +186,7 @@ func TestPasswordsThatCannotWorkAreNamedAndNotShown(t *testing.T) {
 	}{
 		{"newline at the end", "root has a line break", func(a *provision.Accounts) { a.Root = "secret\n" }},
 		{"zero byte", "cnmsql_control has a line break or a zero byte", func(a *provision.Accounts) { a.Control.Password = "secret\x00" }},
-		{"no text", "cnmsql_control is no UTF-8", func(a *provision.Accounts) { a.Control.Password = "secret\xff" }},
+		{"no text", "cnmsql_control is not valid UTF-8", func(a *provision.Accounts) { a.Control.Password = "secret\xff" }},
 		{"empty", "root is empty", func(a *provision.Accounts) { a.Root = "" }},
 		{"too long for replication", "cnmsql_replication has more than the 32", func(a *provision.Accounts) { a.Replication.Password = strings.Repeat("secret", 6) }},
 		{"nobody", "no name", func(a *provision.Accounts) { a.Replication.User = "" }},
