@@ -36,6 +36,9 @@ linters:
   - unused
   - usetesting
   settings:
+    modernize:
+      # The packaged and the compiled linter disagree about this check.
+      disable: [stringsbuilder]
     depguard:
       rules:
         pure:

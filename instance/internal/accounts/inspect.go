@@ -24,7 +24,7 @@ type finding struct {
 	fault string
 	// missing: the grant tables lack the account. The server may still have it in memory.
 	missing bool
-	// deprecated: the account has an authentication plugin that newer servers lack.
+	// deprecated is set if the account has an authentication plugin that newer servers lack.
 	deprecated bool
 	// denied: the manager cannot use the account.
 	denied bool

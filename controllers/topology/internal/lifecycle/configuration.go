@@ -21,7 +21,7 @@ const knownWithin = 10_000
 // error is known. A server on another image than the spec's proves nothing about the one that would start.
 func configurationRefused(p *plan.Plan) string {
 	for _, name := range p.Status.InstanceNames {
-		if i := p.Instance(name); validatesConfig(p, i) && i.Report.Server.ConfigError != "" && i.Report.Server.ConfigGeneration == p.Cluster.Generation {
+		if i := p.Instance(name); validatesConfig(i) && i.Report.Server.ConfigError != "" && i.Report.Server.ConfigGeneration == p.Cluster.Generation {
 			return fmt.Sprintf("mysqld on %s rejected the current configuration: %s; %s", name, strings.TrimSuffix(i.Report.Server.ConfigError, "."), health.CorrectParameters)
 		}
 	}
@@ -29,20 +29,20 @@ func configurationRefused(p *plan.Plan) string {
 }
 
 // validatesConfig reports whether an instance's validation applies to the servers that would be started.
-func validatesConfig(p *plan.Plan, i *snapshot.Instance) bool {
+func validatesConfig(i *snapshot.Instance) bool {
 	return i != nil && i.Pod != nil && !i.Pod.OtherImage && i.Report != nil
 }
 
 // validatingConfig blocks a restart while the instance is still validating the configuration.
 func validatingConfig(p *plan.Plan, name string) string {
-	if i := p.Instance(name); validatesConfig(p, i) && knowsCluster(p, i) && i.Report.Server.ConfigGeneration < p.Cluster.Generation {
+	if i := p.Instance(name); validatesConfig(i) && knowsCluster(i) && i.Report.Server.ConfigGeneration < p.Cluster.Generation {
 		return "it is validating the current configuration with mysqld"
 	}
 	return ""
 }
 
 // knowsCluster reports whether an instance validates configurations and has, or soon will have, the current Cluster.
-func knowsCluster(p *plan.Plan, i *snapshot.Instance) bool {
+func knowsCluster(i *snapshot.Instance) bool {
 	age := i.Report.Role.IntentAgeMillis
 	return i.Report.Server.ConfigGeneration != 0 && age >= 0 && age < knownWithin
 }
