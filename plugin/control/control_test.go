@@ -82,7 +82,7 @@ func TestAReportIsThatOfTheVeryPod(t *testing.T) {
 	} {
 		wrong := right
 		change(&wrong)
-		if _, err := Ask(t.Context(), serve(t, a, "c1-1", report(wrong)), credentials(t, a), "uid", aPod()); err == nil || !strings.Contains(err.Error(), "report of another Pod") {
+		if _, err := Ask(t.Context(), serve(t, a, "c1-1", report(wrong)), credentials(t, a), "uid", aPod()); err == nil || !strings.Contains(err.Error(), "expected the current Pod of c1-1") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
