@@ -18,10 +18,10 @@ func ParseLogLine(line string) LogLine { return LogLine(flavor.Default().Log.Par
 // ServerLog passes the server's log lines on and remembers the errors among them.
 type ServerLog struct {
 	log         logr.Logger
-	format      flavor.ErrorLog
+	dialect     *flavor.Dialect
 	mu          sync.Mutex
 	first, last string
-	unnamed     bool // first is one of format.Preambles
+	unnamed     bool // first is one of ErrorLog.Preambles
 }
 
 // NewServerLog is NewServerLogFor with the default flavor.
@@ -29,20 +29,21 @@ func NewServerLog(log logr.Logger) *ServerLog { return NewServerLogFor(nil, log)
 
 // NewServerLogFor passes the lines of a server with this dialect to log. A nil dialect means flavor.Default.
 func NewServerLogFor(d *flavor.Dialect, log logr.Logger) *ServerLog {
-	return &ServerLog{log: log, format: d.OrDefault().Log}
+	return &ServerLog{log: log, dialect: d}
 }
 
 // Take is for Command.Output.
 func (s *ServerLog) Take(line string) {
-	l := s.format.Parse(line)
+	format := s.dialect.OrDefault().Log
+	l := format.Parse(line)
 	if l.Level == "Error" {
-		if slices.Contains(s.format.FollowUps, l.Code) {
+		if slices.Contains(format.FollowUps, l.Code) {
 			s.log.Info(l.Message, "level", l.Level, "code", l.Code, "subsystem", l.Subsystem)
 			return
 		}
 		// What replication meets ends no server, and is in its own facts.
-		if l.Subsystem != s.format.ReplicationSubsystem {
-			preamble := slices.Contains(s.format.Preambles, l.Code)
+		if l.Subsystem != format.ReplicationSubsystem {
+			preamble := slices.Contains(format.Preambles, l.Code)
 			s.mu.Lock()
 			s.last = l.Code + " " + l.Message
 			if s.first == "" || s.unnamed && !preamble {
