@@ -474,7 +474,8 @@ func TestAWritableServerIsEitherThePrimaryWithTheLeaseOrDemoted(t *testing.T) {
 		d := role.Decide(f, i)
 		may := i.Known && f.Lease.Known && i.CurrentPrimary == f.Instance && holds(f) && !f.Lease.Unwatched && !f.StepDownDue && !i.Fenced && pending(i) == nil
 		s := f.MySQL.SemiSync
-		vain := f.LetGo && f.SemiSync && s.SourceEnabled && s.Waiting > 0 // what only a step-down ends
+		// Only a step-down ends these waits, also if semi-sync has been disabled in the spec since they began.
+		vain := f.LetGo && s.SourceEnabled && s.Waiting > 0
 		if may && !vain && d.Step.Kind == role.Demote {
 			t.Fatalf("the primary is demoted: %s", d.Why)
 		}

@@ -273,8 +273,8 @@ func deleteDenied(w *world) {
 
 func deleteWithoutCluster(w *world) {
 	b := w.completed("b1", nil)
-	w.delete(w.cluster.DeepCopy())
-	w.await(w.backup("probe", nil), api.ReasonBackupClusterNotFound) // the cache has seen it
+	w.deleteCluster()
+	w.await(w.backup("late", nil), api.ReasonBackupClusterNotFound)
 	successor := healthyCluster()
 	successor.Namespace = w.ns
 	w.Create(w.t, successor)

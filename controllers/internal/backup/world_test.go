@@ -35,6 +35,7 @@ type world struct {
 	t       *testing.T
 	ns      string
 	cluster *api.Cluster
+	cache   client.Reader // the reconciler's
 
 	mu    sync.Mutex
 	clock time.Time // the reconciler's; it moves only by advance
@@ -68,6 +69,7 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 	w.Run(t, func(mgr ctrl.Manager) error {
 		r := newReconciler(mgr, Options{Instances: w, OperatorImage: "operator"})
 		r.poll, r.now = 100*time.Millisecond, w.now
+		w.cache = mgr.GetCache()
 		r.jobs.ProgressPort = progress.Listener.Addr().(*net.TCPAddr).Port
 		return r.register(t.Context(), mgr, 4)
 	}, w.ns)
@@ -128,6 +130,14 @@ func (w *world) await(b *api.Backup, reason string) {
 		*b = *current
 		g.Expect(cmp.Or(reasonOf(b, api.ConditionReclaimed), reasonOf(b, api.ConditionCompleted))).To(Equal(reason), "%+v", b.Status)
 	}).Should(Succeed())
+}
+
+// deleteCluster deletes the Cluster and waits until the reconciler's cache has seen that.
+func (w *world) deleteCluster() {
+	w.t.Helper()
+	w.delete(w.cluster.DeepCopy())
+	w.Eventually(func() error { return w.cache.Get(w.t.Context(), client.ObjectKeyFromObject(w.cluster), &api.Cluster{}) }).
+		Should(MatchError(apierrors.IsNotFound, "IsNotFound"))
 }
 
 func (w *world) awaitGone(name string, o client.Object) {
