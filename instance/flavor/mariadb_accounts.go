@@ -1,0 +1,3 @@
+package flavor
+
+var mariadbAccounts AccountsSQL

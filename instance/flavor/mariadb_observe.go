@@ -1,0 +1,7 @@
+package flavor
+
+var (
+	mariadbHeartbeat HeartbeatSQL
+	mariadbEvents    EventsSQL
+	mariadbMetrics   MetricsSQL
+)

@@ -1,0 +1,9 @@
+package flavor
+
+var (
+	mariadbFacts       FactsSQL
+	mariadbVariables   VariablesSQL
+	mariadbWrites      WritesSQL
+	mariadbReplication ReplicationSQL
+	mariadbSessions    SessionsSQL
+)
