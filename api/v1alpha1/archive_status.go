@@ -13,6 +13,10 @@ type ContinuousArchivingStatus struct {
 	// LastArchivedGTID is the covered set: the transactions that are archived or precede the oldest base backup.
 	// +optional
 	LastArchivedGTID string `json:"lastArchivedGTID,omitempty"`
+	// OldestGTIDPosition is the MariaDB GTID position at which the oldest archived binary log starts. The operator
+	// keeps the entries of mariadbTimeline from there on.
+	// +optional
+	OldestGTIDPosition string `json:"oldestGTIDPosition,omitempty"`
 	// LastArchivedTime is when transactions were last uploaded.
 	// +optional
 	LastArchivedTime *metav1.Time `json:"lastArchivedTime,omitempty"`

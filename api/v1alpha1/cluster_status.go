@@ -67,9 +67,14 @@ type ClusterStatus struct {
 	// PromotionGTIDExecuted is the primary's gtid_executed at its promotion.
 	// +optional
 	PromotionGTIDExecuted string `json:"promotionGTIDExecuted,omitempty"`
-	// CurrentPrimaryServerUUID is the server_uuid in the GTIDs that the current primary commits.
+	// CurrentPrimaryServerUUID is the server_uuid (MariaDB: server_id) in the GTIDs that the current primary commits.
 	// +optional
 	CurrentPrimaryServerUUID string `json:"currentPrimaryServerUUID,omitempty"`
+	// MariaDBTimeline lists the primaries of a MariaDB Cluster, oldest first. A MariaDB GTID position names only the
+	// server of its last transaction, so the operator needs this history to detect errant transactions.
+	// +listType=atomic
+	// +optional
+	MariaDBTimeline []TimelineEntry `json:"mariadbTimeline,omitempty"`
 
 	// TargetPrimary is the instance that should be the primary. Set it to request a switchover (kubectl cnmsql promote,
 	// or kubectl patch --subresource=status). The operator sets the timestamp.

@@ -71,6 +71,9 @@ const (
 	ReasonReplicationBroken = "ReplicationBroken"
 	// ReasonDiverged: an instance has errant transactions, so it is out of every Service and is never promoted.
 	ReasonDiverged = "Diverged"
+	// ReasonReadOnlyBypassed: a MariaDB account has the READ ONLY ADMIN privilege, so it can write on replicas and on a
+	// demoted primary.
+	ReasonReadOnlyBypassed = "ReadOnlyBypassed"
 	// ReasonPrimaryUnreachable: the operator or clients cannot reach the primary, but it is not known to have failed.
 	ReasonPrimaryUnreachable = "PrimaryUnreachable"
 	// ReasonPrimaryFailed: the primary has failed, and no replica has been promoted yet.
@@ -213,6 +216,8 @@ const (
 	EventPrimaryUnreachable = "PrimaryUnreachable"
 	// EventDiverged: errant transactions were found on an instance.
 	EventDiverged = "Diverged"
+	// EventMariaDBTimelineTruncated: status.mariadbTimeline reached 256 entries and dropped one that was still needed.
+	EventMariaDBTimelineTruncated = "MariaDBTimelineTruncated"
 	// EventReplicationBroken: a replica stopped replicating.
 	EventReplicationBroken = "ReplicationBroken"
 	// EventInvalidSpec: the spec is invalid.

@@ -21,6 +21,8 @@ type Replication struct {
 	IOError  string `json:"ioError,omitempty"`
 	SQLErrno int    `json:"sqlErrno,omitempty"`
 	SQLError string `json:"sqlError,omitempty"`
+	// IOCause classifies IOErrno where the number alone is ambiguous; empty if the flavor does not classify it.
+	IOCause ReceiverCause `json:"ioCause,omitempty"`
 	// Retried is the error for which replication was started again, until it is known to have got past it; nil otherwise.
 	Retried *ReplicationFault `json:"retried,omitempty"`
 
@@ -35,6 +37,17 @@ type Replication struct {
 	// DelaySeconds is how late somebody wants everything to be applied.
 	DelaySeconds int `json:"delaySeconds,omitempty"`
 }
+
+// ReceiverCause is why a source refused to send its binary log (error 1236).
+type ReceiverCause string
+
+// The causes.
+const (
+	// ReceiverForked means that the replica's GTID position is not in the source's history.
+	ReceiverForked ReceiverCause = "forked"
+	// ReceiverPurged means that the source has purged binary logs that the replica needs.
+	ReceiverPurged ReceiverCause = "purged"
+)
 
 // ReplicationFault is an error at which replication stopped.
 type ReplicationFault struct {
@@ -111,8 +124,14 @@ const (
 // SourcePurged reports whether the receiver stopped because the source has purged binary logs that this replica needs: it
 // never goes on from there. Only the text tells that from other reasons for the same number.
 func (r *Replication) SourcePurged() bool {
+	if r != nil && r.IOCause != "" {
+		return !r.IORunning && r.IOCause == ReceiverPurged
+	}
 	return r != nil && !r.IORunning && (r.IOErrno == errSourceReading || r.IOErrno == errReceiverReading) && strings.Contains(r.IOError, "purged")
 }
+
+// Forked reports whether the receiver stopped because the source does not have this replica's last transaction.
+func (r *Replication) Forked() bool { return r != nil && !r.IORunning && r.IOCause == ReceiverForked }
 
 // errNoApplier is of a server that cannot make its applier ready: what it has recorded of its relay log is not there.
 const errNoApplier = 13124

@@ -292,6 +292,11 @@ type MySQL struct {
 	// Replication is the state of the channel; nil when none is configured.
 	Replication *Replication `json:"replication,omitempty"`
 	SemiSync    SemiSync     `json:"semiSync"`
+	// RelayLogLost reports whether the server discarded received transactions before it applied them, and has not caught
+	// up with a primary since. It may have acknowledged more than it holds.
+	RelayLogLost bool `json:"relayLogLost,omitempty"`
+	// ReadOnlyBypassedBy lists the accounts and roles, other than the control account, that can write despite read_only.
+	ReadOnlyBypassedBy []string `json:"readOnlyBypassedBy,omitempty"`
 }
 
 // Writable reports whether an ordinary client may write.
