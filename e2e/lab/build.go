@@ -87,3 +87,21 @@ func perconaToolkit(ctx context.Context, l lab, _ []string) error {
 	fmt.Println(dir)
 	return nil
 }
+
+func mariadbRoot(ctx context.Context, l lab, args []string) error {
+	built, err := build.MariaDB(ctx, l.quietly(), args[0])
+	if err != nil {
+		return err
+	}
+	fmt.Println(built.Root)
+	return nil
+}
+
+func mariadbImage(ctx context.Context, l lab, args []string) error {
+	built, err := build.MariaDB(ctx, l.quietly(), args[0])
+	if err != nil {
+		return err
+	}
+	fmt.Println(built.Image)
+	return nil
+}
