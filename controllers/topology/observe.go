@@ -71,11 +71,12 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 		return snapshot.Snapshot{}, err
 	}
 	f.Now, f.NewAttempt, f.Deaf = r.Now(), r.NewAttempt(), !listens
+	key := client.ObjectKeyFromObject(read)
 	if known {
 		f.Lease = lease.snapshot(f.Now)
+		f.Lease.Surrendered = r.surrendered(key, f.Lease)
 	}
 	f.Fresh = asked != nil && known && lease.same(asked.lease) && f.Now.Sub(asked.at) < snapshot.AnswersHold
-	key := client.ObjectKeyFromObject(read)
 	for _, name := range f.Names() {
 		text, reason := r.refusals.shown(key, name)
 		f.Refusals[name] = facts.Refusal{Text: text, Reason: reason}
@@ -87,6 +88,12 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 		f.NextPodRefused = r.nextPodRefused(ctx, f.Cluster, name)
 	}
 	return f.Snapshot(), nil
+}
+
+// surrendered reports whether the manager process that holds the lease has asked for its release.
+func (r *Reconciler) surrendered(cluster types.NamespacedName, l snapshot.Lease) bool {
+	by := r.Instances.Look(cluster, api.HolderInstance(l.Holder)).Surrendered
+	return l.Holder != "" && by == observer.Holder{Identity: l.Holder, Boot: l.Boot}
 }
 
 // objects reads what the API server knows of a Cluster.

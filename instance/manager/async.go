@@ -36,6 +36,10 @@ func (m *manager) assembleLease(client kube.LeaseAPI, others holder.Voters, guar
 		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: others,
 		View:     func() lease.View { return holder.ViewOf(m.watcher.Cluster(), m.Instance) },
 		Attached: m.attached, Changed: m.wake, Log: m.log.WithName("lease"),
+		Stopping: func() bool {
+			_, stepDownDue := m.stopping.Facts()
+			return stepDownDue
+		},
 	}
 	if guard != nil {
 		o.Switch = guard

@@ -465,4 +465,7 @@ type Lease struct {
 	// Vouching reports whether a holder may still accept writes by this instance's word: it vouched for one a moment ago, or was
 	// started since and does not know. A holder needs the word of all, so one that says no shows that nobody writes by it.
 	Vouching bool `json:"vouching,omitempty"`
+	// Surrendered asks the operator to release the lease, because this manager is stopping and could not. Its server is
+	// read-only or has exited, and this process never acquires the lease again.
+	Surrendered bool `json:"surrendered,omitempty"`
 }

@@ -2,7 +2,8 @@
 // nothing is polled.
 //
 // What holds:
-//   - A report is of the Pod that is known now: one of an earlier Pod of the same name is dropped.
+//   - A report is of the Pod that is known now: one of an earlier Pod of the same name is dropped. Only a lease holder's
+//     open stream outlives its Pod object, so that a force-deleted primary can still surrender the lease.
 //   - An instance is silent when an attempt to connect failed, or nothing was heard for three heartbeats. Before the
 //     first attempt has finished nothing is known of it, which is not silence.
 //   - Ages are by this process's monotonic clock, from the arrival of a report.

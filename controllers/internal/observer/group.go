@@ -29,6 +29,7 @@ type group struct {
 	credentials pki.Identity
 	watchers    map[string]*watcher
 	client      atomic.Pointer[ask.Client]
+	surrendered Holder
 }
 
 // use takes credentials. Other ones than before make the streams connect anew.
@@ -75,7 +76,7 @@ func (g *group) follow(targets []Target) {
 	g.watchers = next
 	for name, w := range old {
 		if next[name] != w {
-			w.stop()
+			w.retire()
 		}
 	}
 	for name, w := range next {

@@ -48,6 +48,8 @@ type Sight struct {
 	// Unread is how long ago the server's facts were last had from there, or since when they are waited for; zero while
 	// they come.
 	Unread time.Duration
+	// Surrendered is the last manager of this Cluster that asked for its lease to be released. Its Pod may be gone.
+	Surrendered Holder
 }
 
 // Observer follows the instances of many Clusters.
@@ -133,11 +135,12 @@ func (o *Observer) Forget(cluster types.NamespacedName) {
 
 // Look is what is known of an instance now.
 func (o *Observer) Look(cluster types.NamespacedName, instance string) Sight {
-	w := o.watcher(cluster, instance)
-	if w == nil {
-		return Sight{}
+	var s Sight
+	if w := o.watcher(cluster, instance); w != nil {
+		s = w.sight()
 	}
-	return w.sight()
+	s.Surrendered = o.surrendered(cluster)
+	return s
 }
 
 // Report is the last report of an instance, with its age; false when there is none.

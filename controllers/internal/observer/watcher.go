@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -45,6 +46,8 @@ type watcher struct {
 	shape shape
 	// sever ends the present stream.
 	sever context.CancelCauseFunc
+	// retired is set when the Pod is gone. The present stream is then the last.
+	retired atomic.Bool
 }
 
 func newWatcher(g *group, t Target) *watcher {
@@ -59,11 +62,12 @@ func reconnectBackoff() wait.Backoff {
 
 // run streams until the watcher is stopped, and reconnects with exponential backoff.
 func (w *watcher) run() {
+	defer w.stop()
 	backoff := reconnectBackoff()
-	for w.ctx.Err() == nil {
+	for w.ctx.Err() == nil && !w.retired.Load() {
 		started := w.group.observer.o.Now()
 		heard, err := w.stream()
-		if w.ctx.Err() != nil {
+		if w.ctx.Err() != nil || w.retired.Load() {
 			return
 		}
 		if errors.Is(err, errSilent) || !heard && !errors.Is(err, errReconnect) {
@@ -128,6 +132,9 @@ func (w *watcher) pod() ask.Pod {
 
 // took keeps a report, unless a later one of the same manager is there already.
 func (w *watcher) took(r *protocol.Report) {
+	if r.Lease.Surrendered {
+		w.noteSurrender(r)
+	}
 	next := shapeOf(r)
 	w.mu.Lock()
 	old := w.report

@@ -135,6 +135,8 @@ func TestTheLeaseOfAManagerThatHasEndedIsGivenBack(t *testing.T) {
 		{"its manager answers", func(w *world) { w.i(1).Report = sound().i(1).Report }, false},
 		{"a replica hears it", func(w *world) { w.i(2).Report = sound().i(2).Report }, false},
 		{"it is free", func(w *world) { w.Lease.Holder = "" }, false},
+		{"its Pod was force-deleted", func(w *world) { w.i(1).Pod = nil }, false},
+		{"its Pod was force-deleted and it has surrendered", func(w *world) { w.i(1).Pod, w.Lease.Surrendered = nil, true }, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound().silence(1)

@@ -141,6 +141,8 @@ type Lease struct {
 	Kept bool `json:"kept,omitempty"`
 	// Boot is the boot ID of the manager process that acquired it.
 	Boot string `json:"boot,omitempty"`
+	// Surrendered is set if that process has asked the operator to release it; see protocol.Lease.
+	Surrendered bool `json:"surrendered,omitempty"`
 }
 
 // Expired reports whether the lease was watched for a whole TTL without a renewal.

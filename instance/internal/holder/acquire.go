@@ -22,6 +22,8 @@ var (
 	errNotFree = errors.New("the primary lease cannot be acquired yet")
 	// errNotMine means that there is nothing to renew or release.
 	errNotMine = errors.New("the primary lease is not held by this Pod")
+	// errSurrendered means that the operator may release the lease at any time.
+	errSurrendered = errors.New("this manager is stopping and has asked the operator to release it")
 )
 
 // leaseChange is one write of the Lease. The state and the object are read under one lock, so a decision about one
@@ -42,6 +44,9 @@ func (h *Holder) Acquire(ctx context.Context) error {
 	kept := h.view().Kept
 	err := h.write(ctx, leaseChange{
 		apply: func(s lease.State, now time.Duration, l *coordinationv1.Lease) error {
+			if h.surrendered.Load() {
+				return errSurrendered
+			}
 			if !s.MayAcquire(now) {
 				return errNotFree
 			}
@@ -100,11 +105,22 @@ func (h *Holder) Release(ctx context.Context, executed *gtid.Set, attempt string
 			h.o.Changed()
 			return nil
 		case !apierrors.IsConflict(err) || ctx.Err() != nil:
+			h.surrender()
 			return fmt.Errorf("releasing the primary lease: %w", err)
 		}
 		// A renewal whose response was lost changes the version but not the holder, so retry. A new holder ends the
 		// loop.
 	}
+}
+
+// surrender asks the operator, through the report, to release the lease for a stopping manager. Force-deleting a Pod
+// invalidates its ServiceAccount token, so the manager's own release is refused.
+func (h *Holder) surrender() {
+	if h.o.Stopping == nil || !h.o.Stopping() || h.surrendered.Swap(true) {
+		return
+	}
+	h.log.Info("cannot release the primary lease; asking the operator to release it")
+	h.o.Changed()
 }
 
 func handOver(l *coordinationv1.Lease, executed *gtid.Set, attempt string) {

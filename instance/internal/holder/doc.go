@@ -8,4 +8,5 @@
 //   - Deadlines count from the start of the last successful renewal, on a clock that advances while the node is
 //     suspended. Wall clocks are never compared.
 //   - A Lease is never replaced by an older one.
+//   - A Holder that has surrendered the lease to the operator never acquires it again.
 package holder

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -42,6 +43,8 @@ type Options struct {
 	Switch Switch
 	// Timeline interprets the GTID set of a handoff.
 	Timeline gtid.Timeline
+	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
+	Stopping func() bool
 	// Changed is called after each state change, with no lock held.
 	Changed func()
 	Log     logr.Logger
@@ -76,6 +79,9 @@ type Holder struct {
 	fences  uint64        // how often self-fencing has started
 	failing bool          // for the log: the last renewal failed
 	dissent string        // for the log: why the last round was not unanimous
+
+	// surrendered is set while call is held, and never cleared.
+	surrendered atomic.Bool
 }
 
 // New returns a Holder that is not running yet.
@@ -258,6 +264,6 @@ func (h *Holder) Report() protocol.Lease {
 	s := h.State()
 	return protocol.Lease{
 		Held: s.Held, RenewedAgoMillis: s.RenewedAgo.Milliseconds(), Fenced: s.FencedFor >= 0,
-		Vouched: s.Vouched, Peers: s.Peers, Vouching: s.Vouching,
+		Vouched: s.Vouched, Peers: s.Peers, Vouching: s.Vouching, Surrendered: h.surrendered.Load(),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -73,8 +74,14 @@ func stopPrimaryPod(p *plan.Plan, why string) {
 // The exit is the kubelet's claim. A container runtime that has lost track of a container may report it as exited while
 // it runs, so neither the operator nor a replica may be able to reach the instance. If the next container is already
 // running, it needs no help.
+//
+// It also releases a lease that its holder has surrendered. That is the holder's own release, written by the operator.
 func FreeLease(p *plan.Plan) *plan.Action {
 	l := p.Snapshot.Lease
+	if l.Surrendered {
+		instance, podUID, _ := strings.Cut(l.Holder, "/")
+		return &plan.Action{Kind: plan.FreeLease, Instance: instance, PodUID: podUID, Boot: l.Boot, Why: "its holder has stepped down and cannot release it"}
+	}
 	i := p.Instance(api.HolderInstance(l.Holder))
 	if i == nil || i.Pod == nil || l.Holder != api.LeaseHolder(i.Name, i.Pod.UID) || l.Kept || !slices.Contains(i.Pod.EndedBoots, l.Boot) {
 		return nil
