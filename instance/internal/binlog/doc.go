@@ -1,7 +1,8 @@
-// Package binlog splits MySQL binary logs into transactions without interpreting them.
+// Package binlog splits MySQL and MariaDB binary logs into transactions without interpreting them.
 //
 // Only GTID events are decoded. Their transaction_length gives the end of the transaction, so compressed transactions
 // and XA pass unopened. The two halves of an XA transaction have a GTID each and are two transactions here.
+// MariaDB logs no length, so there the type of each event decides whether it is the last (MariaDBGTID.EndsWith).
 //
 // # Invariants
 //

@@ -43,6 +43,25 @@ const (
 	TaggedGTIDEvent         EventType = 42
 )
 
+// The event types that MariaDB adds, or uses where MySQL no longer does.
+const (
+	IntvarEvent                 EventType = 5
+	RandEvent                   EventType = 13
+	UserVarEvent                EventType = 14
+	WriteRowsV1Event            EventType = 23
+	UpdateRowsV1Event           EventType = 24
+	DeleteRowsV1Event           EventType = 25
+	AnnotateRowsEvent           EventType = 160
+	CheckpointEvent             EventType = 161
+	MariaDBGTIDEvent            EventType = 162
+	GTIDListEvent               EventType = 163
+	StartEncryptionEvent        EventType = 164
+	QueryCompressedEvent        EventType = 165
+	WriteRowsCompressedV1Event  EventType = 166
+	UpdateRowsCompressedV1Event EventType = 167
+	DeleteRowsCompressedV1Event EventType = 168
+)
+
 // ErrTruncated reports input that ends inside an event or a transaction.
 var ErrTruncated error = &protocol.Failure{Cause: protocol.CauseBinlogUnreadable, Message: "the binary log ends inside a transaction"}
 

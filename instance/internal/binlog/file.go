@@ -14,9 +14,9 @@ const maxPreambleEvent = 8 << 20
 type Preamble struct {
 	// Description is the format description event as the closed file has it, even while the file is active.
 	Description []byte
-	// Previous is the set of transactions in all earlier files, purged ones included.
+	// Previous is the set of transactions in all earlier files, purged ones included. On MariaDB it is a position.
 	Previous gtid.Set
-	// Size is the offset of the first transaction.
+	// Size is the offset from which a Scanner reads.
 	Size int64
 }
 
@@ -41,7 +41,11 @@ func ReadPreamble(file io.Reader) (Preamble, error) {
 	if err != nil {
 		return Preamble{}, err
 	}
-	event, err := readEvent(file, PreviousGTIDsEvent)
+	kind, decode := PreviousGTIDsEvent, decodeSet
+	if IsMariaDB(description) {
+		kind, decode = GTIDListEvent, decodeGTIDList
+	}
+	event, err := readEvent(file, kind)
 	if err != nil {
 		return Preamble{}, err
 	}
@@ -49,7 +53,7 @@ func ReadPreamble(file io.Reader) (Preamble, error) {
 	if err != nil {
 		return Preamble{}, err
 	}
-	previous, err := decodeSet(encoded)
+	previous, err := decode(encoded)
 	return Preamble{Description: description, Previous: previous, Size: int64(len(Magic) + len(description) + len(event))}, err
 }
 
@@ -61,6 +65,9 @@ func readEvent(file io.Reader, want EventType) ([]byte, error) {
 	h, err := ParseHeader(event.Bytes())
 	if err != nil {
 		return nil, err
+	}
+	if h.Type == StartEncryptionEvent {
+		return nil, errEncrypted
 	}
 	if h.Type != want || h.Size > maxPreambleEvent {
 		return nil, malformed("expected an event of type %d, got type %d with %d bytes", want, h.Type, h.Size)

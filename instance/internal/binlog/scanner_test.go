@@ -58,7 +58,11 @@ func readAll(file []byte) (p binlog.Preamble, found []located, err error) {
 			break
 		}
 		at := p.Size + s.Offset()
-		if t.GTID.Count() != 1 || !bytes.Equal(events.Bytes(), file[at:at+t.Length]) {
+		mariadb := t.Length == 0
+		if mariadb {
+			t.Length = int64(events.Len())
+		}
+		if !mariadb && t.GTID.Count() != 1 || !bytes.Equal(events.Bytes(), file[at:at+t.Length]) {
 			return p, found, fmt.Errorf("the copy of %s differs from the file", t.GTID)
 		}
 		found = append(found, located{t, at})
@@ -132,6 +136,8 @@ func TestEveryChangedByteIsNoticed(t *testing.T) {
 func FuzzScanner(f *testing.F) {
 	f.Add(sample(f, "none"))
 	f.Add(sample(f, "crc32"))
+	f.Add(sample(f, "mariadb-10.11"))
+	f.Add(sample(f, "mariadb-11.8"))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		if _, _, err := readAll(file); err != nil && protocol.CauseOf(err) != protocol.CauseBinlogUnreadable {
 			t.Fatal(err)

@@ -1,0 +1,116 @@
+package binlog
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// EndProbeSize is how much of an event MariaDBGTID.EndsWith needs, in bytes. No COMMIT or ROLLBACK event is larger.
+const EndProbeSize = 4 << 10
+
+var errEncrypted = malformed("the file is encrypted: encrypt_binlog must be OFF")
+
+// IsMariaDB reports whether MariaDB wrote a format description event.
+func IsMariaDB(description []byte) bool {
+	const versionAt, versionSize = HeaderSize + 2, 50
+	return len(description) >= versionAt+versionSize && bytes.Contains(description[versionAt:versionAt+versionSize], []byte("MariaDB"))
+}
+
+// MariaDBGTID is the event that begins a MariaDB transaction.
+type MariaDBGTID struct {
+	Domain, ServerID uint32
+	Sequence         uint64
+	// Position is the three as a set.
+	Position gtid.Set
+	// Standalone marks a transaction of one statement without COMMIT, such as DDL or XA COMMIT.
+	Standalone bool
+}
+
+// ParseMariaDBGTID decodes a whole event of type MariaDBGTIDEvent and verifies its checksum.
+func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
+	const flagStandalone = 1
+	h, err := ParseHeader(event)
+	if err != nil {
+		return MariaDBGTID{}, err
+	}
+	fields, err := body(event, checksummed)
+	if err != nil {
+		return MariaDBGTID{}, err
+	}
+	d := decoder{data: fields}
+	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.fixed(8), Domain: uint32(d.fixed(4)), Standalone: d.fixed(1)&flagStandalone != 0}
+	g.Position, err = gtid.ParseMariaDB(g.String())
+	if err != nil || d.short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
+		return MariaDBGTID{}, malformed("a GTID event is incomplete or invalid")
+	}
+	return g, nil
+}
+
+func (g MariaDBGTID) String() string {
+	return fmt.Sprintf("%d-%d-%d", g.Domain, g.ServerID, g.Sequence)
+}
+
+// EndsWith reports whether an event after the GTID event is the transaction's last. head is the whole event, or at
+// least its first EndProbeSize bytes. Events that only a relay log has inside a transaction must not be passed.
+func (g MariaDBGTID) EndsWith(head []byte, checksummed bool) bool {
+	h, err := ParseHeader(head)
+	switch {
+	case err != nil:
+		return false
+	case g.Standalone:
+		return !slices.Contains([]EventType{IntvarEvent, RandEvent, UserVarEvent, TableMapEvent, AnnotateRowsEvent}, h.Type)
+	case h.Type != QueryEvent || int64(h.Size) > int64(len(head)):
+		// The server compresses no statement as short as COMMIT or ROLLBACK.
+		return h.Type == XIDEvent || h.Type == XAPrepareEvent
+	}
+	fields := head[HeaderSize:h.Size]
+	if checksummed {
+		fields = fields[:max(len(fields)-ChecksumSize, 0)]
+	}
+	_, statement, ok := SplitQuery(fields)
+	return ok && (string(statement) == "COMMIT" || string(statement) == "ROLLBACK")
+}
+
+// SplitQuery decodes the body of a Query event: thread (4), seconds (4), length of the database (1), error (2), length
+// of the status (2), status, database, NUL, statement.
+func SplitQuery(b []byte) (database, statement []byte, ok bool) {
+	const fixed = 13
+	if len(b) < fixed {
+		return nil, nil, false
+	}
+	start := fixed + int(binary.LittleEndian.Uint16(b[11:]))
+	end := start + int(b[8])
+	if len(b) <= end {
+		return nil, nil, false
+	}
+	return b[start:end], b[end+1:], true
+}
+
+// decodeGTIDList turns the body of a Gtid_list event into a position. The list has an entry for each server that wrote
+// in a domain; under gtid_strict_mode the highest number is the latest.
+func decodeGTIDList(body []byte) (gtid.Set, error) {
+	const countMask = 1<<28 - 1 // The other bits are flags.
+	d := decoder{data: body}
+	latest := map[uint32]MariaDBGTID{}
+	for n := d.fixed(4) & countMask; n > 0 && !d.short; n-- {
+		g := MariaDBGTID{Domain: uint32(d.fixed(4)), ServerID: uint32(d.fixed(4)), Sequence: d.fixed(8)}
+		if g.Sequence >= latest[g.Domain].Sequence {
+			latest[g.Domain] = g
+		}
+	}
+	var elements []string
+	for g := range maps.Values(latest) {
+		elements = append(elements, g.String())
+	}
+	position, err := gtid.ParseMariaDB(strings.Join(elements, ","))
+	if d.short || err != nil {
+		return gtid.Set{}, malformed("the Gtid_list event is incomplete or invalid")
+	}
+	return position, nil
+}

@@ -1,0 +1,11 @@
+create database d; use d; create table t(i int primary key, s text); insert into t values(1,'a'); begin; insert into t values(2,'b'); savepoint x; insert into t values(3,'c'); commit;
+create table m(i int) engine=MyISAM; insert into m values(1);
+xa start 'x'; insert into t values(4,'d'); xa end 'x'; xa prepare 'x'; xa commit 'x';
+xa start 'y'; insert into t values(5,'d'); xa end 'y'; xa prepare 'y'; xa rollback 'y';
+xa start 'z'; insert into t values(6,'d'); xa end 'z'; xa commit 'z' one phase;
+create table c as select * from t; create sequence q; select nextval(q);
+set global log_bin_compress=1, global log_bin_compress_min_len=10; insert into t values(7,repeat('x',500)); create table longname(i int) comment 'xxxxxxxxxxxxxxxxxxxxxxx'; update t set s='e' where i=7; delete from t where i=7; set global log_bin_compress=0;
+set binlog_alter_two_phase=1; alter table t add j int;
+set binlog_format=statement; create table a(i int auto_increment primary key, r double); set @v=1; insert into a(r) values(rand()+@v); create table a2 select @v;
+begin; insert into a(r) values(1); insert into m values(2); rollback;
+set gtid_domain_id=5; insert into m values(3); set gtid_domain_id=0; drop table c; flush logs; insert into m values(4);
