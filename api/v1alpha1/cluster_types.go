@@ -81,11 +81,12 @@ type ClusterSpec struct {
 	InheritedMetadata *EmbeddedMetadata `json:"inheritedMetadata,omitempty"`
 
 	// Flavor is the kind of server. Immutable. Default: mysql (MySQL and Percona Server).
-	// +kubebuilder:validation:Enum=mysql
+	// +kubebuilder:validation:Enum=mysql;mariadb
 	// +optional
 	Flavor Flavor `json:"flavor,omitempty"`
 
-	// ImageName is the unmodified server image: MySQL or Percona Server, 8.0.26 or later. Default: mysql:9.7.
+	// ImageName is the unmodified server image: MySQL or Percona Server, 8.0.26 or later; or MariaDB 10.11, 11.4 or
+	// 11.8. Default: mysql:9.7, or mariadb:11.8 with flavor mariadb.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	ImageName string `json:"imageName,omitempty"`
@@ -341,6 +342,9 @@ type Flavor string
 
 // FlavorMySQL is MySQL and Percona Server for MySQL.
 const FlavorMySQL Flavor = "mysql"
+
+// FlavorMariaDB is MariaDB Server.
+const FlavorMariaDB Flavor = "mariadb"
 
 // LogLevel is how much a process logs.
 type LogLevel string

@@ -10,6 +10,7 @@ import (
 // Defaults of the spec.
 const (
 	DefaultImageName            = "mysql:9.7"
+	DefaultMariaDBImageName     = "mariadb:11.8"
 	DefaultDatabase             = "app"
 	DefaultBinlogFormat         = "ROW"
 	DefaultSemiSyncTimeout      = LongestSemiSyncTimeout
@@ -88,7 +89,7 @@ func (c *Cluster) Default() {
 func (c *Cluster) DefaultStored(before *Cluster) {
 	if before == nil {
 		before = &Cluster{Spec: ClusterSpec{
-			Flavor: FlavorMySQL, ImageName: DefaultImageName, ImagePullPolicy: corev1.PullIfNotPresent,
+			Flavor: FlavorMySQL, ImageName: c.Spec.Flavor.defaultImage(), ImagePullPolicy: corev1.PullIfNotPresent,
 			MySQL: MySQLConfiguration{BinlogFormat: DefaultBinlogFormat}, Replication: ReplicationConfiguration{Mode: ReplicationAsync},
 			Bootstrap: &BootstrapConfiguration{InitDB: &InitDBConfiguration{Database: DefaultDatabase}},
 		}}
@@ -102,6 +103,13 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" && c.Recovery() == nil {
 		c.defaultDatabase(b.InitDB.Database)
 	}
+}
+
+func (f Flavor) defaultImage() string {
+	if f == FlavorMariaDB {
+		return DefaultMariaDBImageName
+	}
+	return DefaultImageName
 }
 
 func (c *Cluster) defaultHeartbeat() {

@@ -2,6 +2,9 @@ package flavor
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
+	"slices"
 
 	"cnmsql.co/operator/instance/gtid"
 )
@@ -11,11 +14,15 @@ import (
 type Dialect struct {
 	// Name is the product's name in messages.
 	Name string
+	// Flavor is its name in the spec.
+	Flavor Flavor
 	Capabilities
 	Programs Programs
 	Options  Options
 	Errors   Errors
 	Log      ErrorLog
+	// DataMarker is a file that every data directory of this flavor has, and none of another flavor.
+	DataMarker string
 	// ParseGTIDs parses the GTID text that the server returns.
 	ParseGTIDs func(text string) (gtid.Set, error)
 
@@ -30,13 +37,32 @@ type Dialect struct {
 	Accounts    AccountsSQL
 	Metrics     MetricsSQL
 
-	// oldest is the first supported version; server describes a supported one.
-	oldest Version
+	versions versionRules
+	// server describes a supported version.
 	server func(Version) Server
 }
 
 // dialects has the table of each supported flavor.
-var dialects = map[Flavor]*Dialect{MySQL: &mysqlDialect}
+var dialects = map[Flavor]*Dialect{MySQL: &mysqlDialect, MariaDB: &mariadbDialect}
+
+// DialectOf returns the dialect of a flavor as the spec names it. Empty means the default.
+func DialectOf(f Flavor) (*Dialect, error) {
+	d, supported := dialects[cmp.Or(f, MySQL)]
+	if !supported {
+		return nil, fmt.Errorf("flavor %.40q is %w: use %q or %q", f, ErrNotSupported, MySQL, MariaDB)
+	}
+	return d, nil
+}
+
+// DialectOfData returns the dialect whose DataMarker exists in a data directory, or nil.
+func DialectOfData(exists func(name string) bool) *Dialect {
+	for _, f := range slices.Sorted(maps.Keys(dialects)) {
+		if exists(dialects[f].DataMarker) {
+			return dialects[f]
+		}
+	}
+	return nil
+}
 
 // Default returns the dialect of a Cluster that names no flavor: MySQL's.
 func Default() *Dialect { return dialects[MySQL] }
@@ -65,6 +91,9 @@ type Programs struct {
 	Version []string
 	// Validate makes the server check its option file and exit.
 	Validate []string
+	// ValidateByHelp: Validate prints the help text. That looks into the data directory, so it needs an empty one, and it
+	// reports a bad option of a storage engine or plugin only in the log, with exit status 0.
+	ValidateByHelp bool
 	// Initialize makes the server create a data directory, run the init file and exit. These options override my.cnf.
 	Initialize []string
 	// Repair makes the server run an init file that changes accounts, without networking.
@@ -144,6 +173,12 @@ type Options struct {
 	// OwnValues maps a managed option to the comma-separated spellings of the value that it has on every instance at all
 	// times. Users may repeat that value.
 	OwnValues map[string]string
+	// Sections are the groups of an option file that the server reads. A trailing * matches any suffix.
+	Sections []string
+	// BaseMemory is what the container needs beside the buffer pool before clients connect, in bytes.
+	BaseMemory uint64
+	// PoolInstances: the buffer pool is divided by innodb_buffer_pool_instances. Components: the server has components.
+	PoolInstances, Components bool
 }
 
 // ManagedOption explains why users may not set an option.

@@ -9,6 +9,8 @@ import (
 // mysqlDialect is the table of MySQL and Percona Server.
 var mysqlDialect = Dialect{
 	Name:         "MySQL",
+	Flavor:       MySQL,
+	DataMarker:   "mysql.ibd",
 	Capabilities: Capabilities{KeepsRelayLog: true, Stamps: true},
 	Programs:     mysqlPrograms,
 	Options:      mysqlOptions,
@@ -25,8 +27,16 @@ var mysqlDialect = Dialect{
 	Clone:        mysqlClone,
 	Accounts:     mysqlAccounts,
 	Metrics:      mysqlMetrics,
-	oldest:       oldest,
+	versions:     mysqlVersions,
 	server:       mysqlServer,
+}
+
+var mysqlVersions = versionRules{
+	use:       oldest.String() + " or newer",
+	supported: func(v Version) bool { return v.Compare(oldest) >= 0 },
+	released:  Version.released,
+	untested:  func(Version) bool { return false },
+	onDataOf:  Version.OnDataOf,
 }
 
 func mysqlServer(v Version) Server {

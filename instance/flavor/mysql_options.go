@@ -30,6 +30,12 @@ var mysqlOptions = Options{
 	Defaults:  []Setting{{"disabled_storage_engines", "MyISAM,MRG_MyISAM,ARCHIVE,CSV,MEMORY,BLACKHOLE,FEDERATED"}},
 	Managed:   mysqlManaged,
 	OwnValues: mysqlOwnValues,
+	// Some builds read the section of the NDB engine, and each version reads its own, such as mysqld-8.4.
+	Sections: []string{"mysqld", "mysqld-*", "server", "mysql_cluster"},
+	// 480 MiB were measured with the performance schema on.
+	BaseMemory:    512 << 20,
+	PoolInstances: true,
+	Components:    true,
 }
 
 const (

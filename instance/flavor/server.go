@@ -35,7 +35,7 @@ type Server struct {
 
 	// SemiSync names the plugins of semi-synchronous replication, their variables and status variables.
 	SemiSync SemiSync
-	// ClonePlugin is the library of the CLONE plugin.
+	// ClonePlugin is the library of the CLONE plugin; empty if the flavor has none.
 	ClonePlugin string
 
 	// TaggedGTIDs: transactions may carry a tag, and GTID sets then have a form that older servers cannot read.
@@ -54,9 +54,10 @@ type Server struct {
 
 // SemiSync names the two sides of semi-synchronous replication.
 type SemiSync struct {
-	SourcePlugin, ReplicaPlugin string // libraries
+	SourcePlugin, ReplicaPlugin string // libraries; empty if semi-sync is built in
 	// Variables of the source: switched on, milliseconds until a commit goes on without acknowledgements, how many
 	// acknowledgements it needs, whether it waits while fewer replicas than that are there, and at which point.
+	// WaitForReplicaCount is empty if the server always waits for one.
 	SourceEnabled, SourceTimeout, WaitForReplicaCount, WaitNoReplica, WaitPoint string
 	// ReplicaEnabled is the variable of the replica. A change takes effect when the receiver thread starts.
 	ReplicaEnabled string
@@ -67,16 +68,34 @@ type SemiSync struct {
 
 // For returns the server of this flavor and version. The error wraps ErrNotSupported and says what to use instead.
 func For(f Flavor, v Version) (Server, error) {
-	d, supported := dialects[f]
-	switch {
-	case !supported && f == MariaDB:
-		return Server{}, fmt.Errorf("MariaDB %s is %w yet: use MySQL or Percona Server %s or newer", v, ErrNotSupported, oldest)
-	case !supported:
-		return Server{}, fmt.Errorf("flavor %.40q is %w: use %q", f, ErrNotSupported, MySQL)
-	case v.Compare(d.oldest) < 0:
-		return Server{}, fmt.Errorf("%s %s is %w: use %s or newer", d.Name, v, ErrNotSupported, d.oldest)
+	d, err := DialectOf(f)
+	if err != nil {
+		return Server{}, err
+	}
+	if !d.versions.supported(v) {
+		return Server{}, fmt.Errorf("%s %s is %w: use %s", d.Name, v, ErrNotSupported, d.versions.use)
 	}
 	return d.server(v), nil
+}
+
+// Untested reports whether the server is of a later series than any that the operator is tested with.
+func (s Server) Untested() bool { return s.Dialect().versions.untested(s.Version) }
+
+// OnDataOf returns why this server cannot start on the data of another, with the remedy. It is empty if it can.
+func (s Server) OnDataOf(data Server) string {
+	if ours, theirs := s.Dialect(), data.Dialect(); ours != theirs {
+		return fmt.Sprintf("%s cannot start on data from %s: use a %[2]s image", ours.Name, theirs.Name)
+	}
+	return s.Dialect().versions.onDataOf(s.Version, data.Version)
+}
+
+// CheckImage returns an error with the remedy if a Cluster of this dialect has the image of another.
+func (d *Dialect) CheckImage(image *Dialect) error {
+	if d == image {
+		return nil
+	}
+	return fmt.Errorf("is a %s image, but spec.flavor is %s: use a %s image, or create the Cluster with flavor %s",
+		image.Name, d.Flavor, d.Name, image.Flavor)
 }
 
 // Detect is Parse and For together.
@@ -100,26 +119,32 @@ var images = map[string]Flavor{
 
 // ForImage guesses the server from the name of an image, for advice before anything runs. A tag with fewer than three
 // numbers stands for the newest release of its series. The error is ErrUnknownVersion for a repository whose tags mean
-// nothing to us, and for a tag or digest without a version, or with one that MySQL never had: who builds images of their
+// nothing to us, and for a tag or digest without a version, or with one that the flavor never had: who builds images of their
 // own may count them as they like. It wraps ErrNotSupported for what For refuses.
 func ForImage(image string) (Server, error) {
-	name, _, _ := strings.Cut(image, "@")
-	name = name[strings.LastIndex(name, "/")+1:]
-	repository, tag, _ := strings.Cut(name, ":")
-	f, known := images[repository]
-	if !known {
+	d, tag := splitImage(image)
+	if d == nil {
 		return Server{}, ErrUnknownVersion
-	}
-	if f == MariaDB {
-		return Server{}, fmt.Errorf("image %q: MariaDB is %w yet: use MySQL or Percona Server %s or newer", image, ErrNotSupported, oldest)
 	}
 	v, err := parseNumbers(tag, 1)
-	if err != nil || !v.released() {
+	if err != nil || !d.versions.released(v) {
 		return Server{}, ErrUnknownVersion
 	}
-	s, err := For(f, v)
+	s, err := For(d.Flavor, v)
 	if err != nil {
 		return Server{}, fmt.Errorf("image %q: %w", image, err)
 	}
 	return s, nil
+}
+
+// DialectOfImage guesses the flavor from the repository of an image, whatever its tag. It is nil if that is unknown.
+func DialectOfImage(image string) *Dialect {
+	d, _ := splitImage(image)
+	return d
+}
+
+func splitImage(image string) (d *Dialect, tag string) {
+	name, _, _ := strings.Cut(image, "@")
+	repository, tag, _ := strings.Cut(name[strings.LastIndex(name, "/")+1:], ":")
+	return dialects[images[repository]], tag
 }

@@ -70,6 +70,9 @@ var removed = []Removed{
 // Lacks reports that this server does not know the variable any more, with what to use instead. The name is written with
 // underscores and without prefixes. A variable that is not in the table is not judged.
 func (s Server) Lacks(variable string) (Removed, bool) {
+	if s.Dialect().Flavor != MySQL {
+		return Removed{}, false // MariaDB accepts its removed options with a warning
+	}
 	for _, r := range removed {
 		if r.Name == variable && s.Version.Compare(r.In) >= 0 {
 			return r, true

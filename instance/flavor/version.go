@@ -27,7 +27,17 @@ func (v Version) AtLeast(major, minor, patch int) bool {
 	return v.Compare(Version{major, minor, patch}) >= 0
 }
 
-// lines are the major versions, each with its last series, which has long-term support. What came after them is called by the
+// versionRules judge the versions of one flavor.
+type versionRules struct {
+	// use names the supported versions in messages.
+	use string
+	// released: the flavor has such a series, or will soon. untested: supported, but later than any tested series.
+	supported, released, untested func(Version) bool
+	// onDataOf is described at Server.OnDataOf.
+	onDataOf func(server, data Version) string
+}
+
+// lines are MySQL's major versions, each with its last series, which has long-term support. What came after them is called by the
 // year and the month, from 26.7 on.
 var lines = []struct{ major, last int }{{8, 4}, {9, 7}}
 
@@ -55,7 +65,7 @@ func (v Version) released() bool {
 	return v.Minor <= last || v.Minor == newest
 }
 
-// OnDataOf says what keeps a server of this version from starting on the data of another one, and what to do; empty when
+// OnDataOf says what keeps a MySQL server of this version from starting on the data of another one, and what to do; empty when
 // nothing does, or nobody knows. A server takes the data of whatever came before in its own line, and of the last series of the
 // line before. Of what is later it takes none, but for another patch of a series with long-term support.
 func (v Version) OnDataOf(data Version) string {

@@ -89,7 +89,7 @@ func TestUnsupportedServersAreRefusedWithAReason(t *testing.T) {
 	for _, c := range []struct{ text, says string }{
 		{"8.0.25", "MySQL 8.0.25 is not supported: use 8.0.26 or newer"},
 		{"5.7.44-log", "8.0.26 or newer"},
-		{"10.11.6-MariaDB", "MariaDB 10.11.6 is not supported yet"},
+		{"10.11.6-MariaDB", "MariaDB 10.11.6 is not supported: use 10.11.9"},
 	} {
 		s, err := flavor.Detect(c.text)
 		if !errors.Is(err, flavor.ErrNotSupported) || !strings.Contains(err.Error(), c.says) {
@@ -133,7 +133,7 @@ func TestImagesTellTheirVersion(t *testing.T) {
 			t.Errorf("ForImage(%q) = %v, %v; want an unknown version", image, s.Version, err)
 		}
 	}
-	for _, image := range []string{"mysql:5.7", "mysql:8.0.25", "mysql:5", "mariadb:11.4", "mariadb:latest", "mariadb"} {
+	for _, image := range []string{"mysql:5.7", "mysql:8.0.25", "mysql:5", "mariadb:10.6", "mariadb:11.4.2", "mariadb:11.7"} {
 		if _, err := flavor.ForImage(image); !errors.Is(err, flavor.ErrNotSupported) {
 			t.Errorf("ForImage(%q): %v; want not supported", image, err)
 		}
