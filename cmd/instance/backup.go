@@ -28,7 +28,11 @@ func backupTask(args []string, out io.Writer) task {
 		return manager.RunArchiver
 	case "job":
 		return func(ctx context.Context, log logr.Logger) error {
-			return job.Run(ctx, job.Options{Mysqld: serverCommand, Log: log})
+			d, err := dialect(os.Getenv)
+			if err != nil {
+				return err
+			}
+			return job.Run(ctx, job.Options{Mysqld: serverCommand(d), Log: log})
 		}
 	case "query":
 		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }

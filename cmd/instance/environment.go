@@ -25,9 +25,20 @@ func containerPaths() manager.Paths {
 	}
 }
 
-// serverCommand is the image's mysqld.
-func serverCommand(args ...string) mysqld.Command {
-	return mysqld.Command{Args: append([]string{flavor.Default().Programs.Server}, args...)}
+// dialect is that of the flavor that the Pod names.
+func dialect(get func(string) string) (*flavor.Dialect, error) {
+	d, err := flavor.DialectOf(flavor.Flavor(get("CNMSQL_FLAVOR")))
+	if err != nil {
+		return nil, fmt.Errorf("CNMSQL_FLAVOR: %w", err)
+	}
+	return d, nil
+}
+
+// serverCommand runs the image's server.
+func serverCommand(d *flavor.Dialect) func(args ...string) mysqld.Command {
+	return func(args ...string) mysqld.Command {
+		return mysqld.Command{Args: append([]string{d.Programs.Server}, args...)}
+	}
 }
 
 // archiverEnvironment limits the archiver to one core and a small heap. Of two values of a variable, Go takes the first.
@@ -37,10 +48,14 @@ func archiverEnvironment(inherited []string) []string {
 
 // environment is the configuration that the Pod gives.
 func environment(get func(string) string) (manager.Config, zapcore.Level, error) {
+	d, err := dialect(get)
+	if err != nil {
+		return manager.Config{}, 0, err
+	}
 	c := manager.Config{
 		Cluster: get("CNMSQL_CLUSTER"), Namespace: get("CNMSQL_NAMESPACE"), ClusterUID: get("CNMSQL_CLUSTER_UID"),
 		Instance: get("CNMSQL_INSTANCE"), PodUID: get("CNMSQL_POD_UID"), Version: program.Version(), Paths: containerPaths(),
-		Dialect: flavor.Default(), Mysqld: serverCommand,
+		Dialect: d, Mysqld: serverCommand(d),
 		// This very program, whatever has been installed in its place meanwhile.
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "watchdog"}, Env: []string{"GOMAXPROCS=1", "GOGC=20"}}

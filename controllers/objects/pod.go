@@ -205,7 +205,16 @@ func env(c *api.Cluster, instance string) []corev1.EnvVar {
 			ResourceFieldRef: &corev1.ResourceFieldSelector{ContainerName: ContainerMySQL, Resource: "limits.memory"},
 		}})
 	}
-	return append(vars, c.Spec.Env...)
+	return slices.Concat(vars, FlavorEnv(c), c.Spec.Env)
+}
+
+// FlavorEnv tells the instance program which server is in the image. It is empty for the default flavor, whose Pods
+// would otherwise become outdated.
+func FlavorEnv(c *api.Cluster) []corev1.EnvVar {
+	if c.Spec.Flavor == "" || c.Spec.Flavor == api.FlavorMySQL {
+		return nil
+	}
+	return []corev1.EnvVar{{Name: "CNMSQL_FLAVOR", Value: string(c.Spec.Flavor)}}
 }
 
 func downward(name, path string) corev1.EnvVar {

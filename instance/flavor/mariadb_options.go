@@ -8,9 +8,11 @@ var mariadbOptions = Options{
 		{"max_user_connections", "-1"},
 		{"read_only", "ON"},
 		{"skip_slave_start", "ON"},
+		// The scheduler ignores read_only, so the instance manager runs it on the writable primary only.
+		{"event_scheduler", "OFF"},
 	},
 	GTID:    []Setting{{"gtid_strict_mode", "ON"}, {"gtid_domain_id", "0"}},
-	Replica: []Setting{{"relay_log_recovery", "OFF"}, {"relay_log_purge", "ON"}},
+	Replica: []Setting{{"relay_log_recovery", "OFF"}, {"relay_log_purge", "ON"}, {"master_retry_count", "4294967295"}},
 	// MariaDB has no value that disables file access. No file can be below this path.
 	Files:             []Setting{{"secure_file_priv", "/dev/null"}},
 	LogReplicaUpdates: "log_slave_updates",
@@ -21,6 +23,8 @@ var mariadbOptions = Options{
 		// The server's defaults are 0 and, before 11.6, latin1.
 		{"sync_binlog", "1"},
 		{"character_set_server", "utf8mb4"},
+		// The instance manager finds external semi-sync replicas and stale client sessions there.
+		{"performance_schema", "ON"},
 		// Other engines do not recover together with the binary log. After a restart, a MEMORY table is empty and the
 		// server logs a transaction of its own.
 		{"enforce_storage_engine", "InnoDB"},
@@ -30,8 +34,8 @@ var mariadbOptions = Options{
 	Managed:   slices.Concat(mariadbManaged, sharedManaged()),
 	OwnValues: mariadbOwnValues,
 	Sections:  []string{"mysqld", "mysqld-*", "server", "mariadb", "mariadb-1*", "mariadbd", "mariadbd-1*", "client-server", "galera"},
-	// About 100 MiB for the server, and the rest for its Aria cache and for mariadb-backup.
-	BaseMemory: 256 << 20,
+	// For the server with its performance schema and Aria cache, and for mariadb-backup.
+	BaseMemory: 384 << 20,
 }
 
 const (
@@ -56,15 +60,17 @@ var mariadbManaged = []ManagedOption{
 	{Name: "init_rpl_role", Reason: "it makes crash recovery discard transactions, which the operator allows only when it is safe", Remedy: leaveOut},
 	{Name: "max_user_connections", Reason: "the operator uses it to keep clients out of an instance that is not ready", Remedy: "remove it and use ALTER USER ... WITH MAX_USER_CONNECTIONS"},
 	{Name: "getopt_prefix_matching", Reason: "the operator checks options by their full names", Remedy: leaveOut, Harmless: off},
+	{Name: "event_scheduler", Reason: "the operator runs the event scheduler on the primary only", Remedy: "remove it; to stop an event, use ALTER EVENT ... DISABLE"},
 	{Name: "log_basename", Reason: where, Remedy: leaveOut},
 	{Name: "aria_log_dir_path", Reason: where, Remedy: leaveOut},
 	{Name: "source_info_file", Reason: where, Remedy: leaveOut},
+	{Name: "source_retry_count", Reason: "a replica must keep reconnecting to its primary", Remedy: leaveOut},
 	{Name: "bootstrap", Reason: startsDiff, Remedy: leaveOut},
 }
 
 // sharedManaged is MySQL's list without the options that only MySQL has or needs.
 func sharedManaged() []ManagedOption {
-	onlyMySQL := []string{"performance_schema", "clone", "persisted_globals_load", "binlog_error_action", "terminology_use_previous"}
+	onlyMySQL := []string{"clone", "persisted_globals_load", "binlog_error_action", "terminology_use_previous"}
 	return slices.DeleteFunc(slices.Clone(mysqlManaged), func(o ManagedOption) bool { return slices.Contains(onlyMySQL, o.Name) })
 }
 
@@ -81,6 +87,7 @@ var mariadbOwnValues = map[string]string{
 	"sync_binlog":                        "1",
 	"innodb_flush_log_at_trx_commit":     "1",
 	"innodb_force_recovery":              "0",
+	"performance_schema":                 on,
 	"innodb_read_only":                   off,
 	"port":                               "3306",
 	"report_port":                        "3306",

@@ -25,6 +25,7 @@ var archivingRules = []rule{
 	{Name: "binlog_expire_logs_seconds", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
 	{Name: "expire_logs_days", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
 	{Name: "binlog_space_limit", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
+	{Name: "max_binlog_total_size", Reason: purgedUnarchived, Remedy: useBinlogExpire, Harmless: "0"},
 	{Name: "max_binlog_size", Reason: "continuous archiving sets it", Remedy: "use spec.backup.continuousArchiving.maxBinlogSizeMB"},
 }
 

@@ -26,7 +26,7 @@ func (p Problem) Error() string { return fmt.Sprintf("%s: %s: %s", p.Key, p.Reas
 // Target is what is known about the server that settings are meant for. The zero value knows nothing, and only what is
 // wrong everywhere is found.
 type Target struct {
-	// Server is the version; the zero value is an unknown one.
+	// Server is the version; the zero value is an unknown one. With only Flavor set, the flavor is known.
 	Server flavor.Server
 	// SemiSync says that semi-synchronous replication is on.
 	SemiSync bool
@@ -75,6 +75,14 @@ func (t Target) checkOption(key, value string) (Problem, bool) {
 	case len(line(key, value)) > maxLine:
 		return Problem{shown, "the value is too long for an option file", fmt.Sprintf("keep it below %d bytes", maxLine)}, true
 	}
+	if reason, remedy, refused := t.foreign(key); refused {
+		return Problem{shown, reason, remedy}, true
+	}
+	return t.checkValue(shown, key, value)
+}
+
+// checkValue returns the first problem of an option that users may set.
+func (t Target) checkValue(shown, key, value string) (Problem, bool) {
 	names := spellings(key)
 	for _, name := range names {
 		if b, bounded := bounds[name]; bounded && !b.holds(value) {

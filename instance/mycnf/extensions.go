@@ -48,6 +48,29 @@ func CheckComponent(urn string) (p Problem, refused bool) {
 	return Problem{}, false
 }
 
+// CheckPlugin is the function CheckPlugin for the target's flavor.
+func (t Target) CheckPlugin(library string) (p Problem, refused bool) {
+	d := t.Server.Dialect()
+	switch name := PluginName(library); {
+	case d.Options.Components:
+	case strings.HasPrefix(name, "component_") || slices.Contains(managedPlugins, name):
+		return Problem{library, "is a MySQL extension that " + d.Name + " does not have", "remove it"}, true
+	case strings.HasPrefix(name, "semisync_"):
+		return Problem{library, "semi-sync is built into " + d.Name, "remove it and use spec.mysql.semiSync and minSyncReplicas"}, true
+	case strings.HasPrefix(name, "wsrep") || strings.Contains(name, "galera"):
+		return Problem{library, "Galera is not supported: the operator manages replication", "remove it"}, true
+	}
+	return CheckPlugin(library)
+}
+
+// CheckComponent is the function CheckComponent for the target's flavor.
+func (t Target) CheckComponent(urn string) (p Problem, refused bool) {
+	if d := t.Server.Dialect(); !d.Options.Components {
+		return Problem{urn, d.Name + " has no components", "remove it, and list an equivalent plugin in spec.mysql.plugins"}, true
+	}
+	return CheckComponent(urn)
+}
+
 // declared returns the sorted, distinct names that pass the check. Admission refuses the others; if one is stored
 // anyway, the server starts without it.
 func declared(list []string, name func(string) string, check func(string) (Problem, bool)) []string {
@@ -62,8 +85,11 @@ func declared(list []string, name func(string) string, check func(string) (Probl
 }
 
 func (in Input) plugins() []setting {
-	out := []setting{{"plugin_load_add", in.Server.ClonePlugin}}
-	for _, name := range declared(in.Plugins, PluginName, CheckPlugin) {
+	var out []setting
+	if in.Server.ClonePlugin != "" {
+		out = append(out, setting{"plugin_load_add", in.Server.ClonePlugin})
+	}
+	for _, name := range declared(in.Plugins, PluginName, in.target().CheckPlugin) {
 		if !slices.Contains(managedPlugins, name) {
 			out = append(out, setting{"plugin_load_add", name + ".so"})
 		}
@@ -76,7 +102,7 @@ func (in Input) plugins() []setting {
 const componentsComment = "\n# Components, installed at startup: "
 
 func (in Input) components() string {
-	names := declared(in.Components, ComponentName, CheckComponent)
+	names := declared(in.Components, ComponentName, in.target().CheckComponent)
 	if len(names) == 0 {
 		return ""
 	}

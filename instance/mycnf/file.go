@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // blanks are what the server trims from a line.
@@ -15,7 +17,7 @@ const blanks = " \t\r\v\f"
 // bring in.
 func (t Target) CheckFile(name, content string) []Problem {
 	var problems []Problem
-	r := reader{t, true}
+	r := reader{Target: t, server: true}
 	for i, text := range strings.Split(content, "\n") {
 		if p, bad := r.refuses(text); bad {
 			p.Key = fmt.Sprintf("%s:%d%s", strings.ToValidUTF8(fmt.Sprintf("%.80s", name), "?"), i+1, p.Key)
@@ -56,7 +58,7 @@ func settings(parameters, files map[string]string) []setting {
 
 // fitFile is an option file without the lines that CheckFile refuses.
 func (t Target) fitFile(content string) string {
-	r := reader{t, true}
+	r := reader{Target: t, server: true}
 	return strings.Join(slices.DeleteFunc(strings.Split(content, "\n"), func(text string) bool {
 		_, bad := r.refuses(text)
 		return bad
@@ -68,6 +70,8 @@ type reader struct {
 	Target
 	// server tells that the section is the server's, as text before the first one is.
 	server bool
+	// unchecked: this flavor reads the section, but settings does not, so other checks would miss its options.
+	unchecked bool
 }
 
 // refuses returns what is wrong with the next line. The problem's key is the option behind a colon, or empty.
@@ -81,9 +85,12 @@ func (r *reader) refuses(text string) (Problem, bool) {
 		return Problem{"", "include directives are not supported", "write the settings into this file"}, true
 	case text[0] == '[':
 		section, closed := sectionName(text)
+		r.unchecked = !isServerSection(section) && readsSection(r.Server.Dialect(), section)
 		if r.server = !closed || isServerSection(section); !closed {
 			return Problem{"", "the section has no closing bracket", "write [mysqld]"}, true
 		}
+	case r.unchecked && !r.server:
+		return Problem{"", "the operator accepts server options only in [mysqld] and [server]", "rename the section to [mysqld]"}, true
 	case r.server:
 		key, value, _ := strings.Cut(withoutComment(text), "=")
 		p, bad := r.checkOption(strings.Trim(key, blanks), unquote(strings.Trim(value, blanks)))
@@ -98,10 +105,14 @@ func sectionName(text string) (name string, closed bool) {
 	return strings.ToLower(strings.TrimSpace(name)), closed
 }
 
-// isServerSection reports whether a MySQL server reads a section: some builds that of the engine NDB, and each version one of its
-// own, as mysqld-8.4.
-func isServerSection(name string) bool {
-	return slices.Contains([]string{"mysqld", "server", "mysql_cluster"}, name) || strings.HasPrefix(name, "mysqld-")
+// isServerSection reports whether users may set server options in a section.
+func isServerSection(name string) bool { return readsSection(flavor.Default(), name) }
+
+func readsSection(d *flavor.Dialect, name string) bool {
+	return slices.ContainsFunc(d.Options.Sections, func(section string) bool {
+		stem, family := strings.CutSuffix(section, "*")
+		return name == stem || family && strings.HasPrefix(name, stem)
+	})
 }
 
 // withoutComment cuts a line at the first # that does not stand between quotes. A quote that is never closed keeps the

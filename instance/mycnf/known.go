@@ -15,18 +15,12 @@ import (
 var optionsText string
 
 // listed are the names in optionsText, as spellings returns them.
-var listed = func() map[string]bool {
-	all := map[string]bool{}
-	for name := range strings.FieldsSeq(optionsText) {
-		all[spellings(name)[0]] = true
-	}
-	return all
-}()
+var listed = nameSet(optionsText, func(name string) string { return spellings(name)[0] })
 
 // listedServer is one of the version that optionsText is of.
 var listedServer = flavor.Server{Version: flavor.Version{Major: 9, Minor: 7}}
 
-// Stranger is an option that MySQL 9.7 does not have, nor had a version before it.
+// Stranger is an option that Target.Product does not have, nor had a version before it.
 type Stranger struct {
 	// Key is as the user wrote it.
 	Key string
@@ -41,10 +35,15 @@ const mostStrangers = 5
 // server does not start with one that it does not know. A server of another series or maker may know more. What stands behind loose-
 // may be unknown, and is none; nor is what Check refuses as a name.
 func Strangers(parameters, files map[string]string) []Stranger {
+	return Target{}.Strangers(parameters, files)
+}
+
+// Strangers is the function Strangers for the target's flavor.
+func (t Target) Strangers(parameters, files map[string]string) []Stranger {
 	var all []Stranger
 	for _, s := range settings(parameters, files) {
-		if len(all) < mostStrangers && isKey(s.key) && len(s.key) <= maxKey && !isKnown(s.key) {
-			all = append(all, Stranger{s.key, nearest(spellings(s.key)[0])})
+		if len(all) < mostStrangers && isKey(s.key) && len(s.key) <= maxKey && !t.Knows(s.key) {
+			all = append(all, Stranger{s.key, t.catalog().nearest(s.key)})
 		}
 	}
 	return all
@@ -54,20 +53,18 @@ func isKnown(key string) bool {
 	name := plainName(key)
 	return strings.HasPrefix(name, "loose_") || slices.ContainsFunc(append(spellings(key), name), func(name string) bool {
 		_, former := listedServer.Lacks(name)
-		return former || isListed(name)
+		return former || defaultCatalog.has(name)
 	})
 }
 
-// isListed also knows an option of one key cache among several: hot.key_buffer_size.
-func isListed(name string) bool {
-	_, ofCache, _ := strings.Cut(name, ".")
-	return listed[name] || listed[ofCache]
-}
-
 // nearest is the listed name with the fewest letters to change, if these are few.
-func nearest(name string) (found string) {
+func (c catalog) nearest(key string) (found string) {
+	name := plainName(key)
+	if !c.exact {
+		name = modern(name)
+	}
 	least := min(3, len(name)/3)
-	for _, option := range slices.Sorted(maps.Keys(listed)) {
+	for _, option := range slices.Sorted(maps.Keys(c.names)) {
 		if d := distance(name, option); d < least {
 			found, least = option, d
 		}

@@ -13,13 +13,22 @@ const maxLine = 4000
 const maxKey = 200
 
 // prefixes are what the server strips from an option's name, in underscores.
-var prefixes = []string{"loose_", "skip_", "disable_", "enable_", "maximum_", "plugin_"}
+var prefixes = []string{"loose_", "skip_", "disable_", "enable_", "maximum_", "plugin_", "autoset_"}
 
 // spellings returns what the server may understand by an option's name: the name itself and what is left of it after
 // each prefix. All are in lower case, with underscores and today's words for source and replica.
 func spellings(key string) []string {
-	name := strings.ReplaceAll(strings.ToLower(key), "-", "_")
-	names := []string{modern(name)}
+	names := readings(key)
+	for i, name := range names {
+		names[i] = modern(name)
+	}
+	return names
+}
+
+// readings is spellings with the words master and slave left as they are.
+func readings(key string) []string {
+	name := plainName(key)
+	names := []string{name}
 	for {
 		stripped := name
 		for _, p := range prefixes {
@@ -32,7 +41,7 @@ func spellings(key string) []string {
 			return names
 		}
 		name = stripped
-		names = append(names, modern(name))
+		names = append(names, name)
 	}
 }
 

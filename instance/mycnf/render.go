@@ -120,14 +120,16 @@ func (in Input) defaults() []setting {
 		}
 	}
 	add := func(key string, value uint64) { say(key, strconv.FormatUint(value, 10)) }
+	own := in.Server.Dialect().Options
 	// An explicit size would disable innodb_dedicated_server, and parts fit only the size they were derived with.
 	if !set["innodb_buffer_pool_size"] && !set["innodb_dedicated_server"] {
-		size, instances := bufferPool(in.MemoryLimitBytes)
+		size, instances := bufferPool(in.MemoryLimitBytes, own.BaseMemory)
 		add("innodb_buffer_pool_size", size)
-		add("innodb_buffer_pool_instances", instances)
+		if own.PoolInstances {
+			add("innodb_buffer_pool_instances", instances)
+		}
 	}
 	add("binlog_expire_logs_seconds", defaultBinlogExpiry)
-	own := in.Server.Dialect().Options
 	add(own.NetTimeout, defaultNetTimeout)
 	if in.SemiSync.Enabled {
 		add("sync_relay_log", 1)
@@ -205,6 +207,8 @@ func (in Input) semiSync() []setting {
 		{names.WaitPoint, "AFTER_SYNC"},
 		{names.WaitNoReplica, "ON"},
 	}
+	// Built-in semi-sync has no plugins, and no variable for the count.
+	out = slices.DeleteFunc(out, func(s setting) bool { return s.key == "" || s.value == "" })
 	if in.SemiSync.Enabled {
 		out = append(out, setting{"sync_binlog", "1"}, setting{"innodb_flush_log_at_trx_commit", "1"})
 	}
