@@ -134,8 +134,8 @@ type CloneSQL struct {
 
 // InternalAccount is an account that the operator manages.
 type InternalAccount struct {
-	// Name is what Account returns.
-	Name, Password string
+	// Name is what Account returns for User.
+	Name, User, Password string
 	// Replication is false for the control account. Subject is the certificate subject that replication requires.
 	Replication bool
 	Subject     string
@@ -146,6 +146,13 @@ type AccountsSQL struct {
 	// Read returns an account's row in the grant tables. Hosts returns the column host for each account of a user.
 	Read  func(user, host string) string
 	Hosts func(user string) string
+	// Plugin is the authentication plugin of the internal accounts. Newer servers lack the DeprecatedPlugins.
+	Plugin            string
+	DeprecatedPlugins []string
+	// These must be in the column dynamic_privileges of Read.
+	ControlPrivileges, ReplicationPrivileges []string
+	// LocalRepair: the control account can write on a replica, so each instance repairs its own accounts, unlogged.
+	LocalRepair bool
 	// Create creates an internal account. Restore repairs one, and succeeds whether or not it exists.
 	Create, Restore func(InternalAccount) []string
 	Drop            func(account string) string

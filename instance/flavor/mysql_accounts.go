@@ -6,11 +6,17 @@ import "strings"
 const InternalMaxConnections = "100000"
 
 var mysqlAccounts = AccountsSQL{
-	Read:    ReadAccount,
-	Hosts:   func(user string) string { return "SELECT Host AS host FROM mysql.user WHERE User = " + Quote(user) },
-	Create:  mysqlCreateAccount,
-	Restore: mysqlRestoreAccount,
-	Drop:    func(account string) string { return "DROP USER IF EXISTS " + account },
+	Read:              ReadAccount,
+	Hosts:             func(user string) string { return "SELECT Host AS host FROM mysql.user WHERE User = " + Quote(user) },
+	Plugin:            AuthPlugin,
+	DeprecatedPlugins: mysqlDeprecatedPlugins,
+	ControlPrivileges: []string{
+		"BACKUP_ADMIN", "BINLOG_ADMIN", "CLONE_ADMIN", "CONNECTION_ADMIN", "REPLICATION_SLAVE_ADMIN", "SYSTEM_USER", "SYSTEM_VARIABLES_ADMIN",
+	},
+	ReplicationPrivileges: []string{"BACKUP_ADMIN", "CONNECTION_ADMIN"},
+	Create:                mysqlCreateAccount,
+	Restore:               mysqlRestoreAccount,
+	Drop:                  func(account string) string { return "DROP USER IF EXISTS " + account },
 	Initialize: func(rootPassword string) []string {
 		return []string{"SET NAMES utf8mb4", "SET SESSION sql_mode = ''", "ALTER USER " + Account("root", "localhost") + Identified(rootPassword)}
 	},

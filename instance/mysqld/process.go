@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ type Command struct {
 	Dir string
 	// Files are open in the process as descriptors 3, 4, …. They stay open here as well.
 	Files []*os.File
+	// Stdin replaces the empty standard input. Stdout takes standard output away from Output. Both stay open here.
+	Stdin, Stdout *os.File
 	// Output takes each line of standard output and standard error, without its end, at most 64 KiB of it.
 	// Nil discards them.
 	Output func(line string)
@@ -83,7 +86,7 @@ func (r *Reaper) Start(c Command) (*Process, error) {
 	}
 	defer null.Close()
 	defer writer.Close()
-	attr.Files = []uintptr{null.Fd(), writer.Fd(), writer.Fd()}
+	attr.Files = []uintptr{cmp.Or(c.Stdin, null).Fd(), cmp.Or(c.Stdout, writer).Fd(), writer.Fd()}
 	for _, f := range c.Files {
 		attr.Files = append(attr.Files, f.Fd())
 	}

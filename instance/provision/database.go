@@ -28,7 +28,7 @@ type Database struct {
 // GRANT as it is, and not as a pattern.
 func (d Database) statements(dialect *flavor.Dialect, literal bool) []string {
 	var list []string
-	if d.Heartbeat {
+	if d.Heartbeat && dialect.Stamps {
 		list = append(list, dialect.Heartbeat.CreateDatabase, dialect.Heartbeat.CreateTable)
 	}
 	if d.Name != "" {

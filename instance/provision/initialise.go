@@ -19,19 +19,35 @@ import (
 // which must be empty, and returns when it is on the disk. When ctx ends first, the server is killed and
 // what it made is worthless. The server is of the default flavor.
 func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
-	return Plan{Dialect: flavor.Default(), Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.initialise(ctx, c, a)
+	return InitialiseFor(ctx, flavor.Default(), reaper, c, dataDir, a, log)
+}
+
+// InitialiseFor is Initialise for a server with this dialect.
+func InitialiseFor(ctx context.Context, d *flavor.Dialect, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
+	return Plan{Dialect: d, Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.initialise(ctx, c, a)
 }
 
 func (p Plan) initialise(ctx context.Context, c mysqld.Command, a Accounts) error {
 	if err := a.validate(); err != nil {
 		return err
 	}
-	secret, err := file.InMemory(strings.Join(a.statements(p.Dialect), ";\n") + ";\n")
+	run, script := p.runInitFile, strings.Join(a.statements(p.Dialect), ";\n")+";\n"
+	if p.Dialect.DataTools() != nil {
+		run = p.bootstrap
+	}
+	if err := run(ctx, c, script); err != nil {
+		return fmt.Errorf("initializing the data directory: %w", err)
+	}
+	return flush(p.Layout.Data)
+}
+
+// runInitFile initializes a server that creates its system tables itself.
+func (p Plan) runInitFile(ctx context.Context, c mysqld.Command, script string) error {
+	secret, err := file.InMemory(script)
 	if err != nil {
 		return err
 	}
 	defer secret.Close()
-	lines := mysqld.NewServerLogFor(p.Dialect, p.Log)
 	forget, err := loosen(&c)
 	if err != nil {
 		return err
@@ -39,21 +55,27 @@ func (p Plan) initialise(ctx context.Context, c mysqld.Command, a Accounts) erro
 	defer forget()
 	c.Args = slices.Concat(c.Args, p.Dialect.Programs.Initialize, []string{fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
 	c.Files = append(slices.Clone(c.Files), secret)
+	return p.runToEnd(ctx, c)
+}
+
+// runToEnd runs a server that exits by itself.
+func (p Plan) runToEnd(ctx context.Context, c mysqld.Command) error {
+	lines := mysqld.NewServerLogFor(p.Dialect, p.Log)
 	c.Output = lines.Take
 	process, err := p.Reaper.Start(c)
 	if err != nil {
-		return fmt.Errorf("initializing the data directory: %w", err)
+		return err
 	}
 	exit, err := process.Wait(ctx)
 	if err != nil {
 		_ = process.Kill()
 		<-process.Gone()
-		return fmt.Errorf("initializing the data directory: %w", context.Cause(ctx))
+		return context.Cause(ctx)
 	}
 	if exit.Code != 0 {
-		return fmt.Errorf("initializing the data directory: %s: %w", exit, errors.New(orUnknown(lines.FirstError())))
+		return fmt.Errorf("%s: %w", exit, errors.New(orUnknown(lines.FirstError())))
 	}
-	return flush(p.Layout.Data)
+	return nil
 }
 
 // loosen makes the command read a copy of its option file in which an option that the server does not know is

@@ -27,10 +27,12 @@ func (m *maker) takeOver(ctx context.Context, s *isolated.Server) error {
 			return err
 		}
 	}
-	// The rows carry the source's generations, which would outrank this Cluster's.
-	err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
-	if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
-		return fmt.Errorf("emptying the heartbeat table: %w", err)
+	if m.p.Dialect.Stamps {
+		// The rows carry the source's generations, which would outrank this Cluster's.
+		err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
+		if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+			return fmt.Errorf("emptying the heartbeat table: %w", err)
+		}
 	}
 	prepared, err := s.Rows(ctx, m.p.Dialect.Accounts.PreparedXA)
 	if len(prepared) > 0 {

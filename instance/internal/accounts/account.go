@@ -39,7 +39,7 @@ func (a Account) Drop(d *flavor.Dialect) string { return d.Accounts.Drop(a.name(
 func (a Account) restore(d *flavor.Dialect) []string { return d.Accounts.Restore(a.internal()) }
 
 func (a Account) internal() flavor.InternalAccount {
-	return flavor.InternalAccount{Name: a.name(), Password: a.Password, Replication: a.Replication, Subject: a.Subject}
+	return flavor.InternalAccount{Name: a.name(), User: a.User, Password: a.Password, Replication: a.Replication, Subject: a.Subject}
 }
 
 // Validate returns an error that names the account if the server or replication cannot use its credentials.

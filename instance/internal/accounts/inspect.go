@@ -9,14 +9,6 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// The dynamic privileges that the manager and the replicas use.
-var (
-	controlPrivileges = []string{
-		"BACKUP_ADMIN", "BINLOG_ADMIN", "CLONE_ADMIN", "CONNECTION_ADMIN", "REPLICATION_SLAVE_ADMIN", "SYSTEM_USER", "SYSTEM_VARIABLES_ADMIN",
-	}
-	replicationPrivileges = []string{"BACKUP_ADMIN", "CONNECTION_ADMIN"}
-)
-
 // finding is the state of one account on a server.
 type finding struct {
 	Account
@@ -44,7 +36,7 @@ func inspect(ctx context.Context, server *mysql.Server, all []Account) ([]findin
 		case err != nil:
 			return nil, err
 		default:
-			findings[i] = judge(a, row)
+			findings[i] = judge(&server.Dialect().Accounts, a, row)
 		}
 	}
 	return findings, nil
@@ -55,8 +47,8 @@ func deniedBy(control Account, err error) finding {
 }
 
 // judge compares an account with its row, which is nil if there is none.
-func judge(a Account, row map[string]string) finding {
-	f := finding{Account: a, missing: row == nil, deprecated: flavor.DeprecatedAuthPlugin(row["plugin"]), hash: row["authentication_string"]}
+func judge(d *flavor.AccountsSQL, a Account, row map[string]string) finding {
+	f := finding{Account: a, missing: row == nil, deprecated: slices.Contains(d.DeprecatedPlugins, row["plugin"]), hash: row["authentication_string"]}
 	switch {
 	case f.missing:
 		f.fault = "is missing"
@@ -64,22 +56,24 @@ func judge(a Account, row map[string]string) finding {
 		f.fault = "is locked"
 	case row["password_expired"] != "N" || row["password_lifetime"] != "0":
 		f.fault = "has a password that expires"
-	case row["plugin"] != flavor.AuthPlugin && !f.deprecated:
+	case row["plugin"] != d.Plugin && !f.deprecated:
 		f.fault = "uses the authentication plugin " + row["plugin"]
-	case lacksPrivileges(a, row):
+	case lacksPrivileges(d, a, row):
 		f.fault = "lacks privileges"
 	case row["x509_subject"] != a.Subject || row["x509_issuer"]+row["ssl_cipher"] != "" || a.control() != (row["ssl_type"] == ""):
 		f.fault = "has another REQUIRE clause"
 	case limited(row):
 		f.fault = "has limits or restrictions"
+	case row["companion_damaged"] == "1":
+		f.fault = "has a missing or changed companion account, " + flavor.WriterUser(a.User)
 	}
 	return f
 }
 
-func lacksPrivileges(a Account, row map[string]string) bool {
-	dynamic := replicationPrivileges
+func lacksPrivileges(d *flavor.AccountsSQL, a Account, row map[string]string) bool {
+	dynamic := d.ReplicationPrivileges
 	if a.control() {
-		dynamic = controlPrivileges
+		dynamic = d.ControlPrivileges
 	}
 	for column, value := range row {
 		needed := column == "Repl_slave_priv" || a.control() && strings.HasSuffix(column, "_priv")

@@ -76,7 +76,7 @@ func (w *watch) check(ctx context.Context) {
 	settled := slices.Equal(findings, w.last)
 	w.last = findings
 	w.record(ctx, findings)
-	if primary && settled && w.checks >= w.retryAt {
+	if (primary || w.o.Server.Dialect().Accounts.LocalRepair) && settled && w.checks >= w.retryAt {
 		if err := w.maintain(ctx, all, findings); err != nil {
 			w.retryAt = w.checks + retryAfter
 			w.failed(err)
@@ -145,7 +145,7 @@ func (w *watch) reconnect(ctx context.Context) {
 	}
 }
 
-// maintain takes the next step on a writable primary.
+// maintain takes the next step on a writable primary, or on any server that repairs its accounts locally.
 func (w *watch) maintain(ctx context.Context, all []Account, findings []finding) error {
 	if len(repairs(w.o.Server.Dialect(), findings)) > 0 {
 		if err := w.repair(ctx, all, findings); err != nil {
@@ -179,7 +179,10 @@ func (w *watch) repair(ctx context.Context, all []Account, findings []finding) e
 	if err != nil {
 		return err
 	}
-	w.unlogged, w.denials = append(w.unlogged, findings...), 0
+	if !w.o.Server.Dialect().Accounts.LocalRepair {
+		w.unlogged = append(w.unlogged, findings...)
+	}
+	w.denials = 0
 	w.reconnect(ctx)
 	w.repaired()
 	return nil
@@ -199,7 +202,7 @@ func (w *watch) verify(ctx context.Context, all []Account) error {
 // Secret's is root's, or if root cannot log in at all because the plugin is gone.
 func (w *watch) migrateRoot(ctx context.Context) error {
 	local, err := w.o.Server.Account(ctx, "root", "localhost")
-	if err != nil || !flavor.DeprecatedAuthPlugin(local["plugin"]) {
+	if err != nil || !slices.Contains(w.o.Server.Dialect().Accounts.DeprecatedPlugins, local["plugin"]) {
 		return err
 	}
 	password, err := w.o.RootPassword()

@@ -1,5 +1,5 @@
 // Package mysqltest runs real servers for tests, on 127.0.0.1, from a root
-// filesystem that holds mysqld.
+// filesystem that holds mysqld or mariadbd.
 //
 // CNMSQL_MYSQL_ROOT names that folder; tests that need it are skipped without.
 // Every server ends with its test, and with the test process however that ends.

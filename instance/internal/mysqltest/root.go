@@ -63,20 +63,42 @@ var detect = sync.OnceValues(func() (flavor.Server, error) {
 // Reaper is the one of this process.
 var Reaper = sync.OnceValue(func() *mysqld.Reaper { return mysqld.NewReaper(logr.Discard()) })
 
-// Command runs a program of the root filesystem, for example usr/sbin/mysqld, without changing the root.
+// mariadbNames are MariaDB's programs by MySQL's names, which its images lack.
+var mariadbNames = map[string]string{
+	"usr/sbin/mysqld":     "usr/sbin/mariadbd",
+	"usr/bin/mysql":       "usr/bin/mariadb",
+	"usr/bin/mysqldump":   "usr/bin/mariadb-dump",
+	"usr/bin/mysqlbinlog": "usr/bin/mariadb-binlog",
+}
+
+// locate returns the first of the paths that exists below root, or else the last.
+func locate(root string, paths ...string) string {
+	for _, p := range paths[:len(paths)-1] {
+		if _, err := os.Stat(filepath.Join(root, p)); p != "" && err == nil {
+			return filepath.Join(root, p)
+		}
+	}
+	return filepath.Join(root, paths[len(paths)-1])
+}
+
+// Command runs a program of the root filesystem, for example usr/sbin/mysqld, without changing the root. On MariaDB,
+// MySQL's names run the corresponding program.
 func Command(root, program string, args ...string) mysqld.Command {
-	lib := filepath.Join(root, "usr/lib/x86_64-linux-gnu")
+	const lib = "lib/x86_64-linux-gnu"
 	return mysqld.Command{Args: slices.Concat([]string{
-		filepath.Join(lib, "ld-linux-x86-64.so.2"), "--library-path", lib, filepath.Join(root, program),
+		locate(root, "usr/"+lib+"/ld-linux-x86-64.so.2", lib+"/ld-linux-x86-64.so.2"),
+		"--library-path", filepath.Join(root, "usr", lib) + ":" + filepath.Join(root, lib),
+		locate(root, mariadbNames[program], program),
 	}, args)}
 }
 
 // Mysqld is the server with an option file.
 func Mysqld(root, cnf string) mysqld.Command {
+	share := locate(root, "usr/share/mariadb", "usr/share/mysql")
 	c := Command(root, "usr/sbin/mysqld", "--defaults-file="+cnf,
 		"--basedir="+filepath.Join(root, "usr"),
-		"--lc-messages-dir="+filepath.Join(root, "usr/share/mysql"),
-		"--character-sets-dir="+filepath.Join(root, "usr/share/mysql/charsets"),
+		"--lc-messages-dir="+share,
+		"--character-sets-dir="+filepath.Join(share, "charsets"),
 		"--plugin-dir="+filepath.Join(root, "usr/lib/mysql/plugin"),
 		"--bind-address=127.0.0.1")
 	if os.Getuid() == 0 {

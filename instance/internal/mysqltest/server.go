@@ -57,6 +57,21 @@ var small = map[string]string{
 	"performance_schema_hosts_size":                            "10",
 }
 
+// Small returns the parameters that keep the memory and the start of the server in Root small.
+func Small(t testing.TB) map[string]string {
+	t.Helper()
+	out := maps.Clone(small)
+	if !IsMySQL(t) {
+		for _, name := range []string{
+			"loose_innodb_redo_log_capacity", "innodb_rollback_segments", "performance_schema_error_size", "performance_schema_max_memory_classes",
+		} {
+			delete(out, name)
+		}
+		maps.Copy(out, map[string]string{"innodb_log_file_size": "16M", "innodb_log_buffer_size": "2M", "aria_pagecache_buffer_size": "2M"})
+	}
+	return out
+}
+
 // Options of a server.
 type Options struct {
 	// Parameters are the user's.
@@ -99,6 +114,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	s.writeCnf(t, o.Parameters)
 
 	m := o.MySQL
+	m.Dialect = Dialect(t)
 	m.Socket, m.User = s.Socket, Accounts.Control.User
 	m.Password = func() (string, error) { return Accounts.Control.Password, nil }
 	m.KeepUsers = []string{Accounts.Replication.User}
@@ -110,6 +126,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	m.Log = Log(t, name)
 	s.SQL = mysql.Open(m)
 	s.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
+		Dialect: m.Dialect,
 		Reaper:  s.Reaper,
 		Prepare: func(context.Context) (mysqld.Command, error) { return s.Command(), nil },
 		Ready:   s.SQL.WaitReady,
@@ -168,7 +185,7 @@ func (s *Server) writeCnf(t testing.TB, parameters map[string]string) {
 		SocketPath: s.Socket, PidFile: filepath.Join(s.Dir, "pid"), TmpDir: s.Dir,
 		TLS:        mycnf.TLS{CA: s.PKI.CA, Cert: s.TLS.Cert, Key: s.TLS.Key},
 		SemiSync:   mycnf.SemiSync{Enabled: true, TimeoutMillis: 3600_000, WaitForReplicaCount: 1},
-		Parameters: maps.Clone(small),
+		Parameters: Small(t),
 	}
 	maps.Copy(in.Parameters, parameters)
 	text, err := mycnf.Render(in)
@@ -198,6 +215,12 @@ func (s *Server) Follow(ctx context.Context, source mysql.Source) error {
 func (s *Server) DB(t testing.TB) *sql.DB {
 	t.Helper()
 	return s.Local(t, "root", Accounts.Root)
+}
+
+// Control is connections as the control account. On MariaDB only that account may set read_only.
+func (s *Server) Control(t testing.TB) *sql.DB {
+	t.Helper()
+	return s.Local(t, Accounts.Control.User, Accounts.Control.Password)
 }
 
 // Local is connections through the socket.

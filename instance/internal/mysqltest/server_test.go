@@ -15,7 +15,7 @@ func TestAServerStartsFromTheTemplateAndAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !m.ReadOnly || !m.SuperReadOnly || !m.Executed.IsEmpty() || m.Replication != nil {
+	if !m.ReadOnly || !m.SuperReadOnly && mysqltest.IsMySQL(t) || !m.Executed.IsEmpty() || m.Replication != nil {
 		t.Errorf("an empty server says %+v", m)
 	}
 }
