@@ -173,6 +173,8 @@ type Options struct {
 	// OwnValues maps a managed option to the comma-separated spellings of the value that it has on every instance at all
 	// times. Users may repeat that value.
 	OwnValues map[string]string
+	// RoleVariables follow the role at run time. The instance manager restores them if a user changes them.
+	RoleVariables []string
 	// Sections are the groups of an option file that the server reads. A trailing * matches any suffix.
 	Sections []string
 	// BaseMemory is what the container needs beside the buffer pool before clients connect, in bytes.

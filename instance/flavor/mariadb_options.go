@@ -31,9 +31,10 @@ var mariadbOptions = Options{
 		// From 11.4 on, binary logs would otherwise never expire on a server without replicas.
 		{"loose_slave_connections_needed_for_purge", "0"},
 	},
-	Managed:   slices.Concat(mariadbManaged, sharedManaged()),
-	OwnValues: mariadbOwnValues,
-	Sections:  []string{"mysqld", "mysqld-*", "server", "mariadb", "mariadb-1*", "mariadbd", "mariadbd-1*", "client-server", "galera"},
+	Managed:       slices.Concat(mariadbManaged, sharedManaged()),
+	OwnValues:     mariadbOwnValues,
+	RoleVariables: []string{"read_only", "max_user_connections", "event_scheduler"},
+	Sections:      []string{"mysqld", "mysqld-*", "server", "mariadb", "mariadb-1*", "mariadbd", "mariadbd-1*", "client-server", "galera"},
 	// For the server with its performance schema and Aria cache, and for mariadb-backup.
 	BaseMemory: 384 << 20,
 }

@@ -27,9 +27,10 @@ var mysqlOptions = Options{
 	NetTimeout:        "replica_net_timeout",
 	// Tables of these engines are empty in a clone, or differ between servers by nature: a MEMORY table is empty after a
 	// restart, and the server then logs a transaction of its own.
-	Defaults:  []Setting{{"disabled_storage_engines", "MyISAM,MRG_MyISAM,ARCHIVE,CSV,MEMORY,BLACKHOLE,FEDERATED"}},
-	Managed:   mysqlManaged,
-	OwnValues: mysqlOwnValues,
+	Defaults:      []Setting{{"disabled_storage_engines", "MyISAM,MRG_MyISAM,ARCHIVE,CSV,MEMORY,BLACKHOLE,FEDERATED"}},
+	Managed:       mysqlManaged,
+	OwnValues:     mysqlOwnValues,
+	RoleVariables: []string{"read_only", "super_read_only", "offline_mode"},
 	// Some builds read the section of the NDB engine, and each version reads its own, such as mysqld-8.4.
 	Sections: []string{"mysqld", "mysqld-*", "server", "mysql_cluster"},
 	// 480 MiB were measured with the performance schema on.

@@ -65,6 +65,9 @@ func (c *configurer) file() string { return filepath.Join(c.Paths.Run, "my.cnf")
 // prepare implements mysqld.SupervisorOptions.Prepare.
 func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 	command := c.Mysqld("--defaults-file=" + c.file())
+	if err := checkDataFlavor(c.Dialect.OrDefault(), c.layout().Data); err != nil {
+		return command, err
+	}
 	if err := forgetSocket(c.Paths.socket()); err != nil {
 		return command, err
 	}
@@ -262,15 +265,19 @@ func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.In
 
 // detect asks the program in the image what it is.
 func (c *configurer) detect(ctx context.Context) (flavor.Server, error) {
-	exit, lines, err := c.ask(ctx, c.Dialect.OrDefault().Programs.Version...)
+	d := c.Dialect.OrDefault()
+	exit, lines, err := c.ask(ctx, d.Programs.Version...)
 	if err != nil {
-		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %w", err)
+		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %w", explainMissingServer(d, err))
 	}
 	text := strings.Join(lines, " ")
 	if exit.Code != 0 {
 		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %s: %s", exit, text)
 	}
 	server, err := flavor.Detect(text)
+	if err == nil {
+		err = d.CheckImage(server.Dialect())
+	}
 	if err != nil {
 		return flavor.Server{}, fmt.Errorf("spec.imageName: %w", err)
 	}

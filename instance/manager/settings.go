@@ -13,7 +13,7 @@ import (
 func (m *manager) newSettingsWatcher() *settings.Watcher {
 	return &settings.Watcher{
 		Server: m.supervisor.Watch, Read: m.server.Settings, OptionFile: m.configurer.file(),
-		Interval: settings.Interval, Log: m.log.WithName("settings"),
+		Dialect: m.configurer.Dialect, Interval: settings.Interval, Log: m.log.WithName("settings"),
 	}
 }
 

@@ -27,7 +27,7 @@ type trial struct {
 // tryLocked asks the program in the image whether it would start with this my.cnf, unless it is being asked of another, or no
 // server was started yet: so nobody need take a server away to find that out. It returns at once. c.mu is held.
 //
-// The program reads its options and ends (--validate-config): values that only the data show to be wrong are not found.
+// The program reads its options and ends (flavor.Programs.Validate): values that only the data show to be wrong are not found.
 func (c *configurer) tryLocked(text string) {
 	if c.now.Running == "" || c.trial.runs {
 		return
@@ -69,16 +69,28 @@ func (c *configurer) try(ctx context.Context, text string) (refused string, err 
 		return "", fmt.Errorf("writing the configuration to validate: %w", err)
 	}
 	programs := c.Dialect.OrDefault().Programs
-	exit, lines, err := c.ask(ctx, append([]string{"--defaults-file=" + f.Name()}, programs.Validate...)...)
+	args := append([]string{"--defaults-file=" + f.Name()}, programs.Validate...)
+	if programs.ValidateByHelp {
+		dir, err := os.MkdirTemp(c.Paths.Run, "wanted-")
+		if err != nil {
+			return "", fmt.Errorf("creating a directory to validate the configuration in: %w", err)
+		}
+		defer func() { _ = os.RemoveAll(dir) }()
+		args = append(args, "--datadir="+dir, "--log-bin="+dir+"/binlog", "--log-bin-index="+dir+"/binlog.index")
+	}
+	exit, lines, err := c.ask(ctx, args...)
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w", programs.Server, strings.Join(programs.Validate, " "), err)
 	}
-	if exit.Code == 0 {
+	if exit.Code == 0 && !programs.ValidateByHelp {
 		return "", nil
 	}
 	log, last := mysqld.NewServerLogFor(c.Dialect, logr.Discard()), ""
 	for _, last = range lines {
 		log.Take(last)
+	}
+	if exit.Code == 0 {
+		return log.FirstError(), nil
 	}
 	return cmp.Or(log.FirstError(), last, exit.String()), nil
 }

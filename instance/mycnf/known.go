@@ -15,7 +15,13 @@ import (
 var optionsText string
 
 // listed are the names in optionsText, as spellings returns them.
-var listed = nameSet(optionsText, func(name string) string { return spellings(name)[0] })
+var listed = func() map[string]bool {
+	all := map[string]bool{}
+	for name := range strings.FieldsSeq(optionsText) {
+		all[spellings(name)[0]] = true
+	}
+	return all
+}()
 
 // listedServer is one of the version that optionsText is of.
 var listedServer = flavor.Server{Version: flavor.Version{Major: 9, Minor: 7}}

@@ -1,46 +1,26 @@
 package mycnf
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
-
-	"cnmsql.co/operator/instance/flavor"
 )
-
-// mariadbOptionsText has every option in the help text of MariaDB 10.11 or 11.8. A test checks it.
-//
-//go:embed options-mariadb.txt
-var mariadbOptionsText string
 
 // catalog has the option names of one flavor.
 type catalog struct {
 	// product names the versions that the list is from.
-	product string
-	names   map[string]bool
+	product     string
+	names       map[string]bool
+	equivalents map[string]string
 	// exact: the server has no synonyms with the words source and replica, so names are listed as it spells them.
 	exact bool
 }
 
-var (
-	defaultCatalog = catalog{product: "MySQL 9.7", names: listed}
-	catalogs       = map[flavor.Flavor]catalog{
-		"mariadb": {product: "MariaDB 11.8", names: nameSet(mariadbOptionsText, plainName), exact: true},
-	}
-)
-
-func nameSet(text string, normalize func(string) string) map[string]bool {
-	all := map[string]bool{}
-	for name := range strings.FieldsSeq(text) {
-		all[normalize(name)] = true
-	}
-	return all
-}
+var defaultCatalog = catalog{product: "MySQL 9.7", names: listed}
 
 func (t Target) catalog() catalog {
-	if c, found := catalogs[t.Server.Flavor]; found {
-		return c
+	if own := t.Server.Dialect().OptionCatalog(); own != nil {
+		return catalog{product: own.Product, names: own.Names, equivalents: own.Equivalents, exact: true}
 	}
 	return defaultCatalog
 }
@@ -61,16 +41,6 @@ func (t Target) Knows(key string) bool {
 func (c catalog) has(name string) bool {
 	_, ofCache, _ := strings.Cut(name, ".")
 	return c.names[name] || c.names[ofCache]
-}
-
-// equivalents are MariaDB's names for common MySQL options, by the name that spellings returns.
-var equivalents = map[string]string{
-	"innodb_redo_log_capacity": "innodb_log_file_size",
-	"max_execution_time":       "max_statement_time",
-	"replica_parallel_workers": "slave_parallel_threads",
-	"log_error_verbosity":      "log_warnings",
-	"disabled_storage_engines": "enforce_storage_engine",
-	"sql_require_primary_key":  "innodb_force_primary_key",
 }
 
 // onlyMariaDB begin the names of common MariaDB options that no MySQL or Percona Server has. The catalog cannot decide
@@ -98,7 +68,7 @@ func (t Target) foreign(key string) (reason, remedy string, refused bool) {
 	if old := strings.NewReplacer("replica", "slave", "source", "master").Replace(name); c.has(old) {
 		remedy = "use " + old
 	}
-	if own, found := equivalents[name]; found {
+	if own, found := c.equivalents[name]; found {
 		remedy = "use " + own
 	}
 	return fmt.Sprintf("it is a MySQL option that %s does not have", t.Server.Dialect().Name), remedy, true

@@ -2,6 +2,7 @@ package mysqld
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/go-logr/logr"
@@ -45,7 +46,7 @@ func (s *ServerLog) Take(line string) {
 		if l.Subsystem != format.ReplicationSubsystem {
 			preamble := slices.Contains(format.Preambles, l.Code)
 			s.mu.Lock()
-			s.last = l.Code + " " + l.Message
+			s.last = strings.TrimPrefix(l.Code+" "+l.Message, " ")
 			if s.first == "" || s.unnamed && !preamble {
 				s.first, s.unnamed = s.last, preamble
 			}

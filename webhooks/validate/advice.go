@@ -19,6 +19,9 @@ import (
 var advice = []func(*api.Cluster) string{
 	unacknowledged,
 	everyReplicaNeeded,
+	oneAcknowledgement,
+	untestedSeries,
+	ignoredImageVariables,
 	sharedNode,
 	moreThanTheLimit,
 	tooLittleMemory,
@@ -63,7 +66,11 @@ func unacknowledged(c *api.Cluster) string {
 }
 
 func everyReplicaNeeded(c *api.Cluster) string {
-	if !c.SemiSyncEnabled() || c.Spec.Instances < 2 || c.Spec.MinSyncReplicas < c.Spec.Instances-1 {
+	needed := c.Spec.MinSyncReplicas
+	if isMariaDB(c) {
+		needed = 1
+	}
+	if !c.SemiSyncEnabled() || c.Spec.Instances < 2 || needed < c.Spec.Instances-1 {
 		return ""
 	}
 	if s := c.Spec.MySQL.SemiSync; s.DataDurability != api.DurabilityRequired {
@@ -77,11 +84,11 @@ func everyReplicaNeeded(c *api.Cluster) string {
 		return "spec.minSyncReplicas: the only replica must acknowledge each commit, so writes block while it is down or restarting" + atMost + ". Raise instances"
 	}
 	remedy := "Raise instances"
-	if c.Spec.MinSyncReplicas > 1 {
+	if needed > 1 {
 		remedy += ", or lower it"
 	}
 	return fmt.Sprintf("spec.minSyncReplicas: %d of %d replicas must acknowledge each commit and dataDurability is "+
-		"required, so writes block while one is down or restarting. %s", c.Spec.MinSyncReplicas, c.Spec.Instances-1, remedy)
+		"required, so writes block while one is down or restarting. %s", needed, c.Spec.Instances-1, remedy)
 }
 
 func sharedNode(c *api.Cluster) string {
@@ -108,11 +115,12 @@ func tooLittleMemory(c *api.Cluster) string {
 	smaller := func(key string) bool {
 		return strings.HasPrefix(strings.ReplaceAll(key, "-", "_"), "performance_schema")
 	}
-	if limit.IsZero() || limit.Value() >= mycnf.LeastMemory || slices.ContainsFunc(slices.Collect(maps.Keys(c.Spec.MySQL.Parameters)), smaller) {
+	least := int64(target(c).LeastMemory()) // #nosec G115 -- below 1 GiB
+	if limit.IsZero() || limit.Value() >= least || slices.ContainsFunc(slices.Collect(maps.Keys(c.Spec.MySQL.Parameters)), smaller) {
 		return ""
 	}
 	return fmt.Sprintf("spec.resources.limits[memory]: with %s, mysqld may be OOM-killed at startup. Set %dMi or more, "+
-		"or reduce its memory use with performance_schema_* parameters", limit, mycnf.LeastMemory>>20)
+		"or reduce its memory use with performance_schema_* parameters", limit, least>>20)
 }
 
 // smallPackets: a client may write what no replica takes; 64M unless the user says otherwise.
@@ -141,7 +149,7 @@ func unknownOptions(c *api.Cluster) string {
 		return ""
 	}
 	var names []string
-	for _, s := range mycnf.Strangers(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles) {
+	for _, s := range target(c).Strangers(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles) {
 		if s.Meant != "" {
 			s.Key += " (did you mean " + s.Meant + "?)"
 		}
@@ -150,7 +158,7 @@ func unknownOptions(c *api.Cluster) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "spec.mysql: MySQL 9.7 has no " + strings.Join(names, ", no ") + ". mysqld does not start with an unknown " +
+	return "spec.mysql: " + target(c).Product() + " has no " + strings.Join(names, ", no ") + ". mysqld does not start with an unknown " +
 		"option; prefix options of plugins and components with loose_"
 }
 

@@ -165,6 +165,9 @@ func ignoredXtrabackupOptions(c *api.Cluster) string {
 	if b := c.Spec.Backup; b == nil || len(b.XtrabackupOptions) == 0 {
 		return ""
 	}
+	if isMariaDB(c) {
+		return "spec.backup.xtrabackupOptions: is ignored, because the operator sets the options of mariadb-backup. Remove it"
+	}
 	return "spec.backup.xtrabackupOptions: is ignored, because backups use the clone plugin. Remove it"
 }
 

@@ -33,6 +33,7 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	extensions,
 	storage,
 	bootstrap,
+	mariadbCharacters,
 	secrets,
 	certificates,
 	inheritedMetadata,

@@ -65,8 +65,8 @@ func configFiles(c *api.Cluster) field.ErrorList {
 // target is the server that parameters are for, of the version that the image's name tells, if it does.
 func target(c *api.Cluster) mycnf.Target {
 	server, err := flavor.ForImage(c.Spec.ImageName)
-	if err != nil {
-		server = flavor.Server{}
+	if d := dialect(c); err != nil || server.Flavor != d.Flavor {
+		server = flavor.Server{Flavor: d.Flavor}
 	}
 	return mycnf.Target{Server: server, SemiSync: c.SemiSyncEnabled(), BinlogFormat: c.Spec.MySQL.BinlogFormat}
 }
@@ -76,6 +76,9 @@ func image(c *api.Cluster) field.ErrorList {
 	if !imageName.MatchString(c.Spec.ImageName) {
 		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, "is not a valid image name: write it "+
 			"like registry.example.com/mysql:9.7, without https:// or spaces")}
+	}
+	if errs := imageFlavor(c); len(errs) > 0 {
+		return errs
 	}
 	if _, err := flavor.ForImage(c.Spec.ImageName); errors.Is(err, flavor.ErrNotSupported) {
 		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, err.Error())}
@@ -90,10 +93,10 @@ func imageChange(before, after *api.Cluster) field.ErrorList {
 		return nil
 	}
 	next, err := flavor.ForImage(after.Spec.ImageName)
-	if err != nil {
+	if err != nil || len(imageFlavor(after)) > 0 {
 		return nil
 	}
-	if why := next.Version.OnDataOf(data.Version); why != "" {
+	if why := next.OnDataOf(data); why != "" {
 		return field.ErrorList{field.Invalid(spec.Child("imageName"), after.Spec.ImageName, why)}
 	}
 	return nil

@@ -20,8 +20,8 @@ func extensions(c *api.Cluster) field.ErrorList {
 			}
 		}
 	}
-	check("plugins", c.Spec.MySQL.Plugins, mycnf.CheckPlugin)
-	check("components", c.Spec.MySQL.Components, mycnf.CheckComponent)
+	check("plugins", c.Spec.MySQL.Plugins, target(c).CheckPlugin)
+	check("components", c.Spec.MySQL.Components, target(c).CheckComponent)
 	return errs
 }
 

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,8 +30,8 @@ func clusterName(c *api.Cluster) field.ErrorList {
 
 func flavorAndMode(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
-	if c.Spec.Flavor != api.FlavorMySQL {
-		errs = append(errs, field.NotSupported(spec.Child("flavor"), c.Spec.Flavor, []api.Flavor{api.FlavorMySQL}))
+	if flavors := []api.Flavor{api.FlavorMySQL, api.FlavorMariaDB}; !slices.Contains(flavors, c.Spec.Flavor) {
+		errs = append(errs, field.NotSupported(spec.Child("flavor"), c.Spec.Flavor, flavors))
 	}
 	if c.Spec.Replication.Mode != api.ReplicationAsync {
 		errs = append(errs, field.NotSupported(spec.Child("replication", "mode"), c.Spec.Replication.Mode, []api.ReplicationMode{api.ReplicationAsync}))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
@@ -16,10 +17,10 @@ import (
 const maxDeviations = 32
 
 // compare describes a server from its options, its variables at startup and its latest reading.
-func compare(options map[string]mycnf.Requested, baseline map[string]string, now mysql.Settings) *protocol.Settings {
+func compare(dialect *flavor.Dialect, options map[string]mycnf.Requested, baseline map[string]string, now mysql.Settings) *protocol.Settings {
 	found := map[string]protocol.Deviation{}
 	for name, option := range options {
-		if d, deviates := configured(name, option, now.Variables); deviates && !setByManager(name, now.SetBy[name]) {
+		if d, deviates := configured(dialect, name, option, now.Variables); deviates && !setByManager(dialect, name, now.SetBy) {
 			found[name] = d
 		}
 	}
@@ -28,9 +29,9 @@ func compare(options map[string]mycnf.Requested, baseline map[string]string, now
 			found[name] = protocol.Deviation{Variable: name, Kind: protocol.DeviationPersisted}
 		}
 	}
-	for name, user := range now.SetBy {
+	for name := range now.SetBy {
 		was, known := baseline[name]
-		if is := now.Variables[name]; known && is != was && !setByManager(name, user) {
+		if is := now.Variables[name]; known && is != was && !setByManager(dialect, name, now.SetBy) {
 			found[name] = protocol.Deviation{Variable: name, Kind: protocol.DeviationChanged, Expected: shown(was), Actual: shown(is)}
 		}
 	}
@@ -42,10 +43,11 @@ func compare(options map[string]mycnf.Requested, baseline map[string]string, now
 }
 
 // configured compares one option with its variable.
-func configured(name string, option mycnf.Requested, variables map[string]string) (protocol.Deviation, bool) {
+func configured(dialect *flavor.Dialect, name string, option mycnf.Requested, variables map[string]string) (protocol.Deviation, bool) {
 	actual, exists := variables[name]
 	if !exists {
-		return protocol.Deviation{Variable: name, Kind: protocol.DeviationIgnored}, option.Loose && !mycnf.IsKnownOption(name)
+		target := mycnf.Target{Server: flavor.Server{Flavor: dialect.Flavor}}
+		return protocol.Deviation{Variable: name, Kind: protocol.DeviationIgnored}, option.Loose && !target.Knows(name)
 	}
 	want, wantScalar := mycnf.Scalar(option.Value)
 	got, gotScalar := mycnf.Scalar(actual)
@@ -60,22 +62,29 @@ var autosized = []string{"back_log", "innodb_buffer_pool_instances", "innodb_ope
 
 // setByManager reports whether the value is the instance manager's, or a session's rather than a setting. The account
 // alone does not prove that: the manager's own SET SESSION overwrites the record of a user's SET GLOBAL.
-func setByManager(name, user string) bool {
-	if strings.HasPrefix(name, "gtid_") && !strings.HasPrefix(name, "gtid_executed_") || slices.Contains(roleVariables, name) {
+//
+// A server that does not record the account has an empty one in setBy. Its tuned variables count as the manager's.
+func setByManager(dialect *flavor.Dialect, name string, setBy map[string]string) bool {
+	if isPosition(name) || slices.Contains(dialect.Options.RoleVariables, name) {
 		return true
 	}
-	return user == api.AccountControl && slices.ContainsFunc(tunedPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	user, set := setBy[name]
+	return set && (user == api.AccountControl || user == "") && slices.ContainsFunc(tunedPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 var (
-	// roleVariables follow the role, and the manager restores them if a user changes them.
-	roleVariables = []string{"read_only", "super_read_only", "offline_mode"}
+	// gtidSettings begin the names of the gtid_ variables that are settings rather than positions.
+	gtidSettings = []string{"gtid_executed_", "gtid_strict_mode", "gtid_domain_id", "gtid_ignore_duplicates"}
 	// tunedPrefixes begin the names of the other variables that the manager sets at run time.
 	tunedPrefixes = []string{
 		"rpl_semi_sync_", "clone_", "sync_binlog", "sync_relay_log", "innodb_flush_log_at_trx_commit",
 		"binlog_expire_logs_seconds", "max_binlog_size",
 	}
 )
+
+func isPosition(name string) bool {
+	return strings.HasPrefix(name, "gtid_") && !slices.ContainsFunc(gtidSettings, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
 
 func same(a, b string) bool {
 	x, xScalar := mycnf.Scalar(a)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -26,6 +27,8 @@ type Watcher struct {
 	Read   func(context.Context) (mysql.Settings, error)
 	// OptionFile is the path of the my.cnf that the server was started with.
 	OptionFile string
+	// Dialect is that of the server's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Interval is the time between two readings.
 	Interval time.Duration
 	Log      logr.Logger
@@ -105,6 +108,6 @@ func (w *Watcher) read(ctx context.Context, p *process) error {
 			p.baseline[name] = value
 		}
 	}
-	w.report.Store(compare(p.options, p.baseline, now))
+	w.report.Store(compare(w.Dialect.OrDefault(), p.options, p.baseline, now))
 	return nil
 }

@@ -130,15 +130,15 @@ func sourceProblem(p *plan.Plan) string {
 	return ""
 }
 
-// OtherSeries returns why cloning is impossible while the servers move to another MySQL series.
+// OtherSeries returns why cloning is impossible while the servers move to another series.
 func OtherSeries(p *plan.Plan, _ string) string {
 	next, unknown := flavor.ForImage(p.Cluster.Spec.ImageName)
 	now, unread := flavor.Detect(p.Status.ServerVersion)
 	if unknown != nil || unread != nil || next.Version.ClonesFrom(now.Version) {
 		return ""
 	}
-	return fmt.Sprintf("MySQL %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or revert spec.imageName",
-		next.Version, p.Status.CurrentPrimary, now.Version, p.Cluster.Name)
+	return fmt.Sprintf("%s %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or revert spec.imageName",
+		next.Dialect().Name, next.Version, p.Status.CurrentPrimary, now.Version, p.Cluster.Name)
 }
 
 func cannotRecreate(p *plan.Plan, name string) string {
