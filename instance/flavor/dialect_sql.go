@@ -115,6 +115,13 @@ type EventsSQL struct {
 	Enable                              func(schema, name, definer string) string
 	Session                             func(client, collation string) string
 	InCharacterSet                      func(text, set string) string
+	// Identity returns the value for WriteRecord that ReadRecord recognizes. If empty, that is FactsSQL.ServerUUID.
+	Identity string
+	// Writer returns the account that changes events, given the control account. If nil, the control account does.
+	Writer func(control string) string
+	// StartScheduler starts the event scheduler unless the server is read-only, and StopScheduler stops it. They are
+	// empty if the server suspends its scheduler while it is read-only.
+	StartScheduler, StopScheduler string
 }
 
 // CloneSQL copies a donor into a running server. A flavor without it needs provision.Plan.Copy.
@@ -183,4 +190,9 @@ type MetricsSQL struct {
 	InnoDB, Heartbeat string
 	// Isolation is the name of the variable with the transaction isolation level.
 	Isolation string
+	// Alias returns MySQL's name for a variable or replica status column, in lower case, or "" if it is the same. The
+	// value is exported under both names. It may be nil.
+	Alias func(name string) string
+	// Constants are variables of MySQL whose value is built into this flavor.
+	Constants map[string]float64
 }
