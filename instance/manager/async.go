@@ -7,7 +7,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/heartbeat"
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
@@ -24,7 +23,7 @@ import (
 type async struct {
 	holder    *holder.Holder
 	watchdog  *watchdog.Guard // nil if disabled
-	heartbeat *heartbeat.Heartbeat
+	heartbeat lagMeter
 	loop      *agent.Loop
 	shutdown  *agent.Shutdown
 }
@@ -57,9 +56,7 @@ func (m *manager) withAsyncState(o report.Options) report.Options {
 
 // assembleRole creates the heartbeat, the role loop and the shutdown. They need the watcher and the reporter.
 func (m *manager) assembleRole(client kube.API, others peers.Asker) {
-	m.heartbeat = heartbeat.New(heartbeat.Options{
-		Server: m.server, Cluster: m.watcher.Cluster, Report: m.reporter.Report, Clock: clock.Boot{}, Log: m.log.WithName("heartbeat"),
-	})
+	m.heartbeat = m.newLagMeter(others)
 	m.loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: m.server, Watcher: m.watcher, Keeper: m.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, Publish: m.publish,

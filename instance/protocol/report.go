@@ -121,6 +121,9 @@ type Heartbeat struct {
 	StampError    string `json:"stampError,omitempty"`
 	// Unacknowledged reports whether the stamp is not begun, because nobody would acknowledge it.
 	Unacknowledged bool `json:"unacknowledged,omitempty"`
+	// Passive reports whether the flavor writes no heartbeat (ADR 18). LagMillis is then the age of the newest sample of
+	// the primary's position that this replica has executed, and WaitingMillis how long acknowledgements have been missing.
+	Passive bool `json:"passive,omitempty"`
 }
 
 // Coarse is what is known without what only grows with time.

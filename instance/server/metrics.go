@@ -46,8 +46,8 @@ var (
 	sqlRunning = description("replica_sql_running", "1 when the applier runs. Absent without replication.")
 	unapplied  = description("replica_unapplied_transactions", "Transactions received and not applied. Absent without replication.")
 	lag        = ofCluster("replication_lag_seconds", "Replication lag, measured by the heartbeat. Absent on the primary and while it is unknown.")
-	stampWait  = description("heartbeat_waiting_seconds", "How long the current heartbeat write has been waiting. Other commits wait as well. Absent on replicas.")
-	stampFails = description("heartbeat_failing", "1 when the primary could not write its last heartbeat. Absent on replicas.")
+	stampWait  = description("heartbeat_waiting_seconds", "How long the current heartbeat write has been waiting. Other commits wait as well. On MariaDB, how long semi-sync acknowledgements have been missing. Absent on replicas.")
+	stampFails = description("heartbeat_failing", "1 when the primary could not write its last heartbeat. Absent on replicas and on MariaDB.")
 	available  = description("volume_available_bytes", "Free space on the data or binary log volume.", "volume")
 	size       = description("volume_size_bytes", "Size of the data or binary log volume.", "volume")
 	configOld  = description("config_outdated", "1 when mysqld runs with an outdated configuration.")
@@ -107,7 +107,9 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 	}
 	if r.Heartbeat != nil && r.Role.Name == role.Primary {
 		gauge(stampWait, float64(r.Heartbeat.WaitingMillis)/1000)
-		gauge(stampFails, number(r.Heartbeat.StampError != ""))
+		if !r.Heartbeat.Passive {
+			gauge(stampFails, number(r.Heartbeat.StampError != ""))
+		}
 	}
 }
 
