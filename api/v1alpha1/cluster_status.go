@@ -297,6 +297,10 @@ type PrimaryTransition struct {
 	// Reason describes the cause.
 	// +optional
 	Reason string `json:"reason,omitempty"`
+	// Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
+	// set only for MariaDB, and is copied to mariadbTimeline.
+	// +optional
+	Lossless bool `json:"lossless,omitempty"`
 }
 
 // Leaves reports whether a scale-down is removing or has removed an instance. Its Pod may run for a while longer, but

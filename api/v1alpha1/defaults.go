@@ -173,9 +173,17 @@ func (c *Cluster) AckCount() int {
 		return n
 	}
 	if s := c.Spec.MySQL.SemiSync; s != nil && s.DataDurability == DurabilityRequired {
-		return max(1, int(c.Spec.MinSyncReplicas))
+		return max(1, int(c.SyncReplicas()))
 	}
 	return 1
+}
+
+// SyncReplicas is spec.minSyncReplicas as far as the server can enforce it: MariaDB waits for one acknowledgement.
+func (c *Cluster) SyncReplicas() int32 {
+	if c.Spec.Flavor == FlavorMariaDB {
+		return min(c.Spec.MinSyncReplicas, 1)
+	}
+	return c.Spec.MinSyncReplicas
 }
 
 // AcksBeginWith is how many replicas must be ready before commits first wait for acknowledgements; 0 once they have.

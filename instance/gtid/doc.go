@@ -9,6 +9,9 @@
 // mixing servers of both kinds by mistake gives "not contained", a difference that is the whole left side and an empty
 // intersection. The union holds both and prints a text that no server accepts.
 //
+// A position cannot show a fork or count a difference. A [Timeline] resolves it into intervals that can. Resolved and
+// unresolved positions never meet either; [Set.Position] converts back.
+//
 // # Invariants
 //
 //   - A Set is immutable. No method changes its receiver or its argument; results may share memory with both.

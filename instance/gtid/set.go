@@ -8,11 +8,14 @@ import (
 // Set is an immutable set of transactions. The zero value is the empty set.
 type Set struct {
 	sequences []sequence // MySQL
-	positions []position // MariaDB
+	positions []position // MariaDB, as servers report it
+	spans     []span     // MariaDB, resolved by a Timeline
 }
 
 // IsEmpty reports whether the set holds no transaction.
-func (s Set) IsEmpty() bool { return len(s.sequences) == 0 && len(s.positions) == 0 }
+func (s Set) IsEmpty() bool {
+	return len(s.sequences) == 0 && len(s.positions) == 0 && len(s.spans) == 0
+}
 
 // IsZero is IsEmpty under the name that the JSON option omitzero looks for.
 func (s Set) IsZero() bool { return s.IsEmpty() }
@@ -20,12 +23,12 @@ func (s Set) IsZero() bool { return s.IsEmpty() }
 // Contains reports whether s holds every transaction of other. Every set contains the empty one. A MySQL set never
 // contains any part of a MariaDB position, nor the reverse. It does not allocate.
 func (s Set) Contains(other Set) bool {
-	return containsSequences(s.sequences, other.sequences) && containsPositions(s.positions, other.positions)
+	return containsSequences(s.sequences, other.sequences) && containsPositions(s.positions, other.positions) && containsSpans(s.spans, other.spans)
 }
 
 // Equal reports whether both hold the same transactions. It does not allocate.
 func (s Set) Equal(other Set) bool {
-	return equalSequences(s.sequences, other.sequences) && slices.Equal(s.positions, other.positions)
+	return equalSequences(s.sequences, other.sequences) && slices.Equal(s.positions, other.positions) && equalSpans(s.spans, other.spans)
 }
 
 // Union returns what s or other holds. Of two MariaDB positions in one domain the later one stays; two that end in the
@@ -34,6 +37,7 @@ func (s Set) Union(other Set) Set {
 	return Set{
 		sequences: unionSequences(s.sequences, other.sequences),
 		positions: unionPositions(s.positions, other.positions),
+		spans:     unionSpans(s.spans, other.spans),
 	}
 }
 
@@ -43,6 +47,7 @@ func (s Set) Minus(other Set) Set {
 	return Set{
 		sequences: combine(s.sequences, other.sequences, minusIntervals),
 		positions: minusPositions(s.positions, other.positions),
+		spans:     combineSpans(s.spans, other.spans, minusIntervals),
 	}
 }
 
@@ -51,6 +56,7 @@ func (s Set) Intersect(other Set) Set {
 	return Set{
 		sequences: combine(s.sequences, other.sequences, intersectIntervals),
 		positions: intersectPositions(s.positions, other.positions),
+		spans:     combineSpans(s.spans, other.spans, intersectIntervals),
 	}
 }
 
@@ -78,7 +84,7 @@ func (s Set) WithoutSource(serverUUID string) Set {
 	if err != nil || !slices.ContainsFunc(s.sequences, func(q sequence) bool { return q.source == source }) {
 		return s
 	}
-	out := Set{positions: s.positions}
+	out := Set{positions: s.positions, spans: s.spans}
 	for _, q := range s.sequences {
 		if q.source != source {
 			out.sequences = append(out.sequences, q)
@@ -122,8 +128,8 @@ func (s Set) untagged(serverUUID string) []interval {
 	return nil
 }
 
-// Count returns the number of transactions, at most math.MaxUint64. For MariaDB it is the sum of the domains' last
-// numbers, so a.Minus(b).Count() is an upper bound there and exact for MySQL.
+// Count returns the number of transactions, at most math.MaxUint64. For an unresolved MariaDB position it is the sum
+// of the domains' last numbers, so a.Minus(b).Count() is an upper bound there, and exact otherwise.
 func (s Set) Count() uint64 {
 	var n uint64
 	add := func(m uint64) {
@@ -137,6 +143,9 @@ func (s Set) Count() uint64 {
 	}
 	for i := range s.positions {
 		add(s.positions[i].number)
+	}
+	for i := range s.spans {
+		add(countIntervals(s.spans[i].intervals))
 	}
 	return n
 }

@@ -2,12 +2,15 @@ package gtid
 
 import (
 	"encoding/hex"
+	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 )
 
 // String returns the set as the servers write it, in normal form: no blanks or line breaks, uuids and tags in lower
-// case and in order. The empty set is the empty text.
+// case and in order. The empty set is the empty text. A resolved MariaDB set is a position where it is a whole history,
+// and ranges such as 0-1-219..225 where it is only a part of one.
 func (s Set) String() string {
 	var room [256]byte // for the usual few sources
 	return string(s.appendText(room[:0]))
@@ -18,7 +21,7 @@ func (s Set) MarshalText() ([]byte, error) { return s.appendText([]byte{}), nil 
 
 // UnmarshalText reads what MarshalText wrote, of either kind. It is the one method that changes its receiver.
 func (s *Set) UnmarshalText(text []byte) error {
-	parsed, err := parseAny(string(text))
+	parsed, err := ParseAny(string(text))
 	if err != nil {
 		return err
 	}
@@ -43,10 +46,29 @@ func (s Set) appendText(b []byte) []byte {
 		}
 	}
 	for _, p := range s.positions {
-		b = comma(b)
-		b = strconv.AppendUint(b, uint64(p.domain), 10)
-		b = strconv.AppendUint(append(b, '-'), uint64(p.server), 10)
-		b = strconv.AppendUint(append(b, '-'), p.number, 10)
+		b = appendPosition(b, p)
+	}
+	for _, list := range byDomain(s.spans) {
+		b = appendDomain(b, list)
+	}
+	return b
+}
+
+func appendPosition(b []byte, p position) []byte {
+	b = strconv.AppendUint(comma(b), uint64(p.domain), 10)
+	b = strconv.AppendUint(append(b, '-'), uint64(p.server), 10)
+	return strconv.AppendUint(append(b, '-'), p.number, 10)
+}
+
+func appendDomain(b []byte, list []span) []byte {
+	if isPosition(list) {
+		return appendPosition(b, top(list).tip())
+	}
+	for _, sp := range list {
+		for _, iv := range sp.intervals {
+			b = appendPosition(b, position{sp.domain, sp.server, iv.first})
+			b = strconv.AppendUint(append(b, rangeMark...), iv.last, 10)
+		}
 	}
 	return b
 }
@@ -68,13 +90,24 @@ func appendUUID(b []byte, u uuid) []byte {
 	return b
 }
 
-// parseAny reads elements of both kinds: a MySQL one has a colon, a MariaDB one has none.
-func parseAny(text string) (Set, error) {
+// rangeMark separates the first and the last number of a MariaDB range.
+const rangeMark = ".."
+
+// ParseAny reads what String wrote, for either flavor, and does not resolve it.
+func ParseAny(text string) (Set, error) {
 	var mysql, mariadb []string
+	var ranges []span
 	for element := range strings.SplitSeq(text, ",") {
-		if strings.Contains(element, ":") {
+		switch {
+		case strings.Contains(element, ":"):
 			mysql = append(mysql, element)
-		} else {
+		case strings.Contains(element, rangeMark):
+			r, err := parseRange(strings.Trim(element, blanks))
+			if err != nil {
+				return Set{}, fmt.Errorf("parsing MariaDB range %s: %w", excerpt(element), err)
+			}
+			ranges = unionSpans(ranges, r)
+		default:
 			mariadb = append(mariadb, element)
 		}
 	}
@@ -86,5 +119,22 @@ func parseAny(text string) (Set, error) {
 	if err != nil {
 		return Set{}, err
 	}
-	return Set{sequences: s.sequences, positions: m.positions}, nil
+	return Set{sequences: s.sequences, positions: m.positions, spans: ranges}, nil
+}
+
+// parseRange reads domain-server-first..last.
+func parseRange(element string) ([]span, error) {
+	from, to, _ := strings.Cut(element, rangeMark)
+	p, err := parsePosition(from)
+	if err != nil {
+		return nil, err
+	}
+	last, err := parseNumber(to, maxNumber)
+	if err != nil {
+		return nil, fmt.Errorf("last number: %w", err)
+	}
+	if p.number == 0 || last < p.number {
+		return nil, errors.New("the range is zero or reversed")
+	}
+	return span{domain: p.domain, server: p.server, ranged: true}.only(p.number, last), nil
 }

@@ -1,20 +1,215 @@
 package gtid
 
+import (
+	"slices"
+	"strconv"
+)
+
+// TimelineEntry is one primary generation of a MariaDB cluster.
+type TimelineEntry struct {
+	Generation int64  `json:"generation"`
+	ServerID   uint32 `json:"serverID"`
+	// Handoff is the unresolved position that the server had when it was promoted.
+	Handoff Set `json:"handoff,omitzero"`
+	// Lossless reports whether the handoff includes every commit that the previous primary confirmed to a client.
+	Lossless bool `json:"lossless,omitempty"`
+}
+
 // Timeline is the history of a cluster's primaries, as far as it is needed to interpret the GTIDs that servers report.
-// Code that compares servers reads GTIDs through it and then uses plain set arithmetic.
+// Code that compares servers reads GTIDs through it and then uses plain set arithmetic. It is immutable.
 //
-// A MySQL set names the source of every transaction and needs no history. The zero value is therefore the timeline of
-// every MySQL cluster, and so far the only one.
-type Timeline struct{}
+// A MySQL set names the source of every transaction and needs no history: the zero value is the timeline of every
+// MySQL cluster, and resolves nothing.
+//
+// For MariaDB, each entry is a source of its own, like a MySQL server UUID. It continues the history of its handoff, so
+// the entries form a tree, and a position is a path in it. The current history is the path through the newest entry.
+// Sets are comparable only if the same timeline resolved them.
+type Timeline struct {
+	positional bool
+	entries    []TimelineEntry
+	// inherited is the resolved handoff of each entry.
+	inherited [][]span
+}
+
+// NewTimeline returns the timeline of a MariaDB cluster. Without entries nothing is known about its history, so two
+// positions are comparable only in the domains where they name the same server.
+func NewTimeline(entries ...TimelineEntry) Timeline {
+	t := Timeline{positional: true}
+	for _, e := range entries {
+		t = t.Append(e)
+	}
+	return t
+}
+
+// IsZero reports whether this is the timeline of a MySQL cluster.
+func (t Timeline) IsZero() bool { return !t.positional }
+
+// Entries returns the entries, oldest first.
+func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.entries) }
+
+// Append returns the timeline with a new primary. What earlier primaries wrote beyond its handoff is no longer part of
+// the current history. It replaces entries of the same or a later generation.
+func (t Timeline) Append(e TimelineEntry) Timeline {
+	n := len(t.entries)
+	for n > 0 && t.entries[n-1].Generation >= e.Generation {
+		n--
+	}
+	t = Timeline{true, t.entries[:n:n], t.inherited[:n:n]}
+	inherited := t.Resolve(e.Handoff).spans
+	if n == 0 {
+		inherited = nil
+		for _, p := range e.Handoff.Position().positions {
+			inherited = unionSpans(inherited, span{domain: p.domain, origin: beforeTimeline, server: p.server}.only(1, min(p.number, maxNumber)))
+		}
+	}
+	return Timeline{true, append(t.entries, e), append(t.inherited, inherited)}
+}
 
 // Parse reads GTID text from a Cluster's status, a lease or an annotation, and resolves it.
 func (t Timeline) Parse(text string) (Set, error) {
-	s, err := Parse(text)
+	if !t.positional {
+		return Parse(text)
+	}
+	s, err := ParseAny(text)
 	return t.Resolve(s), err
 }
 
-// Resolve returns a reported set as explicit intervals, on which Minus and Count are exact. A MySQL set already is.
-func (Timeline) Resolve(s Set) Set { return s }
+// Resolve returns a reported set as explicit intervals, on which Minus and Count are exact. A MySQL set already is, and
+// so is a resolved one.
+//
+// A GTID belongs to the newest entry of its server that started below its number. History before the oldest entry is
+// compared by number alone. Any other GTID is off the timeline. A position does not show where it forked, so its server
+// counts as the author of all numbers since the preceding handoff.
+func (t Timeline) Resolve(s Set) Set {
+	if !t.positional || len(s.positions) == 0 && len(s.spans) == 0 {
+		return s
+	}
+	out := Set{sequences: s.sequences, spans: selectSpans(s.spans, func(sp span) bool { return sp.origin != offTimeline })}
+	for _, sp := range s.spans {
+		if sp.origin != offTimeline {
+			continue
+		}
+		for _, iv := range sp.intervals {
+			out.spans = unionSpans(out.spans, t.resolveRange(sp, iv))
+		}
+	}
+	for _, p := range s.positions {
+		out.spans = unionSpans(out.spans, t.history(p))
+	}
+	return out
+}
 
-// BySource returns the transactions of a resolved set that originated on the server with this UUID.
-func (Timeline) BySource(s Set, serverUUID string) Set { return s.BySource(serverUUID) }
+// resolveRange attributes a range to the origin of its last transaction.
+func (t Timeline) resolveRange(sp span, iv interval) []span {
+	origin := top(t.history(position{sp.domain, sp.server, iv.last}))
+	origin.ranged = sp.ranged
+	return origin.only(iv.first, iv.last)
+}
+
+// history is all transactions of one domain up to a GTID.
+func (t Timeline) history(p position) []span {
+	p.number = min(p.number, maxNumber)
+	if p.number == 0 {
+		return nil
+	}
+	for i, e := range slices.Backward(t.entries) {
+		inherited := inDomain(t.inherited[i], p.domain)
+		end := top(inherited)
+		switch {
+		case e.ServerID == p.server && end.last() < p.number:
+			return append(inherited, span{domain: p.domain, origin: i + 1, server: p.server}.only(end.last()+1, p.number)...)
+		case end.tip() == p:
+			return inherited
+		case i == 0 && p.number < end.last():
+			return span{domain: p.domain, origin: beforeTimeline, server: p.server}.only(1, p.number)
+		}
+	}
+	return t.offTimeline(p)
+}
+
+// offTimeline is the history of a GTID that no entry wrote.
+func (t Timeline) offTimeline(p position) []span {
+	var before []span
+	for i := range slices.Backward(t.entries) {
+		before = inDomain(t.inherited[i], p.domain)
+		if top(before).last() < p.number {
+			break
+		}
+	}
+	before = upTo(before, p.number-1)
+	return unionSpans(before, span{domain: p.domain, origin: offTimeline, server: p.server}.only(top(before).last()+1, p.number))
+}
+
+// line is the history of an entry's server in one domain, up to a number.
+func (t Timeline) line(entry int, domain uint32, limit uint64) []span {
+	inherited := inDomain(t.inherited[entry], domain)
+	own := span{domain: domain, origin: entry + 1, server: t.entries[entry].ServerID}
+	return append(upTo(inherited, limit), own.only(top(inherited).last()+1, limit)...)
+}
+
+// ResolveReplica is Resolve for the executed position of a replica that has received up to another position. That shows
+// where the transactions begin that were written on the replica itself, and which foreign ones its source sent.
+func (t Timeline) ResolveReplica(server string, executed, received Set) Set {
+	all, sent := t.Resolve(executed), t.Resolve(received)
+	id, ok := ParseServerID(server)
+	if !ok || len(t.entries) == 0 || len(executed.positions) == 0 {
+		return all
+	}
+	out := Set{sequences: all.sequences}
+	for _, list := range byDomain(all.spans) {
+		out.spans = append(out.spans, t.onReplica(id, list, inDomain(sent.spans, list[0].domain))...)
+	}
+	return out
+}
+
+// onReplica corrects the executed history of one domain by the received one.
+func (t Timeline) onReplica(server uint32, executed, received []span) []span {
+	end, sent := top(executed), top(received)
+	switch {
+	case len(received) == 0 || containsSpans(received, executed) || containsSpans(t.inherited[len(t.entries)-1], executed):
+	case end.server == server && (end.origin == offTimeline || end.origin > 0 && end.origin < sent.origin):
+		shared := min(sent.last(), end.last()-1)
+		end.ranged = true
+		return unionSpans(upTo(received, shared), end.only(shared+1, end.last()))
+	case end.origin == offTimeline && sent.last() > end.last():
+		return upTo(received, end.last())
+	}
+	return executed
+}
+
+// BySource returns the transactions of a resolved set that originated on the server with this UUID or decimal
+// server_id. Of a MariaDB server that was the primary more than once, only the newest entry counts. Of an unresolved
+// position it returns the domains whose last transaction is that server's.
+func (t Timeline) BySource(s Set, server string) Set {
+	if len(s.positions) == 0 && len(s.spans) == 0 {
+		return s.BySource(server)
+	}
+	id, ok := ParseServerID(server)
+	if !ok {
+		return s.BySource(server)
+	}
+	origin := t.newestOf(id) + 1
+	return Set{
+		positions: filter(s.positions, func(p position) bool { return p.server == id }),
+		spans:     selectSpans(s.spans, func(sp span) bool { return sp.origin == origin && sp.server == id }),
+	}
+}
+
+// newestOf is the index of a server's newest entry; -1 if it has none.
+func (t Timeline) newestOf(server uint32) int {
+	for i, e := range slices.Backward(t.entries) {
+		if e.ServerID == server {
+			return i
+		}
+	}
+	return -1
+}
+
+// ParseServerID reads a decimal MariaDB server_id. ok is false for other text, such as a MySQL server UUID.
+func ParseServerID(text string) (id uint32, ok bool) {
+	if len(text) > len("4294967295") {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(text, 10, 32)
+	return uint32(n), err == nil
+}

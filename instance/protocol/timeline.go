@@ -1,6 +1,52 @@
 package protocol
 
-import "cnmsql.co/operator/instance/gtid"
+import (
+	"math"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// TimelineOf returns the timeline in a Cluster's status. It includes the current primary, also before the operator has
+// recorded its entry. An unreadable entry is dropped with all earlier ones, so that their history gets no verdict.
+func TimelineOf(s *api.ClusterStatus) gtid.Timeline {
+	if _, positional := gtid.ParseServerID(s.CurrentPrimaryServerUUID); !positional && s.CurrentPrimaryServerUUID != "" {
+		return gtid.Timeline{}
+	}
+	t := gtid.NewTimeline()
+	for _, e := range TimelineEntries(s) {
+		handoff, err := gtid.ParseAny(e.Handoff)
+		if err != nil || e.ServerID < 0 || e.ServerID > math.MaxUint32 {
+			t = gtid.NewTimeline()
+			continue
+		}
+		t = t.Append(gtid.TimelineEntry{Generation: e.Generation, ServerID: uint32(e.ServerID), Handoff: handoff, Lossless: e.Lossless})
+	}
+	return t
+}
+
+// TimelineEntries returns status.mariadbTimeline as it should be: its last entry is the current primary's promotion. The
+// result may share memory with the status.
+func TimelineEntries(s *api.ClusterStatus) []api.TimelineEntry {
+	id, ok := gtid.ParseServerID(s.CurrentPrimaryServerUUID)
+	if !ok || s.CurrentPrimary == "" {
+		return s.MariaDBTimeline
+	}
+	claim := api.TimelineEntry{
+		Generation: s.CurrentPrimaryGeneration, Instance: s.CurrentPrimary, ServerID: int64(id), Handoff: s.PromotionGTIDExecuted,
+	}
+	if t := s.PrimaryTransition; t != nil && t.Generation == claim.Generation && t.To == claim.Instance {
+		claim.Lossless = t.Lossless
+	}
+	n := len(s.MariaDBTimeline)
+	for ; n > 0 && s.MariaDBTimeline[n-1].Generation >= claim.Generation; n-- {
+		recorded := s.MariaDBTimeline[n-1]
+		if recorded.Lossless = claim.Lossless; recorded == claim {
+			return s.MariaDBTimeline[:n:n]
+		}
+	}
+	return append(s.MariaDBTimeline[:n:n], claim)
+}
 
 // Resolved returns a copy whose GTID sets are resolved by the Cluster's timeline, so that they can be compared with
 // those of other servers. It returns nil for nil.
@@ -12,7 +58,12 @@ func (m *MySQL) Resolved(t gtid.Timeline) *MySQL {
 	out.Executed, out.Purged = t.Resolve(m.Executed), t.Resolve(m.Purged)
 	if m.Replication != nil {
 		r := *m.Replication
-		r.Received = t.Resolve(r.Received)
+		out.Executed, r.Received = t.ResolveReplica(m.ServerUUID, m.Executed, r.Received), t.Resolve(r.Received)
+		// A MariaDB position includes all that the replica had before it connected, so the source vouches for it only
+		// if it accepted the position and still has the same data.
+		if r.Forked() || !t.CouldSend(r.SourceUUID, r.Received) {
+			r.SourceUUID = ""
+		}
 		out.Replication = &r
 	}
 	return &out

@@ -1,0 +1,94 @@
+package gtid
+
+import "slices"
+
+// MaxTimelineEntries is the most entries that Prune keeps.
+const MaxTimelineEntries = 256
+
+// beyond is what a set has outside the history of an entry's server.
+func (t Timeline) beyond(entry int, s Set) []span {
+	var out []span
+	for _, list := range byDomain(s.spans) {
+		out = append(out, combineSpans(list, t.line(entry, list[0].domain, maxNumber), minusIntervals)...)
+	}
+	return out
+}
+
+// Forked returns the transactions of a resolved set that are not part of the current history. It is empty for MySQL
+// and while there is no entry.
+func (t Timeline) Forked(s Set) Set {
+	if len(t.entries) == 0 {
+		return Set{}
+	}
+	return Set{spans: t.beyond(len(t.entries)-1, s)}
+}
+
+// Proves reports whether a resolved MariaDB set is known to be part of the current history. A position before the
+// oldest entry is not: it may be a fork with lower numbers.
+func (t Timeline) Proves(s Set) bool {
+	if len(t.entries) == 0 || !t.Forked(s).IsEmpty() {
+		return false
+	}
+	return !slices.ContainsFunc(s.Tips().spans, func(end span) bool {
+		return end.origin == beforeTimeline && end.tip() != top(inDomain(t.inherited[0], end.domain)).tip()
+	})
+}
+
+// Inherited reports whether the newest primary certainly had a resolved MariaDB set when it was promoted. It is
+// stricter than Proves: a server that lost transactions and was promoted again assigns their GTIDs a second time, so a
+// GTID that two entries could have written is no evidence.
+func (t Timeline) Inherited(s Set) bool {
+	if !t.Proves(s) || !containsSpans(t.inherited[len(t.entries)-1], s.spans) {
+		return false
+	}
+	return !slices.ContainsFunc(s.Tips().spans, func(end span) bool {
+		return end.origin > 0 && slices.ContainsFunc(t.entries[:end.origin-1], func(e TimelineEntry) bool { return e.ServerID == end.server })
+	})
+}
+
+// CouldSend reports whether a resolved set fits the history that a server had when it was last the primary. A re-cloned
+// MariaDB server keeps its server_id, so a replica that names it as its source may hold what the discarded data had.
+// Transactions off the timeline fit: a primary logs them when a client replays a binary log.
+func (t Timeline) CouldSend(server string, s Set) bool {
+	id, ok := ParseServerID(server)
+	if !ok || t.newestOf(id) < 0 {
+		return true
+	}
+	return !slices.ContainsFunc(t.beyond(t.newestOf(id), s), func(sp span) bool { return sp.origin != offTimeline })
+}
+
+// Prune drops the oldest entries that are not needed to judge these sets: each of them is part of the current history
+// and has passed the next entry's handoff. Beyond MaxTimelineEntries it drops needed entries too, and reports that as
+// truncated. The sets may be unresolved, or resolved by t.
+func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
+	if len(t.entries) < 2 {
+		return t, false
+	}
+	first := len(t.entries) - 1
+	for _, s := range keep {
+		first = min(first, t.oldestNeeded(t.Resolve(s)))
+	}
+	if least := len(t.entries) - MaxTimelineEntries; first < least {
+		first, truncated = least, true
+	}
+	if first == 0 {
+		return t, false
+	}
+	return NewTimeline(t.entries[first:]...), truncated
+}
+
+// oldestNeeded is the index of the newest entry that a resolved set has entered. It is 0 for a fork.
+func (t Timeline) oldestNeeded(s Set) int {
+	if !t.Forked(s).IsEmpty() {
+		return 0
+	}
+	entered := 0
+	for _, sp := range s.spans {
+		entered = max(entered, sp.origin-1)
+	}
+	// Domains replicate independently, so another one may lag behind.
+	for entered > 0 && !containsSpans(s.spans, combineSpans(t.inherited[entered], t.inherited[len(t.entries)-1], intersectIntervals)) {
+		entered--
+	}
+	return entered
+}
