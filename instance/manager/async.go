@@ -80,6 +80,7 @@ func (m *manager) publish(facts *protocol.MySQL, readAt time.Duration, d role.De
 	m.reporter.Publish(facts, readAt, d)
 	m.heartbeat.Wake()
 	m.events.Wake()
+	m.eventSwitch.Wake()
 }
 
 // selfFencedFor returns how long the server has been self-fenced, or a negative duration if it is not.

@@ -53,6 +53,7 @@ type manager struct {
 	watcher      *kube.Watcher
 	certificates *certs.Reloader
 	events       *scheduler.Scheduler
+	eventSwitch  *scheduler.Switch
 	reporter     *report.Reporter
 	archiving    *archiving
 	archiver     *archiverProcess
@@ -130,6 +131,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	}))
 	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
+	m.eventSwitch = scheduler.NewSwitch(m.server, m.reporter.Report, log.WithName("events"))
 	m.abandoned, m.abandon = context.WithCancel(context.Background())
 	m.assembleRole(client, others)
 	return m
@@ -189,7 +191,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		return m.control(ctx).Run(ctx)
 	})
 	for _, part := range append(m.asyncParts(),
-		m.watcher.Run, m.reporter.Run, m.events.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
+		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
 	) {
 		group.Go(func() error { return part(ctx) })
 	}

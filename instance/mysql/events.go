@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -174,7 +175,7 @@ func (k eventStore) recordEvents(ctx context.Context, disabled []event) error {
 	}
 	return k.s.write(ctx, func(conn *sql.Conn) error {
 		var uuid string
-		if err := conn.QueryRowContext(ctx, k.s.d.Facts.ServerUUID).Scan(&uuid); err != nil {
+		if err := conn.QueryRowContext(ctx, cmp.Or(k.s.d.Events.Identity, k.s.d.Facts.ServerUUID)).Scan(&uuid); err != nil {
 			return err
 		}
 		record := k.s.d.Events.WriteRecord(uuid, string(text))

@@ -52,6 +52,15 @@ type heartbeat struct {
 	counted
 }
 
+// openWriter opens the pool for the manager's logged writes, as an account that cannot write on a read-only server.
+func openWriter(o Options, l *login) *sql.DB {
+	d := o.Dialect.OrDefault()
+	if d.Events.Writer != nil {
+		o.User, l = d.Events.Writer(o.User), &login{}
+	}
+	return open(o, false, l, d.Heartbeat.Session)
+}
+
 // counted is the last number that this process has given to a stamp, written or being written, in the generation reign; 0 when
 // there is none.
 type counted struct {
