@@ -83,6 +83,10 @@ var mariadbPrograms = Programs{
 	Version:        []string{"--no-defaults", "--version"},
 	Validate:       []string{"--help", "--verbose"},
 	ValidateByHelp: true,
+	Repair: []string{
+		"--skip-networking", "--event-scheduler=DISABLED", "--read-only=OFF", "--autocommit=ON", "--general-log=OFF",
+		"--slow-query-log=OFF", "--strict-password-validation=OFF",
+	},
 }
 
 var mariadbErrors = Errors{

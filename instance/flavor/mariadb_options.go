@@ -28,6 +28,8 @@ var mariadbOptions = Options{
 		// Other engines do not recover together with the binary log. After a restart, a MEMORY table is empty and the
 		// server logs a transaction of its own.
 		{"enforce_storage_engine", "InnoDB"},
+		// The instance manager sets passwords by their hash, which a validation plugin would otherwise refuse.
+		{"strict_password_validation", "OFF"},
 		// From 11.4 on, binary logs would otherwise never expire on a server without replicas.
 		{"loose_slave_connections_needed_for_purge", "0"},
 	},
