@@ -21,10 +21,17 @@ SCHEDULES ?= 1000000
 DURATION  ?= 10m
 # Of make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
-FEATURES := cluster failover maintenance security operator backup
+FEATURES := cluster failover maintenance security operator backup mariadb
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
 $(error FEATURE must be one of: $(FEATURES))
 endif
+# Of make demo, e2e, test-mysql, chaos and bench-failover: mysql or mariadb, and MariaDB's series (11.8 or 10.11).
+FLAVOR          ?= $(if $(filter mariadb,$(FEATURE)),mariadb,mysql)
+MARIADB_VERSION ?= 11.8
+ifneq ($(filter-out mysql mariadb,$(FLAVOR))$(words $(FLAVOR)),1)
+$(error FLAVOR must be mysql or mariadb)
+endif
+mariadb := $(filter mariadb,$(FLAVOR))
 # Of make fuzz.
 FUZZTIME  ?= 1m
 CHECKS    ?= 20000
@@ -48,6 +55,7 @@ help: ## Show this list
 	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@echo
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES) (of the demo; three for e2e, chaos and bench-failover)"
+	@echo "  FLAVOR=mariadb runs demo, e2e, test-mysql, chaos and bench-failover on MariaDB (MARIADB_VERSION=10.11 for e2e, test-mysql and chaos)"
 	@echo "  Of the lab: KUBERNETES_VERSION=1.33 (or 1.34, 1.36) CNMSQL_LAB_DNS_TTL=30"
 
 ##@ See it
@@ -56,7 +64,7 @@ demo: ## Install, replicate, move and kill the primary, recover a dropped table:
 	@$(LAB) launcher >/dev/null
 	@$(MAKE) -j2 demo-programs demo-downloads
 	@$(if $(CONTEXT),$(if $(filter bin/kubectl,$(KUBECTL)),$(MAKE) bin/kubectl),$(MAKE) bin/kubectl)
-	@bin/demo -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
+	@bin/demo -flavor $(FLAVOR) -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
 
 demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT, delete what the demo created there
 	@$(if $(CONTEXT),bin/demo -down -context '$(CONTEXT)')
@@ -70,6 +78,7 @@ demo-programs: image
 
 demo-downloads:
 	@$(if $(CONTEXT),,$(LAB) build --download-only)
+	@$(if $(CONTEXT),,$(if $(mariadb),$(LAB) mariadb-image 11.8 >/dev/null))
 	@if command -v micromamba >/dev/null; then e2e/s3/server.sh >/dev/null; fi
 
 ##@ Change it
@@ -108,12 +117,12 @@ lint: drift apidiff ## Check formatting, generated files, API compatibility, and
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
 test: ## Lint, unit, envtest and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
-	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end) test-envtest
+	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb) test-envtest
 
 test-all: ## make test with the slow tests and the whole e2e suite (FEATURE=backup: that feature's real-server and e2e tests only)
-	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers test-mysql e2e,$(MAKE) test)
+	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers $(if $(filter mariadb,$(FEATURE)),test-mariadb,test-mysql) e2e,$(MAKE) test)
 
 # In its first half the lab is often idle, though one test needs all of it. What needs no lab runs meanwhile.
 test-lab: bin/kubectl ## The layers on the lab, and test-unit beside them; a lab that is up is used, given three nodes, and left; else one is made and ended
@@ -147,10 +156,15 @@ longest = $(addprefix ./instance/,manager provision mycnf mysql)
 # The packages of FEATURE. Backups have packages of their own; the other features share the rest.
 backups = ./instance/internal/% ./instance/job ./instance/query ./instance/volumestore
 ordered = $(longest) $(filter-out $(longest),$(real))
-chosen  = $(if $(filter backup,$(FEATURE)),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)),$(filter-out $(if $(FEATURE),$(backups)),$(ordered)))
+chosen  = $(if $(filter backup,$(FEATURE)),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
 
-test-mysql: ## Tests against a real mysqld and MinIO (MYSQL_VERSION=8.4.2 for another than the lab has; that and MinIO need micromamba)
-	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)); toolkit=$$($(LAB) percona-toolkit); \
+server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root))
+
+test-mariadb: ## make test-mysql on MariaDB 11.8 and 10.11
+	@for v in 11.8 10.11; do $(MAKE) test-mysql FLAVOR=mariadb MARIADB_VERSION=$$v; done
+
+test-mysql: ## Tests against a real mysqld and MinIO (FLAVOR=mariadb; MYSQL_VERSION=8.4.2 for another than the lab has; that and MinIO need micromamba)
+	@root=$$($(server-root)); toolkit=$$($(LAB) percona-toolkit); \
 	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} || echo "the tests against MinIO are skipped"; \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout 1h $(chosen)
 
@@ -161,16 +175,18 @@ e2e: ## The whole end-to-end suite on the lab (FEATURE=backup or E2E="-run TestS
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
 
 test-e2e: build image bin/kubectl ## One end-to-end path through each feature
-	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
+	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) \
+	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
 	  ../.ci/with-lab go test -count=1 -timeout 3h -v ./suite $(E2E)
 
 chaos: build image bin/kubectl ## Random faults on the lab while clients write, in rounds; nothing may be lost (SEED= DURATION= CHAOS="-kinds ..."; ARCHIVE=1 archives and ends in a recovery)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
 
+comma := ,
 bench-failover: build image bin/kubectl ## How long writes stand still, beside a script's steps and Group Replication (RUNS=10; BENCH="-ways kill,node -sides ours,gr -trace")
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
-	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(BENCH)
+	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(BENCH)
 
 .PHONY: bench-backup
 bench-backup: ## Backup, restore, replay and archiving beside the standard tools, on real mysqld and MinIO without Kubernetes (SIZE=2GiB; needs zstd)

@@ -44,6 +44,8 @@ type side struct {
 	prepare func(ctx context.Context) error
 	// ways are what can be done to the primary.
 	ways map[string]way
+	// resident, if set, is the resident memory of the largest instance manager, in bytes.
+	resident func(ctx context.Context) (int64, error)
 	// observe tells a timeline, until ctx ends, what this side shows of itself.
 	observe func(ctx context.Context, t *timeline) error
 }
@@ -56,7 +58,9 @@ func (b *bench) run(ctx context.Context) error {
 		return err
 	}
 	defer table.print(b.out)
-	setUp := map[string]func(context.Context) (*side, error){product: b.ours, "scripted": b.scripted, "gr": b.groupFast, "gr-default": b.groupByDefault}
+	setUp := map[string]func(context.Context) (*side, error){
+		product: b.ours, mariadb: b.oursOnMariaDB, "scripted": b.scripted, "gr": b.groupFast, "gr-default": b.groupByDefault,
+	}
 	for _, name := range b.sides {
 		b.say("setting up: %s", name)
 		if err := b.freshNamespace(ctx); err != nil {

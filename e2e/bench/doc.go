@@ -6,6 +6,8 @@
 // the same server settings:
 //
 //   - ours: a Cluster of three, with the operator.
+//   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and for
+//     both the resident memory of the instance manager.
 //   - scripted: three plain Pods. A script in this program takes the steps, with
 //     open SQL connections to every server and label patches for the Service.
 //     It decides nothing and keeps nobody else out, and it detects one thing, that

@@ -24,6 +24,8 @@ type result struct {
 	service, direct time.Duration
 	// lost are the acknowledged writes that no instance holds at the end.
 	lost int
+	// resident is the memory of the largest instance manager at the end, in bytes; 0 on a side without one.
+	resident int64
 	// trace is what happened meanwhile, if that is wanted, and since when no server acknowledged anything.
 	trace *timeline
 	since time.Time
@@ -67,8 +69,11 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (result, erro
 		r.service = w.service.ledger.Gap(begin, end)
 	}
 	r.since, r.direct = w.direct.ledger.Pause(begin, end)
-	if r.lost, err = w.verify(ctx, s); err == nil && r.lost > 0 && s.name == product {
+	if r.lost, err = w.verify(ctx, s); err == nil && r.lost > 0 && (s.name == product || s.name == mariadb) {
 		err = fmt.Errorf("%d acknowledged writes are lost", r.lost)
+	}
+	if err == nil && s.resident != nil {
+		r.resident, err = s.resident(ctx)
 	}
 	return r, err
 }

@@ -16,10 +16,18 @@ const (
 	clusterName = "bench"
 )
 
-// ours installs the operator and makes the Cluster.
 func (b *bench) ours(ctx context.Context) (*side, error) {
-	key := client.ObjectKey{Namespace: namespace, Name: clusterName}
-	c := framework.SmallCluster(key, instances)
+	return b.operated(ctx, product, clusterName, framework.MySQL())
+}
+
+func (b *bench) oursOnMariaDB(ctx context.Context) (*side, error) {
+	return b.operated(ctx, mariadb, clusterName+"-mariadb", framework.MariaDB(framework.NewestMariaDB))
+}
+
+// operated installs the operator and creates a Cluster.
+func (b *bench) operated(ctx context.Context, name, cluster string, f framework.Flavor) (*side, error) {
+	key := client.ObjectKey{Namespace: namespace, Name: cluster}
+	c := f.SmallCluster(key, instances)
 	if b.nodes >= instances {
 		// Else one that is made anew before its node is Ready again joins another, and the next run loses both.
 		c.Spec.Affinity.PodAntiAffinityType = "required"
@@ -28,6 +36,9 @@ func (b *bench) ours(ctx context.Context) (*side, error) {
 	if !there {
 		if err := b.e.Install(ctx, b.archive); err != nil {
 			return nil, fmt.Errorf("installing the operator: %w", err)
+		}
+		if err := b.e.LoadServer(ctx, f); err != nil {
+			return nil, err
 		}
 		if err := b.e.Client.Create(ctx, c); err != nil {
 			return nil, err
@@ -45,11 +56,12 @@ func (b *bench) ours(ctx context.Context) (*side, error) {
 		return nil, err
 	}
 	return &side{
-		name: product, db: db, service: now.ServiceName("rw"), instances: now.Status.InstanceNames,
-		primary: func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) },
-		settle:  func(ctx context.Context) error { return b.settleCluster(ctx, key) },
-		ways:    b.ourWays(key, now.Status.InstanceNames),
-		observe: func(ctx context.Context, t *timeline) error { return b.observeCluster(ctx, key, t) },
+		name: name, db: db, service: now.ServiceName("rw"), instances: now.Status.InstanceNames,
+		primary:  func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) },
+		settle:   func(ctx context.Context) error { return b.settleCluster(ctx, key) },
+		ways:     b.ourWays(key, now.Status.InstanceNames),
+		resident: func(ctx context.Context) (int64, error) { return b.managerMemory(ctx, key) },
+		observe:  func(ctx context.Context, t *timeline) error { return b.observeCluster(ctx, key, t) },
 	}, nil
 }
 

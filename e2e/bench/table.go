@@ -11,8 +11,11 @@ import (
 	"time"
 )
 
-// product is the side that is ours.
-const product = "ours"
+// The sides with the operator: on MySQL and on MariaDB.
+const (
+	product = "ours"
+	mariadb = "mariadb"
+)
 
 // The two figures of a run.
 const (
@@ -30,6 +33,8 @@ type table struct {
 	pauses      map[cell][]time.Duration
 	// lost are the acknowledged writes that were lost in each run; its cells are through nothing.
 	lost map[cell][]int
+	// resident is the most memory that an instance manager had after any run, by side.
+	resident map[string]int64
 }
 
 // record is a result in the file, in nanoseconds; 0 where there is no Service.
@@ -40,11 +45,13 @@ type record struct {
 	Direct  time.Duration `json:"direct"`
 	// Lost are the acknowledged writes that no instance held at the end.
 	Lost int `json:"lost,omitempty"`
+	// Resident is the memory of the largest instance manager, in bytes.
+	Resident int64 `json:"resident,omitempty"`
 }
 
 // openTable reads what earlier runs have left in a file, which need not be there. Without a name nothing is kept.
 func openTable(file string) (*table, error) {
-	t := &table{file: file, pauses: map[cell][]time.Duration{}, lost: map[cell][]int{}}
+	t := &table{file: file, pauses: map[cell][]time.Duration{}, lost: map[cell][]int{}, resident: map[string]int64{}}
 	if file == "" {
 		return t, nil
 	}
@@ -63,7 +70,7 @@ func openTable(file string) (*table, error) {
 }
 
 func (t *table) add(way, side string, r result) error {
-	line := record{way, side, r.service, r.direct, r.lost}
+	line := record{way, side, r.service, r.direct, r.lost, r.resident}
 	t.note(line)
 	if t.file == "" {
 		return nil
@@ -90,6 +97,7 @@ func (t *table) note(r record) {
 	if !slices.Contains(t.sides, r.Side) {
 		t.sides = append(t.sides, r.Side)
 	}
+	t.resident[r.Side] = max(t.resident[r.Side], r.Resident)
 	c := cell{way: r.Way, side: r.Side}
 	t.lost[c] = append(t.lost[c], r.Lost)
 	for through, pause := range map[string]time.Duration{throughService: r.Service, direct: r.Direct} {
@@ -127,7 +135,7 @@ func (t *table) print(out io.Writer) {
 		_, _ = fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
 	_ = w.Flush()
-	for _, line := range t.verdicts() {
+	for _, line := range slices.Concat(t.verdicts(), t.flavorRatios(), t.memory()) {
 		_, _ = fmt.Fprintln(out, line)
 	}
 }

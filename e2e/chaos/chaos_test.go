@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,8 +48,23 @@ func TestOnlyTheKnownKindsAreChosen(t *testing.T) {
 	if err := o.choose("earthquake"); err == nil {
 		t.Error("an earthquake was chosen")
 	}
-	if err := o.choose(""); err != nil || len(o.kinds) != len(plan.All()) {
+	if err := o.choose(""); err != nil || len(o.kinds) != len(plan.Original()) {
 		t.Errorf("%v, %v", o.kinds, err)
+	}
+	o.flavor = framework.MariaDB(framework.NewestMariaDB)
+	if err := o.choose(""); err != nil || !slices.Contains(o.kinds, plan.KillTogether) {
+		t.Errorf("on MariaDB: %v, %v", o.kinds, err)
+	}
+}
+
+func TestKillTogetherHitsThePrimaryAndTheChosenReplica(t *testing.T) {
+	f, _ := theScene().make(plan.Fault{Kind: plan.KillTogether, Target: plan.Second}).(killTogether)
+	var hit []string
+	for _, k := range f {
+		hit = append(hit, k.container.Pod+" on "+k.container.Node)
+	}
+	if !slices.Equal(hit, []string{"c-2 on n2", "c-3 on n3"}) {
+		t.Errorf("hit %v", hit)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/judge"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // storedWithin is how long a replica may take until it has everything.
@@ -48,7 +48,7 @@ func (r *runner) check(ctx context.Context) (findings, error) {
 		f.missing, f.invented = max(f.missing, missing), max(f.invented, invented)
 		err = errors.Join(err, storedErr)
 	}
-	return f, errors.Join(err, r.attached(ctx, c), r.labelled(ctx))
+	return f, errors.Join(err, r.identical(ctx, c), r.attached(ctx, c), r.labelled(ctx))
 }
 
 // judgeRecords asks package judge.
@@ -114,7 +114,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 // transaction that it does not come to hold. A replica may have one a moment earlier: the primary commits when it is told so.
 func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 	primary := c.Status.CurrentPrimary
-	replicas := map[string]gtid.Set{}
+	replicas, timeline := map[string]gtid.Set{}, protocol.TimelineOf(&c.Status)
 	for _, instance := range without(c.Status.InstanceNames, primary) {
 		// A former primary refuses clients for a moment.
 		err := framework.Await(ctx, "an answer of "+instance, heldWithin, func(ctx context.Context) (bool, string, error) {
@@ -132,7 +132,7 @@ func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 			return false, "", fmt.Errorf("%s: %w", primary, err)
 		}
 		for instance, set := range replicas {
-			if errant := set.Minus(held); !errant.IsEmpty() {
+			if errant := timeline.Resolve(set).Minus(timeline.Resolve(held)); !errant.IsEmpty() {
 				return false, fmt.Sprintf("%s has errant transactions: %s", instance, errant), nil
 			}
 		}
@@ -147,25 +147,24 @@ func (r *runner) ask(ctx context.Context, instance string, primary bool) (gtid.S
 		return gtid.Set{}, err
 	}
 	defer db.Close()
-	var executed, ignored string
+	var ignored string
 	var readOnly bool
-	if err := db.QueryRowContext(ctx, "SELECT @@GLOBAL.gtid_executed, @@GLOBAL.super_read_only").Scan(&executed, &readOnly); err != nil {
-		return gtid.Set{}, fmt.Errorf("asking for its transactions: %w", err)
+	if err := db.QueryRowContext(ctx, "SELECT "+r.flavor.ReadOnly).Scan(&readOnly); err != nil {
+		return gtid.Set{}, fmt.Errorf("reading %s: %w", r.flavor.ReadOnly, err)
 	}
 	if readOnly == primary {
-		return gtid.Set{}, fmt.Errorf("super_read_only is %v", readOnly)
+		return gtid.Set{}, fmt.Errorf("%s is %v", r.flavor.ReadOnly, readOnly)
 	}
 	if primary && !r.async {
 		ackers := 0
-		if err := db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_clients'").Scan(&ignored, &ackers); err != nil {
+		if err := db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_"+r.flavor.Source+"_clients'").Scan(&ignored, &ackers); err != nil {
 			return gtid.Set{}, fmt.Errorf("asking who acknowledges: %w", err)
 		}
 		if ackers != instances-1 {
 			return gtid.Set{}, fmt.Errorf("%d replicas are attached", ackers)
 		}
 	}
-	all, err := gtid.Parse(executed)
-	return all.WithoutSource(flavor.HeartbeatSource), err
+	return r.flavor.Executed(ctx, db)
 }
 
 // labelled looks at the Pods: the primary alone has the label.

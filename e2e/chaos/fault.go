@@ -28,6 +28,10 @@ func (s *scene) make(f plan.Fault) fault {
 	switch f.Kind {
 	case plan.KillServer:
 		return kill{lab, c, framework.Server}
+	case plan.KillTogether:
+		primary := c
+		primary.Node, primary.Pod = s.nodes[s.primary], s.primary
+		return killTogether{{lab, primary, framework.Server}, {lab, c, framework.Server}}
 	case plan.KillManager:
 		return kill{lab, c, framework.First}
 	case plan.KillContainer:

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +24,23 @@ func (k kill) begin(ctx context.Context) (string, error) {
 	return k.lab.Signal(ctx, k.container, k.process, "KILL")
 }
 func (kill) heal(context.Context) (string, error) { return "", nil }
+
+// killTogether kills several processes at once. An acknowledged commit may then exist only in a relay log on disk.
+type killTogether []kill
+
+func (all killTogether) begin(ctx context.Context) (string, error) {
+	said, errs := make([]string, len(all)), make([]error, len(all))
+	var running sync.WaitGroup
+	for i, k := range all {
+		running.Go(func() {
+			said[i], errs[i] = k.begin(ctx)
+			said[i] += " in " + k.container.Pod
+		})
+	}
+	running.Wait()
+	return strings.Join(said, " and "), errors.Join(errs...)
+}
+func (killTogether) heal(context.Context) (string, error) { return "", nil }
 
 // killContainer has containerd kill all processes of a container.
 type killContainer struct {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
 )
@@ -29,6 +30,7 @@ type options struct {
 	dry       int
 	async     bool
 	archiving bool
+	flavor    framework.Flavor
 }
 
 func main() {
@@ -37,13 +39,18 @@ func main() {
 	flag.IntVar(&o.nodes, "nodes", 3, "number of nodes, if a lab is created")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the fault sequence")
 	flag.DurationVar(&o.duration, "duration", 10*time.Minute, "no round begins after this `time`")
-	kinds := flag.String("kinds", "", "only these `faults`, comma-separated; empty for all: "+names(plan.All()))
+	kinds := flag.String("kinds", "", "only these `faults`, comma-separated; empty for the flavor's default: "+names(plan.All()))
 	flag.StringVar(&o.logs, "logs", "dist/chaos", "the `folder` for the timeline and logs")
 	flag.IntVar(&o.dry, "dry-run", 0, "print this many rounds and do nothing")
 	flag.BoolVar(&o.async, "async", false, "disable semi-sync: count the writes that failovers lose; a partitioned primary acknowledges writes until it self-fences")
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
+	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
+	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	flag.Parse()
-	err := o.choose(*kinds)
+	var err error
+	if o.flavor, err = framework.ParseFlavor(*flavor, *series); err == nil {
+		err = o.choose(*kinds)
+	}
 	if err == nil {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		err = start(ctx, o)
@@ -55,9 +62,17 @@ func main() {
 	}
 }
 
+// defaultKinds are the faults without -kinds. MySQL's stay as they are, so that its seeds keep their meaning.
+func (o *options) defaultKinds() []plan.Kind {
+	if o.flavor.Name == api.FlavorMariaDB {
+		return plan.All()
+	}
+	return plan.Original()
+}
+
 // choose reads the list of kinds.
 func (o *options) choose(list string) error {
-	o.kinds = plan.All()
+	o.kinds = o.defaultKinds()
 	if list == "" {
 		return nil
 	}

@@ -56,7 +56,7 @@ func (r *runner) recoverAndCompare(ctx context.Context) error {
 		return err
 	}
 	key := client.ObjectKey{Namespace: namespace, Name: "recovered"}
-	c := framework.RecoveredCluster(key, clusterName, r.bucket.Store(), api.RecoveryTarget{})
+	c := r.flavor.RecoveredCluster(key, clusterName, r.bucket.Store(), api.RecoveryTarget{})
 	c.Spec.Bootstrap.Recovery.BackupID = r.firstBackup
 	c.Spec.Bootstrap.Recovery.Secret = &corev1.LocalObjectReference{Name: clusterName + "-app"}
 	r.say("recovering Cluster %s from backup %s to the end of the archive", key.Name, r.firstBackup)

@@ -26,7 +26,7 @@ func (r *result) print(out io.Writer) {
 		_, _ = fmt.Fprintf(out, "              %s had diverged (%s) and was re-cloned\n", d.Instance, d.GTIDSet)
 	}
 	if r.broken == nil {
-		_, _ = fmt.Fprintf(out, "           => missing 0, two-writer time 0 s, generation %d, labels right, all attached\n", r.found.generation)
+		_, _ = fmt.Fprintf(out, "           => missing 0, checksums equal, two-writer time 0 s, generation %d, labels right, all attached\n", r.found.generation)
 		return
 	}
 	for line := range strings.SplitSeq(r.broken.Error(), "\n") {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -105,8 +106,11 @@ func (r *runner) rounds(ctx context.Context, sum *summary) error {
 
 // setUp installs the operator and makes a Cluster whose every change is recorded.
 func (r *runner) setUp(ctx, recording context.Context) error {
-	r.say("seed %d for %s; recording to %s", r.seed, r.duration, r.folder)
+	r.say("seed %d for %s on %s; recording to %s", r.seed, r.duration, r.flavor.Image, r.folder)
 	if err := r.e.Install(ctx, r.archive); err != nil {
+		return err
+	}
+	if err := r.e.LoadServer(ctx, r.flavor); err != nil {
 		return err
 	}
 	// Like most clusters: that the one server of names is gone with a node is not what is tried here.
@@ -122,7 +126,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	r.history.record(recording)
-	c := theCluster(r.key, r.async)
+	c := theCluster(r.flavor, r.key, r.async)
 	if r.archiving {
 		if err := r.enableArchiving(ctx, c); err != nil {
 			return err
@@ -166,8 +170,8 @@ func (r *runner) startClients(ctx context.Context) error {
 }
 
 // theCluster is one of three on three nodes, which loses nothing that was acknowledged and rather waits; unless its commits wait for nobody.
-func theCluster(key client.ObjectKey, async bool) *api.Cluster {
-	c := framework.SmallCluster(key, instances)
+func theCluster(f framework.Flavor, key client.ObjectKey, async bool) *api.Cluster {
+	c := f.SmallCluster(key, instances)
 	c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 	if async {
 		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
@@ -200,14 +204,14 @@ func (r *runner) blame(ctx context.Context, broken error) error {
 
 // only names what else repeats a run: the faults that it was limited to, and how commits were made.
 func (r *runner) only() string {
-	text := ""
+	text := " on " + r.flavor.Image
 	if r.async {
-		text = " with -async"
+		text += " with -async"
 	}
 	if r.archiving {
 		text += " with -archiving"
 	}
-	if len(r.kinds) == len(plan.All()) {
+	if slices.Equal(r.kinds, r.defaultKinds()) {
 		return text
 	}
 	return text + " with -kinds " + names(r.kinds)

@@ -81,7 +81,7 @@ func (d *demo) dropAndRecover(ctx context.Context) error {
 		if err := d.deleteCluster(ctx, key); err != nil { // of an earlier run
 			return err
 		}
-		c := framework.RecoveredCluster(key, d.cluster.Name, d.bucket.Store(), api.RecoveryTarget{TargetBeforeGTID: drop.String()})
+		c := d.flavor.RecoveredCluster(key, d.cluster.Name, d.bucket.Store(), api.RecoveryTarget{TargetBeforeGTID: drop.String()})
 		c.Spec.Bootstrap.Recovery.Secret = &corev1.LocalObjectReference{Name: d.cluster.Name + "-app"}
 		if err := d.env.Client.Create(ctx, c); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ type demo struct {
 	nodes          int
 	delete         bool // the Cluster at the end
 	lab            framework.Lab
+	flavor         framework.Flavor
 	cluster        client.ObjectKey
 	// context is the existing cluster to use instead of the lab, and load the command that imports an image into it.
 	context, load string
@@ -91,8 +93,14 @@ func (d *demo) install(ctx context.Context) error {
 }
 
 func (d *demo) create(ctx context.Context) error {
-	sample := filepath.Join(d.root, "config/samples/mysql_v1alpha1_cluster.yaml")
-	return d.say.step("cluster: kubectl apply -f config/samples/mysql_v1alpha1_cluster.yaml", func() error {
+	sample := filepath.Join(d.root, d.flavor.Sample)
+	return d.say.step("cluster: kubectl apply -f "+d.flavor.Sample, func() error {
+		if c, err := d.env.Cluster(ctx, d.cluster); err == nil && cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name {
+			return fmt.Errorf("an earlier demo left a Cluster of another flavor: run make demo-down, or kubectl delete mysql %s -n %s", c.Name, c.Namespace)
+		}
+		if err := d.env.LoadServer(ctx, d.flavor); err != nil {
+			return err
+		}
 		if _, err := d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "apply", "-f", sample); err != nil {
 			return err
 		}
@@ -181,7 +189,7 @@ func (d *demo) switchOver(ctx context.Context, _, other string) (what string, do
 }
 
 func (d *demo) killServer(ctx context.Context, primary, _ string) (what string, do func() error) {
-	return "failover: kill -9 of mysqld in " + primary + ", the primary", func() error {
+	return "failover: kill -9 of " + d.flavor.Server + " in " + primary + ", the primary", func() error {
 		return d.env.KillServer(ctx, client.ObjectKey{Namespace: d.cluster.Namespace, Name: primary})
 	}
 }
@@ -319,9 +327,9 @@ func (d *demo) nextSteps() {
   export KUBECONFIG=%s PATH=%s:$PATH
   kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
-  kubectl exec -it demo-1 -c mysql -- mysql --socket /run/cnmsql/mysql.sock -u root -p   # password: Secret %s
+  kubectl exec -it demo-1 -c mysql -- %s --socket /run/cnmsql/mysql.sock -u root -p   # password: Secret %s
   %s forward 127.0.0.1:3306 demo-rw.default:3306      # then any MySQL client; account: Secret demo-app
 Stop the lab:
   make demo-down
-`, d.env.Kubeconfig, filepath.Join(d.root, "bin"), "demo-root", d.lab.Script))
+`, d.env.Kubeconfig, filepath.Join(d.root, "bin"), d.flavor.Client, "demo-root", d.lab.Script))
 }

@@ -28,9 +28,13 @@ func main() {
 	flag.StringVar(&d.context, "context", "", "use this `context` of the kubeconfig instead of the lab")
 	flag.StringVar(&d.load, "load", "", "the `command` that imports an image archive into the nodes of -context; not needed for kind")
 	down := flag.Bool("down", false, "only delete what an earlier demo created on -context")
+	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := d.start(ctx, *down)
+	var err error
+	if d.flavor, err = framework.ParseFlavor(*flavor, ""); err == nil {
+		err = d.start(ctx, *down)
+	}
 	stop()
 	if err == nil {
 		return

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Archiving is a spec.backup that uploads the binary log to a store every second.
@@ -20,26 +20,25 @@ func Archiving(store api.Store) *api.BackupConfiguration {
 }
 
 // RecoveredCluster is a small Cluster of one instance that recovers the Cluster named source from a store.
-func RecoveredCluster(key client.ObjectKey, source string, store api.Store, target api.RecoveryTarget) *api.Cluster {
-	c := SmallCluster(key, 1)
+func (f Flavor) RecoveredCluster(key client.ObjectKey, source string, store api.Store, target api.RecoveryTarget) *api.Cluster {
+	c := f.SmallCluster(key, 1)
 	c.Spec.ExternalClusters = []api.ExternalCluster{{Name: source, Store: store}}
 	c.Spec.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: source, RecoveryTarget: &target}}
 	return c
 }
 
-// Executed is the gtid_executed of the server behind a host, without heartbeat writes, which are not archived.
+// Executed is what the server behind a host has executed, without heartbeat writes, which are not archived.
 func (d *Database) Executed(ctx context.Context, host string) (gtid.Set, error) {
 	db, err := d.Open(host)
 	if err != nil {
 		return gtid.Set{}, err
 	}
 	defer db.Close()
-	var text string
-	if err := db.QueryRowContext(ctx, "SELECT @@GLOBAL.gtid_executed").Scan(&text); err != nil {
-		return gtid.Set{}, fmt.Errorf("reading gtid_executed of %s: %w", host, err)
+	set, err := d.flavor.Executed(ctx, db)
+	if err != nil {
+		return gtid.Set{}, fmt.Errorf("%s: %w", host, err)
 	}
-	set, err := gtid.Parse(text)
-	return set.WithoutSource(flavor.HeartbeatSource), err
+	return set, nil
 }
 
 // AwaitArchived waits until the status reports everything as archived that the primary has executed by now.
@@ -59,8 +58,9 @@ func (e *Environment) AwaitArchived(ctx context.Context, d *Database, limit time
 		if status == nil {
 			return false, "no status.continuousArchiving", nil
 		}
-		covered, err := gtid.Parse(status.LastArchivedGTID)
-		lacking := executed.Minus(covered)
+		timeline := protocol.TimelineOf(&c.Status)
+		covered, err := timeline.Parse(status.LastArchivedGTID)
+		lacking := timeline.Resolve(executed).Minus(covered)
 		return lacking.IsEmpty(), fmt.Sprintf("%s is not archived; %s", lacking, describeCondition(c, api.ConditionContinuousArchiving)), err
 	})
 }

@@ -136,7 +136,7 @@ func (e *Environment) WatchLease(ctx context.Context, c *api.Cluster) (givenBack
 
 // signalScript finds the server by its name, with nothing but a shell and cat, and sends it the signal $1.
 const signalScript = `for d in /proc/[0-9]*; do
-  if [ "$(cat "$d/comm" 2>/dev/null)" = mysqld ]; then kill "-$1" "${d#/proc/}" && found=1; fi
+  case "$(cat "$d/comm" 2>/dev/null)" in mysqld | mariadbd) kill "-$1" "${d#/proc/}" && found=1 ;; esac
 done; [ -n "$found" ]`
 
 // KillServer ends mysqld in a Pod as a crash does.

@@ -18,6 +18,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 // Database is what an application needs to know: where, who, and whom to trust.
@@ -36,6 +38,7 @@ type Database struct {
 
 	dial     func(ctx context.Context, node, address string) (net.Conn, error)
 	cluster  client.ObjectKey
+	flavor   Flavor
 	user     string
 	password string
 	name     string
@@ -61,7 +64,7 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 		return nil, err
 	}
 	return &Database{
-		dial: e.dialFrom, cluster: cluster, name: "app", verify: known.verify,
+		dial: e.dialFrom, cluster: cluster, flavor: flavorOf(c), name: "app", verify: known.verify,
 		user: string(account["username"]), password: string(account["password"]),
 	}, nil
 }
@@ -122,7 +125,7 @@ func (e *Environment) secret(ctx context.Context, namespace, name string) (map[s
 // PlainDatabase is one in a namespace that no Cluster stands behind. Its servers made their certificates
 // themselves, so these are not verified.
 func (e *Environment) PlainDatabase(namespace, name, user, password string) *Database {
-	return &Database{dial: e.dialFrom, cluster: client.ObjectKey{Namespace: namespace}, name: name, user: user, password: password}
+	return &Database{dial: e.dialFrom, cluster: client.ObjectKey{Namespace: namespace}, flavor: MySQL(), name: name, user: user, password: password}
 }
 
 // Open returns a pool of connections to a host: a Service (demo-rw) or an instance (demo-2). It verifies the
@@ -170,17 +173,33 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 	return sql.OpenDB(connector), func() tls.ConnectionState { return *last.Load() }, nil
 }
 
+// Flavor is that of the servers.
+func (d *Database) Flavor() Flavor { return d.flavor }
+
 // Service opens the Service of a role: rw, ro or r.
 func (d *Database) Service(role string) (*sql.DB, error) { return d.Open(d.cluster.Name + "-" + role) }
 
 // SQL runs statements as root in an instance's Pod.
 func (e *Environment) SQL(ctx context.Context, pod client.ObjectKey, cluster, statements string) error {
-	account, err := e.secret(ctx, pod.Namespace, cluster+"-root")
+	return e.sqlAs(ctx, pod, cluster, "root", cluster+"-root", statements)
+}
+
+// ControlSQL runs statements as the instance manager's account. On MariaDB no other can write to a read-only server.
+func (e *Environment) ControlSQL(ctx context.Context, pod client.ObjectKey, cluster, statements string) error {
+	return e.sqlAs(ctx, pod, cluster, api.AccountControl, cluster+"-control", statements)
+}
+
+func (e *Environment) sqlAs(ctx context.Context, pod client.ObjectKey, cluster, user, secret, statements string) error {
+	c, err := e.Cluster(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: cluster})
+	if err != nil {
+		return err
+	}
+	account, err := e.secret(ctx, pod.Namespace, secret)
 	if err != nil {
 		return err
 	}
 	_, err = e.Kubectl(ctx, "-n", pod.Namespace, "exec", pod.Name, "-c", "mysql", "--",
-		"env", "MYSQL_PWD="+string(account["password"]), "mysql", "--socket", "/run/cnmsql/mysql.sock", "-u", "root", "-e", statements)
+		"env", "MYSQL_PWD="+string(account["password"]), flavorOf(c).Client, "--socket", "/run/cnmsql/mysql.sock", "-u", user, "-e", statements)
 	return err
 }
 

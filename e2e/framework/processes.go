@@ -23,7 +23,7 @@ type Process string
 const (
 	First    Process = "first"
 	Watchdog Process = "watchdog"
-	Server   Process = "mysqld"
+	Server   Process = "mysqld" // or mariadbd
 )
 
 // findTasks sets tasks to "ID PID" lines of the containers that run; $1 is the namespace, $2 the container's name, $3 the Pod or nothing.
@@ -45,7 +45,7 @@ while read -r id pid; do
     [ "$(readlink "$d/ns/pid")" = "$ns" ] || continue
     p=${d#/proc/} comm=$(cat "$d/comm") args=$(tr '\0' ' ' <"$d/cmdline")
     case "$5" in
-    mysqld) [ "$comm" = mysqld ] || continue ;;
+    mysqld) [ "$comm" = mysqld ] || [ "$comm" = mariadbd ] || continue ;;
     watchdog) case "$args" in *" watchdog "*) ;; *) continue ;; esac ;;
     *) [ "$5" = all ] || continue ;;
     esac

@@ -8,7 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// ServerImage is the lab's image of the server.
+// ServerImage is the lab's image of MySQL.
 const ServerImage = "mysql:9.7"
 
 // SmallServer are the parameters of a server that a small machine bears several of. Most of them are for a quick start: much of what that
@@ -24,14 +24,28 @@ func SmallServer() map[string]string {
 	}
 }
 
-// SmallCluster is a Cluster of small servers. With more than one, commits wait for one acknowledgement.
+func smallMariaDB() map[string]string {
+	return map[string]string{
+		"innodb_buffer_pool_size": "64M", "innodb_log_file_size": "32M", "innodb_log_buffer_size": "2M", "max_connections": "100",
+		"table_open_cache": "200", "table_open_cache_instances": "1", "innodb_purge_threads": "1",
+		"aria_pagecache_buffer_size": "8M", "key_buffer_size": "1M",
+	}
+}
+
+// SmallCluster is a Cluster of small MySQL servers.
 func SmallCluster(key client.ObjectKey, instances int32) *api.Cluster {
+	return MySQL().SmallCluster(key, instances)
+}
+
+// SmallCluster is a Cluster of small servers. With more than one, commits wait for one acknowledgement.
+func (f Flavor) SmallCluster(key client.ObjectKey, instances int32) *api.Cluster {
 	c := &api.Cluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name},
 		Spec: api.ClusterSpec{
 			Instances: instances,
-			ImageName: ServerImage,
-			MySQL:     api.MySQLConfiguration{Parameters: SmallServer()},
+			Flavor:    f.Name,
+			ImageName: f.Image,
+			MySQL:     api.MySQLConfiguration{Parameters: f.small()},
 			Storage:   api.StorageConfiguration{Size: resource.MustParse("1Gi")},
 		},
 	}

@@ -96,7 +96,7 @@ func recoveryMistakes(t *testing.T, e *framework.Environment, source client.Obje
 	}
 	wrongKey := bucket.Store()
 	wrongKey.ObjectStore.EncryptionKey.Name = "wrong"
-	key := create(t, e, withNewPassword(t, e, framework.RecoveredCluster(named(source, "mistakes-copy"), source.Name, wrongKey, api.RecoveryTarget{})))
+	key := create(t, e, withNewPassword(t, e, tested.RecoveredCluster(named(source, "mistakes-copy"), source.Name, wrongKey, api.RecoveryTarget{})))
 	explainFailure(t, e, key)
 	blockedBy := func(cause protocol.Cause) {
 		t.Helper()

@@ -43,7 +43,7 @@ func aVolumeStoreServesBackupsFromScheduleToDeletion(t *testing.T) {
 	must(t, e.SQL(ctx, named(key, key.Name+"-1"), key.Name, "DELETE FROM app.ledger; INSERT INTO app.ledger (id) VALUES (-1)"))
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
 
-	recovered := create(t, e, withNewPassword(t, e, framework.RecoveredCluster(named(key, "volume-copy"), key.Name, store, target)))
+	recovered := create(t, e, withNewPassword(t, e, tested.RecoveredCluster(named(key, "volume-copy"), key.Name, store, target)))
 	explainFailure(t, e, recovered)
 	ready(t, e, recovered)
 	matchesLedger(t, w, recoveredKeys(t, e, recovered, "ledger"))

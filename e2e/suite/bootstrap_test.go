@@ -105,7 +105,7 @@ func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
 		var id, uuid string
 		var readOnly bool
 		NewWithT(t).Eventually(func() error {
-			return server.QueryRowContext(t.Context(), "SELECT @@server_id, @@server_uuid, @@super_read_only").Scan(&id, &uuid, &readOnly)
+			return server.QueryRowContext(t.Context(), "SELECT @@server_id, "+tested.Identity+", "+tested.ReadOnly).Scan(&id, &uuid, &readOnly)
 		}, "20s", "100ms").Should(Succeed(), name)
 		if other, taken := uuids[uuid]; taken {
 			t.Errorf("%s and %s are both %s", name, other, uuid)
@@ -115,7 +115,7 @@ func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
 			t.Errorf("%s has server_id %s", name, id)
 		}
 		if readOnly == (name == c.Status.CurrentPrimary) {
-			t.Errorf("%s: super_read_only %t; the primary is %s", name, readOnly, c.Status.CurrentPrimary)
+			t.Errorf("%s: %s is %t; the primary is %s", name, tested.ReadOnly, readOnly, c.Status.CurrentPrimary)
 		}
 		must(t, server.Close())
 	}

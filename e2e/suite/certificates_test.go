@@ -170,8 +170,8 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 		// A replica that connects anew logs in with its new certificate, and the operator and a person still get an answer.
 		must(t, e.SQL(t.Context(), named(key, name), key.Name, "STOP REPLICA IO_THREAD; START REPLICA IO_THREAD"))
 		g.Eventually(func() ([]string, error) {
-			return asRoot(t, e, key, name, "SELECT service_state, last_error_number FROM performance_schema.replication_connection_status")
-		}, "60s", "500ms").Should(Equal([]string{"ON", "0"}))
+			return asRoot(t, e, key, name, tested.ReceiverState)
+		}, "60s", "500ms").Should(Equal([]string{"ON"}))
 		out, err := e.Plugin(t.Context(), key.Namespace, "explain", key.Name)
 		must(t, err)
 		g.Expect(out).NotTo(ContainSubstring("could not be queried"))
@@ -231,8 +231,8 @@ func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key clien
 			}
 		}
 		g.Eventually(func() ([]string, error) {
-			return asRoot(t, e, key, replica(t, e, key), "SELECT service_state, last_error_number FROM performance_schema.replication_connection_status")
-		}, readyWithin, "500ms").Should(Equal([]string{"ON", "0"}))
+			return asRoot(t, e, key, replica(t, e, key), tested.ReceiverState)
+		}, readyWithin, "500ms").Should(Equal([]string{"ON"}))
 		ready(t, e, key)
 	}
 	whileWriting(t, e, key, func() {

@@ -64,8 +64,8 @@ func hasAClientThatIsLikeOneAtHand(t *testing.T, e *framework.Environment, key c
 		"commands of the client's own":   {line: `kubectl cnmsql mysql c1 -- -e 'SELECT 1 AS one\G'`, out: "*************************** 1. row ***************************\none: 1\n"},
 		"no newline at the end":          {line: `kubectl cnmsql mysql c1 -- -N`, input: "SELECT 'last'", out: "last\n"},
 		"a long script":                  {line: `kubectl cnmsql mysql c1 -- -N | wc -l`, input: strings.Repeat("SELECT REPEAT('x', 100);\n", 20000), out: "20000\n"},
-		"a statement that is wrong":      {line: `kubectl cnmsql mysql c1 -- -e "SELECT nonsense"`, errs: "ERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in 'field list'\n", code: 1},
-		"a flag that is wrong":           {line: `kubectl cnmsql mysql c1 -- --nonsense`, errs: "mysql: [ERROR] unknown option '--nonsense'.\n", code: 2},
+		"a statement that is wrong":      {line: `kubectl cnmsql mysql c1 -- -e "SELECT nonsense"`, errs: expected().unknownColumn, code: 1},
+		"a flag that is wrong":           {line: `kubectl cnmsql mysql c1 -- --nonsense`, errs: expected().unknownOption, code: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, errs, err := shell.Piped(t.Context(), tc.line, tc.input)
@@ -76,7 +76,7 @@ func hasAClientThatIsLikeOneAtHand(t *testing.T, e *framework.Environment, key c
 	}
 	t.Run("at a terminal", func(t *testing.T) {
 		out, err := shell.Typed(t.Context(), "kubectl cnmsql mysql c1",
-			framework.Answer{Asked: "mysql>", Type: "SELECT 'a b' AS drawn; SELECT 'end';"}, framework.Answer{Asked: "| end |", Type: "exit"})
+			framework.Answer{Asked: tested.Prompt, Type: "SELECT 'a b' AS drawn; SELECT 'end';"}, framework.Answer{Asked: "| end |", Type: "exit"})
 		must(t, err)
 		NewWithT(t).Expect(out).To(And(ContainSubstring("| a b   |"), ContainSubstring("Bye")))
 	})

@@ -4,6 +4,8 @@
 //
 // Every test has a tier: a feature, and whether make test runs it. See tiers_test.go.
 //
+// The tests run on the flavor that FLAVOR selects. See flavor_test.go.
+//
 // The tests share one Cluster of three where they can, and leave it Ready. Those
 // that disturb nothing but their own Cluster run beside one another, see
 // TestOnClustersOfTheirOwn. What the demonstration shows (a switchover, a killed

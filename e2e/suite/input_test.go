@@ -118,9 +118,9 @@ func everythingWrong() []wrong {
 		},
 		{
 			name:      "image",
-			spoil:     func(c *api.Cluster) { c.Spec.ImageName = "nowhere.invalid/mysql:9.7" },
+			spoil:     func(c *api.Cluster) { c.Spec.ImageName = "nowhere.invalid/" + tested.Image },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
-			words: []string{"wrong-1", "nowhere.invalid/mysql:9.7", "correct spec.imageName"},
+			words: []string{"wrong-1", "nowhere.invalid/" + tested.Image, "correct spec.imageName"},
 			mend:  patch(`{"spec":{"imageName":"lab.local/busybox:1"}}`),
 		},
 		{
@@ -139,8 +139,8 @@ func everythingWrong() []wrong {
 			name:      "image without a server",
 			spoil:     func(*api.Cluster) {}, // it is what the image was corrected to
 			condition: api.ConditionReady,    // and no event where the trouble before, of the same reason, was not seen to end
-			words:     []string{"wrong-1", "spec.imageName", "mysqld"},
-			mend:      patch(`{"spec":{"imageName":"mysql:9.7"}}`),
+			words:     []string{"wrong-1", "spec.imageName", tested.Server},
+			mend:      patch(`{"spec":{"imageName":"` + tested.Image + `"}}`),
 		},
 		{
 			name:      "parameter",
@@ -209,7 +209,8 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	out, err := shell.Typed(ctx, lines[2], framework.Answer{Asked: "mysql>", Type: strings.TrimPrefix(lines[3], "mysql> ")}, framework.Answer{Asked: "Query OK", Type: "exit"})
+	login := strings.Replace(lines[2], " mysql -S ", " "+tested.Client+" -S ", 1)
+	out, err := shell.Typed(ctx, login, framework.Answer{Asked: tested.Prompt, Type: strings.TrimPrefix(lines[3], "mysql> ")}, framework.Answer{Asked: "Query OK", Type: "exit"})
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -70,7 +70,7 @@ func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
 		create(t, e, left)
 		for _, l := range both {
 			must(t, e.OperatorReadyFor(t.Context(), l.operator, l.namespaces[0]))
-			must(t, e.Client.Create(t.Context(), framework.SmallCluster(l.works(), 1)))
+			must(t, e.Client.Create(t.Context(), tested.SmallCluster(l.works(), 1)))
 		}
 		for _, l := range both {
 			ready(t, e, l.works())
@@ -120,7 +120,7 @@ func copied(t *testing.T) string {
 // worksAlone tells that an operator is asked about the Clusters of its namespaces, and does without the rights to others.
 func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited) {
 	t.Helper()
-	if _, err := e.Kubectl(t.Context(), "-n", l.namespaces[0], "patch", "mysql", "works", "--type=merge", "--dry-run=server", "-p", `{"spec":{"mysql":{"parameters":{"gtid_mode":"OFF"}}}}`); err == nil {
+	if _, err := e.Kubectl(t.Context(), "-n", l.namespaces[0], "patch", "mysql", "works", "--type=merge", "--dry-run=server", "-p", `{"spec":{"mysql":{"parameters":{"server_id":"7"}}}}`); err == nil {
 		t.Errorf("%s is not asked about Clusters of its namespaces", l.operator)
 	}
 	log, err := e.Kubectl(t.Context(), "-n", l.operator, "logs", "deployment/"+framework.OperatorName)

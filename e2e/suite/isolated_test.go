@@ -15,9 +15,10 @@ import (
 )
 
 // writeInside writes for 30 s as root, to the server in the same container, and prints when each write was acknowledged, in Unix time.
+// $1 is the client.
 const writeInside = `end=$(($(date +%s) + 30))
 while [ "$(date +%s)" -lt $end ]; do
-  timeout 2 mysql --socket /run/cnmsql/mysql.sock -u root -N -e 'INSERT INTO app.inside () VALUES (); SELECT UNIX_TIMESTAMP(SYSDATE(6))' 2>/dev/null
+  timeout 2 "$1" --socket /run/cnmsql/mysql.sock -u root -N -e 'INSERT INTO app.inside () VALUES (); SELECT UNIX_TIMESTAMP(SYSDATE(6))' 2>/dev/null
   sleep 0.05
 done`
 
@@ -45,7 +46,7 @@ func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Env
 	must(t, e.Client.Get(t.Context(), named(key, key.Name+"-root"), root))
 	go func() {
 		defer close(done)
-		printed, failed = e.Lab.Run(t.Context(), container, "env", "MYSQL_PWD="+string(root.Data["password"]), "sh", "-c", writeInside)
+		printed, failed = e.Lab.Run(t.Context(), container, "env", "MYSQL_PWD="+string(root.Data["password"]), "sh", "-c", writeInside, "sh", tested.Client)
 	}()
 	g.Eventually(func() string { return asked(t, e, key, old, "SELECT COUNT(*) FROM inside") }, "20s", "100ms").ShouldNot(Equal("0"))
 	must(t, e.Lab.Unplug(t.Context(), container))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -14,11 +15,31 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// delay makes a replica apply what it receives so many seconds late.
-func delay(t *testing.T, e *framework.Environment, key client.ObjectKey, name string, seconds int) {
+// delayApplier makes a replica apply what it receives an hour late.
+func delayApplier(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) (resume func() error) {
 	t.Helper()
-	must(t, e.SQL(t.Context(), named(key, name), key.Name, fmt.Sprintf(
-		"STOP REPLICA SQL_THREAD; CHANGE REPLICATION SOURCE TO SOURCE_DELAY = %d; START REPLICA SQL_THREAD", seconds)))
+	delay := func(seconds int) error {
+		return e.SQL(context.WithoutCancel(t.Context()), named(key, name), key.Name, fmt.Sprintf(
+			"STOP REPLICA SQL_THREAD; CHANGE REPLICATION SOURCE TO SOURCE_DELAY = %d; START REPLICA SQL_THREAD", seconds))
+	}
+	must(t, delay(3600))
+	return func() error { return delay(0) }
+}
+
+// blockApplier locks the test's table on a replica. MariaDB changes its delay only with both threads stopped, which
+// discards the relay log.
+func blockApplier(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) (resume func() error) {
+	t.Helper()
+	db, err := e.Database(t.Context(), key)
+	must(t, err)
+	server, err := db.Open(name)
+	must(t, err)
+	server.SetMaxOpenConns(1) // the lock lasts as long as this connection
+	NewWithT(t).Eventually(func() error {
+		_, err := server.ExecContext(t.Context(), "LOCK TABLES "+tableName(t)+" READ")
+		return err
+	}, "60s", "200ms").Should(Succeed())
+	return server.Close
 }
 
 // A replica that has fallen behind the bound leaves the read Services, goes on receiving and acknowledging, and comes back
@@ -28,13 +49,11 @@ func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *fram
 	late := replica(t, e, key)
 	g := NewWithT(t)
 	patch(`{"spec":{"replication":{"maxReadyLag":"5s"}}}`)(t, e, key)
-	t.Cleanup(func() {
-		_ = e.SQL(context.Background(), named(key, late), key.Name, "STOP REPLICA SQL_THREAD; CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 0; START REPLICA SQL_THREAD")
-		patch(`{"spec":{"replication":null}}`)(t, e, key)
-	})
+	t.Cleanup(func() { patch(`{"spec":{"replication":null}}`)(t, e, key) })
 	ready(t, e, key)
 	whileWriting(t, e, key, func() {
-		delay(t, e, key, late, 3600)
+		resume := sync.OnceValue(expected().holdApplier(t, e, key, late))
+		defer resume()
 		for _, service := range []string{"ro", "r"} {
 			g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName(service))) }, readyWithin, "200ms").ShouldNot(ContainElement(late), "Service %s", service)
 		}
@@ -43,7 +62,7 @@ func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *fram
 		g.Eventually(func() map[string]int64 { return status(t, e, key).Status.ReplicationLagByInstance }, readyWithin, "1s").Should(HaveKeyWithValue(late, BeNumerically(">=", 5000)))
 		g.Eventually(func() []string { return silent(t, e, key) }, "60s", "200ms").ShouldNot(ContainElement(late), "%s acknowledges", late)
 		g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("ro"))) }, "60s", "200ms").Should(HaveLen(1), "-ro leads to the other replica")
-		delay(t, e, key, late, 0)
+		must(t, resume())
 		ready(t, e, key)
 		for _, service := range []string{"ro", "r"} {
 			g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName(service))) }, "60s", "200ms").Should(ContainElement(late), "Service %s", service)

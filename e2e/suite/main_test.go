@@ -41,6 +41,9 @@ var setUp = sync.OnceValues(func() (*framework.Environment, error) {
 	if err := e.Install(ctx, os.Getenv(archiveVariable)); err != nil {
 		return nil, fmt.Errorf("installing the operator: %w", err)
 	}
+	if err := loadServer(e, tested); err != nil {
+		return nil, err
+	}
 	if err := e.FreshNamespace(ctx, namespace, enforced); err != nil {
 		return nil, err
 	}
@@ -72,7 +75,7 @@ func environment(t *testing.T) *framework.Environment {
 
 // newCluster is a small Cluster in the namespace of the suite.
 func newCluster(name string, instances int32) *api.Cluster {
-	return framework.SmallCluster(client.ObjectKey{Namespace: namespace, Name: name}, instances)
+	return tested.SmallCluster(client.ObjectKey{Namespace: namespace, Name: name}, instances)
 }
 
 // create makes a Cluster that is deleted at the end of the test.

@@ -18,7 +18,10 @@ func TestEachInstanceServesItsServersMetricsBesideItsOwn(t *testing.T) {
 	c := status(t, e, key)
 	for _, name := range c.Status.InstanceNames {
 		body := ask(t, e, key, name, api.PortMetrics, "/metrics")
-		lines := []string{"cnmsql_instance_up 1", "mysql_up 1", "mysql_global_status_threads_connected ", "mysql_global_variables_max_connections ", "mysql_binlog_size_bytes ", "mysql_heartbeat_stored_timestamp_seconds{"}
+		lines := []string{"cnmsql_instance_up 1", "mysql_up 1", "mysql_global_status_threads_connected ", "mysql_global_variables_max_connections ", "mysql_binlog_size_bytes "}
+		if expected().heartbeatTable {
+			lines = append(lines, "mysql_heartbeat_stored_timestamp_seconds{")
+		}
 		if name == c.Status.CurrentPrimary {
 			lines = append(lines, "cnmsql_instance_writable 1", "cnmsql_instance_heartbeat_failing 0")
 		} else {

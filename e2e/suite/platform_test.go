@@ -63,7 +63,7 @@ func TestEverythingRunsWithAnAssignedUID(t *testing.T) {
 	target := api.RecoveryTarget{TargetTime: time.Now().Format(time.RFC3339Nano)} // the lab has this machine's clock
 	must(t, e.SQL(ctx, named(key, status(t, e, key).Status.CurrentPrimary), key.Name, "DELETE FROM app.ledger"))
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
-	restored := withNewPassword(t, e, framework.RecoveredCluster(named(key, "assigned-copy"), key.Name, store, target))
+	restored := withNewPassword(t, e, tested.RecoveredCluster(named(key, "assigned-copy"), key.Name, store, target))
 	restored.Spec.PodSecurityContext = assigned
 	recovered := create(t, e, restored)
 	explainFailure(t, e, recovered)

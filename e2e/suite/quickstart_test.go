@@ -33,6 +33,7 @@ func commands(t *testing.T, page string) []string {
 // A newcomer copies the commands of the quick start one after the other, as they stand there, into a terminal, and answers
 // what they ask.
 func quickStartRunsAsItStands(t *testing.T) {
+	onlyMySQL(t, "the quick start creates a MySQL Cluster")
 	e := environment(t)
 	g := NewWithT(t)
 	const ns = "quickstart"

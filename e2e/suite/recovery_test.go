@@ -23,7 +23,7 @@ func aDeletedNamespaceIsRecoveredFromTheBucket(t *testing.T) {
 	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), key.Namespace)) })
 	explainFailure(t, e, key)
 	bucket := newBucket(t, key.Namespace, "disaster")
-	source := framework.SmallCluster(key, 2)
+	source := tested.SmallCluster(key, 2)
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	must(t, e.Client.Create(ctx, source))
 	ready(t, e, key)
@@ -45,7 +45,7 @@ func aDeletedNamespaceIsRecoveredFromTheBucket(t *testing.T) {
 	isEncrypted(t, bucket, stored, "plain_text_marker")
 
 	must(t, bucket.Grant(ctx, key.Namespace))
-	recovered := withNewPassword(t, e, framework.RecoveredCluster(key, key.Name, bucket.Store(), api.RecoveryTarget{}))
+	recovered := withNewPassword(t, e, tested.RecoveredCluster(key, key.Name, bucket.Store(), api.RecoveryTarget{}))
 	recovered.Spec.Backup = framework.Archiving(bucket.Store())
 	must(t, e.Client.Create(ctx, recovered))
 	matchesLedger(t, w, firstAnswer(t, e, key, "plain_text_marker"))
@@ -115,21 +115,22 @@ func aDeadBranchIsNeitherRecoveredNorElected(t *testing.T) {
 	common, err := db.Executed(ctx, old)
 	must(t, err)
 
-	var dead gtid.Set
+	var dead, disowned gtid.Set
 	func() {
 		part(t, e, key, old, lagging)
 		defer join(t, e, key, lagging)
 		on(old, "INSERT INTO app.history VALUES (101); INSERT INTO app.history VALUES (102)")
 		executed, err := db.Executed(ctx, old)
 		must(t, err)
-		dead = executed.Minus(common)
+		timeline := protocol.TimelineOf(&status(t, e, key).Status)
+		dead, disowned = executed.Minus(common), timeline.Resolve(executed).Minus(timeline.Resolve(common))
 		must(t, e.AwaitArchived(ctx, db, readyWithin))
 		plugin(t, e, key, "fence", "on", key.Name, old, "--wait", "--yes")
 		promoteDespiteLoss(t, e, key, lagging)
 	}()
 	on(lagging, "INSERT INTO app.history VALUES (3)")
 	becomesTrue(t, e, key, api.ConditionArchiveForked)
-	g.Expect(status(t, e, key).Status.ContinuousArchiving.DisownedGTIDs).To(Equal(dead.String()))
+	g.Expect(status(t, e, key).Status.ContinuousArchiving.DisownedGTIDs).To(Equal(disowned.String()))
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
 
 	// The old primary is the only running instance, and is still not promoted.
@@ -140,7 +141,7 @@ func aDeadBranchIsNeitherRecoveredNorElected(t *testing.T) {
 	g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseBlocked))
 
 	target := api.RecoveryTarget{TargetGTID: dead.String()}
-	recovered := create(t, e, withNewPassword(t, e, framework.RecoveredCluster(named(key, "fork-copy"), key.Name, bucket.Store(), target)))
+	recovered := create(t, e, withNewPassword(t, e, tested.RecoveredCluster(named(key, "fork-copy"), key.Name, bucket.Store(), target)))
 	explainFailure(t, e, recovered)
 	reportsCause(t, e, recovered, api.ConditionRecovered, protocol.CauseTargetDisowned)
 	changeSpec(t, e, recovered, "/spec/bootstrap/recovery/recoveryTarget", api.RecoveryTarget{})

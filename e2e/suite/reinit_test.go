@@ -45,9 +45,8 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 	serverID := asked(t, e, key, name, "SELECT @@server_id")
 	g := NewWithT(t)
 	whileWriting(t, e, key, func() {
-		// Its manager may make it read-only again in between.
 		g.Eventually(func() error {
-			return e.SQL(t.Context(), named(key, name), key.Name, "SET GLOBAL super_read_only = OFF; CREATE DATABASE IF NOT EXISTS errant; SET GLOBAL super_read_only = ON")
+			return expected().writeOnReplica(t.Context(), e, named(key, name), key.Name, "CREATE DATABASE IF NOT EXISTS errant")
 		}, "60s", "100ms").Should(Succeed())
 		must(t, e.SQL(t.Context(), named(key, name), key.Name, "USE errant"))
 		g.Eventually(func() []string { return status(t, e, key).Status.DivergedInstances }, readyWithin, "200ms").Should(ConsistOf(name))
@@ -95,7 +94,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume := claimUID(t, e, key, name)
-	_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "exec", name, "-c", "mysql", "--", "rm", "/var/lib/mysql/data/ibdata1")
+	_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "exec", name, "-c", "mysql", "--", "sh", "-c", "cd /var/lib/mysql/data && "+expected().damage)
 	must(t, err)
 	must(t, e.KillServer(t.Context(), named(key, name)))
 	g := NewWithT(t)
@@ -121,11 +120,13 @@ func aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew(t *testing
 	whileWriting(t, e, key, func() {
 		plugin(t, e, key, "fence", "on", key.Name, name, "--wait")
 		g.Eventually(func() bool { return halted(t, e, key, name) }, readyWithin, "200ms").Should(BeTrue(), "the server of %s has stopped", name)
-		had := asked(t, e, key, primary, "SELECT @@global.gtid_executed")
-		g.Eventually(func() string {
+		written := func() string { return asked(t, e, key, primary, "SELECT COUNT(*) FROM "+tableName(t)) }
+		g.Eventually(written, readyWithin, "100ms").ShouldNot(Equal(written()), "the primary commits after the fence")
+		needed := binaryLogs(t, e, key, primary)
+		g.Eventually(func() []string {
 			must(t, e.SQL(t.Context(), named(key, primary), key.Name, "FLUSH BINARY LOGS; PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY"))
-			return asked(t, e, key, primary, "SELECT GTID_SUBSET(@@global.gtid_purged, ?)", had)
-		}, readyWithin, "1s").Should(Equal("0"), "the primary has purged what came after the fence")
+			return binaryLogs(t, e, key, primary)
+		}, readyWithin, "1s").ShouldNot(ContainElement(needed[len(needed)-1]), "the primary has purged what came after the fence")
 		plugin(t, e, key, "fence", "off", key.Name, name)
 
 		g.Eventually(func(g Gomega) {
@@ -143,4 +144,12 @@ func aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew(t *testing
 	if claimUID(t, e, key, name) == volume {
 		t.Error("its volume is the same")
 	}
+}
+
+// binaryLogs are the names of a server's binary log files, oldest first.
+func binaryLogs(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) []string {
+	t.Helper()
+	words, err := asRoot(t, e, key, name, "SHOW BINARY LOGS")
+	must(t, err)
+	return slices.DeleteFunc(words, func(word string) bool { return !strings.Contains(word, ".") })
 }

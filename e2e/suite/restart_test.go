@@ -32,9 +32,10 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 			ContainSubstring("ConfigurationRefused: "), ContainSubstring("RestartWaits: "), ContainSubstring(unknown)))
 		g.Consistently(func() []string { return madeAgain(t, e, key, before) }, "3s", "500ms").Should(BeEmpty())
 
-		set(`{"no_such_variable":null,"authentication_policy":"nonsense,,"}`)
+		bad := expected().failsAtStart
+		set(`{"no_such_variable":null,"` + bad.parameter + `":"` + bad.value + `"}`)
 		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, readyWithin, "200ms").Should(
-			MatchRegexp(`the server does not start: MY-013797 Option --authentication-policy is set to an invalid value\..*; correct spec\.mysql\.parameters`))
+			MatchRegexp(`the server does not start: ` + bad.pattern + `.*; correct spec\.mysql\.parameters`))
 		stopped, now := madeAgain(t, e, key, before), status(t, e, key).Status
 		g.Expect(stopped).To(HaveLen(1))
 		g.Expect(stopped).NotTo(ContainElement(now.CurrentPrimary))
@@ -43,7 +44,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 		g.Expect(restartReason(t, e, key)).To(Equal(api.ReasonRestartWaits))
 		g.Consistently(func() []string { return madeAgain(t, e, key, before) }, "3s", "500ms").Should(Equal(stopped), "no other Pod is made again")
 
-		set(`{"authentication_policy":null}`)
+		set(`{"` + bad.parameter + `":null}`)
 		g.Eventually(func() []string { return madeAgain(t, e, key, before) }, readyWithin, "200ms").Should(HaveLen(2), "it goes on with the next Pod")
 		g.Eventually(func() string { return restartReason(t, e, key) }, 2*readyWithin, "500ms").Should(Equal(api.ReasonRestarted))
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,10 +15,13 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// awaitsTwo makes commits wait for two replicas until the test ends, and returns for how many they wait.
-func awaitsTwo(t *testing.T, e *framework.Environment, key client.ObjectKey) (effective func() int32) {
+// mostAcks is for how many of two replicas the flavor's commits can wait.
+func mostAcks() int32 { return min(2, tested.MaxAcknowledgements) }
+
+// awaitsMost makes commits wait for mostAcks replicas until the test ends, and returns for how many they wait.
+func awaitsMost(t *testing.T, e *framework.Environment, key client.ObjectKey) (effective func() int32) {
 	t.Helper()
-	patch(`{"spec":{"minSyncReplicas":2}}`)(t, e, key)
+	patch(fmt.Sprintf(`{"spec":{"minSyncReplicas":%d}}`, mostAcks()))(t, e, key)
 	t.Cleanup(func() { patch(`{"spec":{"minSyncReplicas":1}}`)(t, e, key) })
 	effective = func() int32 {
 		if s := status(t, e, key).Status.SemiSync; s != nil {
@@ -25,7 +29,7 @@ func awaitsTwo(t *testing.T, e *framework.Environment, key client.ObjectKey) (ef
 		}
 		return 0
 	}
-	NewWithT(t).Eventually(effective, readyWithin, "100ms").Should(BeEquivalentTo(2))
+	NewWithT(t).Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()))
 	return effective
 }
 
@@ -41,8 +45,11 @@ func silent(t *testing.T, e *framework.Environment, key client.ObjectKey) []stri
 // With dataDurability: preferred commits wait for as many replicas as there are to acknowledge, and for all that are asked
 // for again once these are back. Clients hardly notice.
 func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	if mostAcks() < 2 {
+		t.Skipf("%s waits for exactly one acknowledgement, so there is no number to lower", tested.Name)
+	}
 	g := NewWithT(t)
-	effective := awaitsTwo(t, e, key)
+	effective := awaitsMost(t, e, key)
 	name := replica(t, e, key)
 	gap := whileWriting(t, e, key, func() {
 		asked := time.Now()
@@ -53,7 +60,7 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 		g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncLowered + ": "))
 		plugin(t, e, key, "fence", "off", key.Name, name)
 		ready(t, e, key)
-		g.Eventually(effective, readyWithin, "100ms").Should(BeEquivalentTo(2))
+		g.Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()))
 	})
 	if gap > 10*time.Second {
 		t.Errorf("writes stood still for %s", gap)
@@ -64,24 +71,27 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 // says for whom. Nothing that was acknowledged meanwhile is on fewer.
 func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
-	effective := awaitsTwo(t, e, key)
+	effective := awaitsMost(t, e, key)
 	durability := func(value string) { patch(`{"spec":{"mysql":{"semiSync":{"dataDurability":`+value+`}}}}`)(t, e, key) }
 	durability(`"required"`)
 	defer durability("null")
 	ready(t, e, key)
 	c := status(t, e, key)
-	for _, name := range c.Status.InstanceNames {
-		if name == c.Status.CurrentPrimary {
-			continue
-		}
+	replicas := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == c.Status.CurrentPrimary })
+	// Each group leaves one replica too few.
+	for group := range slices.Chunk(replicas, len(replicas)-int(mostAcks())+1) {
 		gap := whileWriting(t, e, key, func() {
-			plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
+			for _, name := range group {
+				plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
+			}
 			g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncStalled + ": "))
-			g.Consistently(effective, "3s", "100ms").Should(BeEquivalentTo(2), "%s is fenced", name)
-			plugin(t, e, key, "fence", "off", key.Name, name, "--wait")
+			g.Consistently(effective, "3s", "100ms").Should(Equal(mostAcks()), "fenced: %s", group)
+			for _, name := range group {
+				plugin(t, e, key, "fence", "off", key.Name, name, "--wait")
+			}
 		})
 		if gap < 3*time.Second {
-			t.Errorf("while %s was fenced writes stood still for %s alone", name, gap)
+			t.Errorf("while %s was fenced writes stood still for %s alone", group, gap)
 		}
 	}
 	if now := status(t, e, key).Status; now.CurrentPrimaryGeneration != c.Status.CurrentPrimaryGeneration {
@@ -103,7 +113,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 			must(t, err)
 		}
 	}
-	effective := awaitsTwo(t, e, key)
+	effective := awaitsMost(t, e, key)
 	written := func() string { return asked(t, e, key, c.Status.CurrentPrimary, "SELECT COUNT(*) FROM "+tableName(t)) }
 	for _, way := range []struct {
 		name       string
@@ -127,7 +137,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 			if gap > 30*time.Second {
 				t.Errorf("%s: %s; writes stood still for %s", name, way.name, gap)
 			}
-			NewWithT(t).Eventually(effective, readyWithin, "100ms").Should(BeEquivalentTo(2), "%s is back", name)
+			NewWithT(t).Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()), "%s is back", name)
 		}
 	}
 	if now := status(t, e, key).Status; now.CurrentPrimaryGeneration != c.Status.CurrentPrimaryGeneration {
@@ -140,13 +150,16 @@ func part(t *testing.T, e *framework.Environment, key client.ObjectKey, other, i
 	t.Helper()
 	here, there := pod(t, e, key, instance), pod(t, e, key, other)
 	_, err := e.Lab.Exec(t.Context(), here.Spec.NodeName, "nft", fmt.Sprintf(
-		"table ip part { chain forward { type filter hook forward priority -300; ip saddr %[1]s ip daddr %[2]s drop; ip saddr %[2]s ip daddr %[1]s drop; }; }",
-		here.Status.PodIP, there.Status.PodIP))
+		"table ip %[3]s { chain forward { type filter hook forward priority -300; ip saddr %[1]s ip daddr %[2]s drop; ip saddr %[2]s ip daddr %[1]s drop; }; }",
+		here.Status.PodIP, there.Status.PodIP, partTable(instance)))
 	must(t, err)
 }
 
 func join(t *testing.T, e *framework.Environment, key client.ObjectKey, instance string) {
 	t.Helper()
-	_, err := e.Lab.Exec(context.WithoutCancel(t.Context()), pod(t, e, key, instance).Spec.NodeName, "nft", "delete table ip part")
+	_, err := e.Lab.Exec(context.WithoutCancel(t.Context()), pod(t, e, key, instance).Spec.NodeName, "nft", "delete table ip "+partTable(instance))
 	must(t, err)
 }
+
+// partTable is an instance's own, because tests that run together share nodes.
+func partTable(instance string) string { return "part_" + strings.ReplaceAll(instance, "-", "_") }

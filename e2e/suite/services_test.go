@@ -50,7 +50,7 @@ func servicesAreAddedDisabledAndTakenBack(t *testing.T, e *framework.Environment
 		// A client that looks whether it is led to the right server: the certificate has the new name, and the server uses it.
 		g.Eventually(func() (string, error) {
 			return e.Kubectl(t.Context(), "cnmsql", "mysql", key.Name, instance, "-n", key.Namespace, "--account", "app", "--", "--protocol=TCP", "--host="+c.ServiceName("reporting"),
-				"--ssl-mode=VERIFY_IDENTITY", "--ssl-ca=/etc/cnmsql/server-tls/ca.crt", "--skip-column-names", "--execute", "SELECT CURRENT_USER() <> ''")
+				tested.VerifyIdentity, "--ssl-ca=/etc/cnmsql/server-tls/ca.crt", "--skip-column-names", "--execute", "SELECT CURRENT_USER() <> ''")
 		}, "2m", "1s").Should(ContainSubstring("1"), "from %s", instance)
 	}
 	managed("null")

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"slices"
 	"testing"
@@ -18,6 +19,11 @@ const atOnce = 3
 // TestMain lets go test begin all tests that may run together: they take turns by themselves.
 func TestMain(m *testing.M) {
 	flag.Parse()
+	var err error
+	if tested, err = framework.ParseFlavor(os.Getenv("CNMSQL_FLAVOR"), os.Getenv("CNMSQL_MARIADB_VERSION")); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
 	if err := flag.Set("test.parallel", "100"); err != nil {
 		panic(err)
 	}
@@ -48,6 +54,10 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("one after the other on the second Cluster", onTheSecondCluster)
 	aside("one after the other on the shared Cluster", onTheSharedCluster)
 	aside("one after the other on a Cluster of two", onAClusterOfTwo)
+	aside("MariaDB switches over and fails over", quick(featureMariaDB).of(mariadbSwitchesOverAndFailsOver))
+	aside("MariaDB keeps its guards", extended(featureMariaDB).of(mariadbKeepsItsGuards))
+	aside("a forked MariaDB primary is diverged although it is behind", extended(featureMariaDB).of(aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind))
+	aside("the oldest MariaDB fails over and is upgraded", extended(featureMariaDB).of(theOldestMariaDBFailsOverAndIsUpgraded))
 	aside("a dead branch is neither recovered nor elected", extended(featureBackup).of(aDeadBranchIsNeitherRecoveredNorElected))
 	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))
 	aside("what is wrong is named and corrected", extended(featureCluster).of(correctedStepByStep))

@@ -75,8 +75,9 @@ func sidesOf(t *testing.T, db *framework.Database, instance string) (sides, erro
 			return sides{}, err
 		}
 	}
+	source, replica := "rpl_semi_sync_"+db.Flavor().Source, "rpl_semi_sync_"+db.Flavor().Replica
 	return sides{
-		Source: said["rpl_semi_sync_source_enabled"], SourceWorks: said["rpl_semi_sync_source_status"],
-		Replica: said["rpl_semi_sync_replica_enabled"], ReplicaWorks: said["rpl_semi_sync_replica_status"],
+		Source: said[source+"_enabled"], SourceWorks: said[source+"_status"],
+		Replica: said[replica+"_enabled"], ReplicaWorks: said[replica+"_status"],
 	}, nil
 }

@@ -15,6 +15,7 @@ const (
 	featureSecurity    feature = "security"    // certificates, RBAC, admission
 	featureOperator    feature = "operator"    // installation and restarts of the operator
 	featureBackup      feature = "backup"      // backups, archiving, recovery
+	featureMariaDB     feature = "mariadb"     // what only MariaDB has, whatever FLAVOR is
 )
 
 // tier decides when a test runs.

@@ -21,6 +21,7 @@ import (
 // fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
 func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	extended(featureOperator).require(t)
+	onlyMySQL(t, "the oldest release has no other flavor")
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	removeAllClusters(t, e)
 	oldImage := installRelease(t, e)

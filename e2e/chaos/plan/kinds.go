@@ -12,6 +12,7 @@ type Kind string
 // Kinds of faults, each with what happens.
 const (
 	KillServer         Kind = "kill-server"          // kill -9 of mysqld
+	KillTogether       Kind = "kill-together"        // kill -9 of the servers of the primary and of one replica at once
 	KillManager        Kind = "kill-manager"         // kill -9 of the instance manager, with which its container ends
 	KillContainer      Kind = "kill-container"       // containerd kills every process of the container
 	HangServer         Kind = "hang-server"          // SIGSTOP of mysqld, SIGCONT later
@@ -66,6 +67,7 @@ func control(area string, shortest, longest time.Duration, idle bool) about {
 // Kinds are all of them.
 var Kinds = map[Kind]about{
 	KillServer:         lasting("", 0, 0),
+	KillTogether:       {targets: replicas, weights: anyReplica},
 	KillManager:        lasting("container", 0, 0),
 	KillContainer:      lasting("container", 0, 0),
 	HangServer:         lasting("processes", 2, 45),
@@ -91,3 +93,8 @@ var Kinds = map[Kind]about{
 
 // All are the names of all kinds.
 func All() []Kind { return slices.Sorted(maps.Keys(Kinds)) }
+
+// Original are the kinds that published seeds were drawn from.
+func Original() []Kind {
+	return slices.DeleteFunc(All(), func(k Kind) bool { return k == KillTogether })
+}

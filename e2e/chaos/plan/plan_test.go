@@ -37,7 +37,7 @@ func TestTheFirstRoundsOfSeedOneAreKnown(t *testing.T) {
 		"round 4: +0.0 s cordon-node of the primary for 14.5 s; +6.5 s cut-peers of the primary for 4.4 s",
 		"round 5: +0.0 s disk-full of the primary for 7.4 s",
 	}
-	for i, r := range rounds(1, len(want), All()) {
+	for i, r := range rounds(1, len(want), Original()) {
 		if r.String() != want[i] {
 			t.Errorf("got  %s\nwant %s", r, want[i])
 		}

@@ -1,0 +1,76 @@
+package suite
+
+import (
+	"context"
+	"sync"
+	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// tested is the flavor of every Cluster outside the feature mariadb. TestMain sets it.
+var tested framework.Flavor
+
+// behavior is what single tests do or expect differently on each flavor.
+type behavior struct {
+	// unknownColumn and unknownOption begin the client's error output.
+	unknownColumn, unknownOption string
+	heartbeatTable               bool
+	// damage is a shell command in the data directory, after which the server does not start and names ibdata1.
+	damage string
+	// failsAtStart passes the check of the configuration.
+	failsAtStart badParameter
+	// writeOnReplica runs a statement despite read-only mode. It may have to be retried.
+	writeOnReplica func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error
+	// holdApplier makes a replica lag while it continues to receive.
+	holdApplier func(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) (resume func() error)
+}
+
+// badParameter is a setting with the pattern of the server's error.
+type badParameter struct{ parameter, value, pattern string }
+
+func expected() behavior {
+	return map[api.Flavor]behavior{
+		api.FlavorMySQL: {
+			unknownColumn:  "ERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in 'field list'\n",
+			unknownOption:  "mysql: [ERROR] unknown option '--nonsense'.\n",
+			heartbeatTable: true,
+			damage:         "rm ibdata1",
+			failsAtStart:   badParameter{"authentication_policy", "nonsense,,", `MY-013797 Option --authentication-policy is set to an invalid value\.`},
+			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {
+				return e.SQL(ctx, pod, cluster, "SET GLOBAL super_read_only = OFF; "+statement+"; SET GLOBAL super_read_only = ON")
+			},
+			holdApplier: delayApplier,
+		},
+		api.FlavorMariaDB: {
+			unknownColumn: "--------------\nSELECT nonsense\n--------------\n\nERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in ",
+			unknownOption: "mariadb: unknown option '--nonsense'\n",
+			damage:        "rm ibdata1 && echo damaged >ibdata1",
+			failsAtStart:  badParameter{"default_storage_engine", "nonsense", `.*Unknown/unsupported storage engine: nonsense`},
+			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {
+				return e.ControlSQL(ctx, pod, cluster, statement)
+			},
+			holdApplier: blockApplier,
+		},
+	}[tested.Name]
+}
+
+// onlyMySQL skips a test whose subject does not exist on other flavors.
+func onlyMySQL(t *testing.T, reason string) {
+	t.Helper()
+	if tested.Name != api.FlavorMySQL {
+		t.Skipf("not on %s: %s", tested.Name, reason)
+	}
+}
+
+// loaded has a func() error for each image.
+var loaded sync.Map
+
+// loadServer imports a flavor's image into the lab, once.
+func loadServer(e *framework.Environment, f framework.Flavor) error {
+	load, _ := loaded.LoadOrStore(f.Image, sync.OnceValue(func() error { return e.LoadServer(context.Background(), f) }))
+	return load.(func() error)()
+}
