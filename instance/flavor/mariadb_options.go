@@ -8,6 +8,8 @@ var mariadbOptions = Options{
 		{"max_user_connections", "-1"},
 		{"read_only", "ON"},
 		{"skip_slave_start", "ON"},
+		// Without it, a former primary silently skips its own transactions that it lost and receives back.
+		{"rpl_semi_sync_slave_enabled", "ON"},
 		// The scheduler ignores read_only, so the instance manager runs it on the writable primary only.
 		{"event_scheduler", "OFF"},
 	},
@@ -23,13 +25,13 @@ var mariadbOptions = Options{
 		// The server's defaults are 0 and, before 11.6, latin1.
 		{"sync_binlog", "1"},
 		{"character_set_server", "utf8mb4"},
-		// The instance manager finds external semi-sync replicas and stale client sessions there.
-		{"performance_schema", "ON"},
 		// Other engines do not recover together with the binary log. After a restart, a MEMORY table is empty and the
 		// server logs a transaction of its own.
 		{"enforce_storage_engine", "InnoDB"},
 		// The instance manager sets passwords by their hash, which a validation plugin would otherwise refuse.
 		{"strict_password_validation", "OFF"},
+		// The instance manager scans the relay log files after a restart.
+		{"max_relay_log_size", "64M"},
 		// From 11.4 on, binary logs would otherwise never expire on a server without replicas.
 		{"loose_slave_connections_needed_for_purge", "0"},
 	},
@@ -37,8 +39,8 @@ var mariadbOptions = Options{
 	OwnValues:     mariadbOwnValues,
 	RoleVariables: []string{"read_only", "max_user_connections", "event_scheduler"},
 	Sections:      []string{"mysqld", "mysqld-*", "server", "mariadb", "mariadb-1*", "mariadbd", "mariadbd-1*", "client-server", "galera"},
-	// For the server with its performance schema and Aria cache, and for mariadb-backup.
-	BaseMemory: 384 << 20,
+	// About 100 MiB for the server, and the rest for its Aria cache and for mariadb-backup.
+	BaseMemory: 256 << 20,
 }
 
 const (
@@ -73,7 +75,7 @@ var mariadbManaged = []ManagedOption{
 
 // sharedManaged is MySQL's list without the options that only MySQL has or needs.
 func sharedManaged() []ManagedOption {
-	onlyMySQL := []string{"clone", "persisted_globals_load", "binlog_error_action", "terminology_use_previous"}
+	onlyMySQL := []string{"performance_schema", "clone", "persisted_globals_load", "binlog_error_action", "terminology_use_previous"}
 	return slices.DeleteFunc(slices.Clone(mysqlManaged), func(o ManagedOption) bool { return slices.Contains(onlyMySQL, o.Name) })
 }
 
@@ -90,7 +92,6 @@ var mariadbOwnValues = map[string]string{
 	"sync_binlog":                        "1",
 	"innodb_flush_log_at_trx_commit":     "1",
 	"innodb_force_recovery":              "0",
-	"performance_schema":                 on,
 	"innodb_read_only":                   off,
 	"port":                               "3306",
 	"report_port":                        "3306",

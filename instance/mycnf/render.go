@@ -209,6 +209,10 @@ func (in Input) semiSync() []setting {
 	}
 	// Built-in semi-sync has no plugins, and no variable for the count.
 	out = slices.DeleteFunc(out, func(s setting) bool { return s.key == "" || s.value == "" })
+	// A flavor may start with one side on.
+	for _, own := range in.Server.Dialect().Options.Startup {
+		out = slices.DeleteFunc(out, func(s setting) bool { return s.key == own.Name })
+	}
 	if in.SemiSync.Enabled {
 		out = append(out, setting{"sync_binlog", "1"}, setting{"innodb_flush_log_at_trx_commit", "1"})
 	}

@@ -66,10 +66,7 @@ func unacknowledged(c *api.Cluster) string {
 }
 
 func everyReplicaNeeded(c *api.Cluster) string {
-	needed := c.Spec.MinSyncReplicas
-	if isMariaDB(c) {
-		needed = 1
-	}
+	needed := c.SyncReplicas()
 	if !c.SemiSyncEnabled() || c.Spec.Instances < 2 || needed < c.Spec.Instances-1 {
 		return ""
 	}
