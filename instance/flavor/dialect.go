@@ -30,6 +30,7 @@ type Dialect struct {
 	Variables   VariablesSQL
 	Writes      WritesSQL
 	Replication ReplicationSQL
+	RelayLog    RelayLogSQL
 	Sessions    SessionsSQL
 	Heartbeat   HeartbeatSQL
 	Events      EventsSQL

@@ -24,6 +24,7 @@ var mariadbDialect = Dialect{
 	Variables:    mariadbVariables,
 	Writes:       mariadbWrites,
 	Replication:  mariadbReplication,
+	RelayLog:     mariadbRelayLog,
 	Sessions:     mariadbSessions,
 	Heartbeat:    mariadbHeartbeat,
 	Events:       mariadbEvents,

@@ -28,6 +28,8 @@ type Replication struct {
 
 	// Received is what the relay log holds or held since replication was configured.
 	Received gtid.Set `json:"received"`
+	// Replaying reports whether the applier is working through a relay log that starting the receiver would discard.
+	Replaying bool `json:"replaying,omitempty"`
 	// HeartbeatAgeMillis is how long ago the source last sent anything, by the replica's clock; -1 when never.
 	HeartbeatAgeMillis int64 `json:"heartbeatAgeMillis"`
 	// Queueing reports whether a part of a transaction has come and the rest has not. The age is then that of its beginning.

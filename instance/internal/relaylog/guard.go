@@ -1,0 +1,150 @@
+package relaylog
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+	"golang.org/x/sync/semaphore"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Options are what a Guard needs.
+type Options struct {
+	Server *mysql.Server
+	// StateDir gets the record of a loss. LogDir has the relay logs and the binary logs.
+	StateDir, DataDir, LogDir string
+	// Primary returns the facts of the current primary, which may be this instance; nil if it is unreachable or read-only.
+	Primary func(context.Context) *protocol.MySQL
+	Log     logr.Logger
+}
+
+// Guard is a Server whose facts include the relay log on the volume, and whose steps do not discard it.
+type Guard struct {
+	*mysql.Server
+
+	o      Options
+	record record
+	// turn is held for a scan and for a step, so that no thread starts during a scan. It protects files.
+	turn  *semaphore.Weighted
+	files files
+	// replay is the end of the backlog from when the channel leaves GTID mode until it returns.
+	replay atomic.Pointer[gtid.Set]
+	// seen is the received position at the last read; nil if it was executed.
+	seen atomic.Pointer[gtid.Set]
+	// truncating is set from a start that truncates until the server answers.
+	truncating atomic.Bool
+}
+
+// NewGuard reads nothing yet.
+func NewGuard(o Options) *Guard {
+	return &Guard{
+		Server: o.Server, o: o, turn: semaphore.NewWeighted(1),
+		record: record{path: filepath.Join(o.StateDir, recordFile)}, files: files{dir: o.LogDir},
+	}
+}
+
+func stopped(m *protocol.MySQL) bool {
+	return m.Replication != nil && !m.Replication.IORunning && !m.Replication.SQLRunning
+}
+
+// Read reads the server's facts. While a scan takes longer than ctx allows, it fails rather than report too little.
+func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
+	seen := g.seen.Load()
+	m, err := g.readRunning(ctx)
+	if err == nil && stopped(m) {
+		m, err = g.readStopped(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if seen != nil && !m.Held().Contains(*seen) {
+		// For example, a user stopped and started replication.
+		g.lose(debt{Position: *seen}, "the server discarded it")
+	}
+	if m.Unapplied().IsEmpty() {
+		g.seen.Store(nil)
+	} else {
+		g.seen.Store(new(m.Replication.Received))
+	}
+	d, _, err := g.record.get()
+	if err != nil {
+		return nil, err
+	}
+	m.RelayLogLost = d.Unknown || !m.Held().Contains(d.Position)
+	return m, nil
+}
+
+// readRunning returns facts that are complete unless both threads are stopped.
+func (g *Guard) readRunning(ctx context.Context) (*protocol.MySQL, error) {
+	end := g.replay.Load()
+	m, err := g.Server.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := m.Replication
+	if r == nil || r.Connected {
+		g.replay.CompareAndSwap(end, nil) // A user may have reconfigured the channel.
+		return m, nil
+	}
+	if later := g.replay.Load(); later != nil {
+		end = later
+	}
+	if end != nil && r.SQLRunning {
+		r.Received = *end
+		r.Replaying = !m.Unapplied().IsEmpty()
+	}
+	return m, nil
+}
+
+// readStopped lets the scan finish when ctx ends, so that a later call finds its result.
+func (g *Guard) readStopped(ctx context.Context) (*protocol.MySQL, error) {
+	if err := g.turn.Acquire(ctx, 1); err != nil {
+		return nil, fmt.Errorf("waiting to read the relay log: %w", err)
+	}
+	var m *protocol.MySQL
+	done := make(chan error, 1)
+	go func() {
+		defer g.turn.Release(1)
+		var err error
+		m, _, err = g.inspect(ctx)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return m, err
+	case <-ctx.Done():
+		return nil, fmt.Errorf("reading the relay log: %w", ctx.Err())
+	}
+}
+
+// inspect returns complete facts, and the backlog if both threads are stopped. The caller holds turn.
+func (g *Guard) inspect(ctx context.Context) (*protocol.MySQL, backlog, error) {
+	m, err := g.readRunning(ctx)
+	if err != nil || !stopped(m) {
+		return m, backlog{}, err
+	}
+	b, fresh, err := g.files.backlog(m.Executed)
+	if err != nil {
+		return nil, backlog{}, err
+	}
+	if fresh && b.loss != "" {
+		g.lose(debt{Unknown: true}, b.loss)
+	}
+	m.Replication.Received = b.received
+	return m, b, nil
+}
+
+// lose records a loss. If the volume is full, the loss is still reported, and no step runs until it is saved.
+func (g *Guard) lose(d debt, why string) {
+	g.o.Log.Info("received transactions may be missing from the relay log; this instance does not count as a semi-sync "+
+		"acker in a failover until it has caught up", "reason", why)
+	if err := g.record.add(d); err != nil {
+		g.o.Log.Error(err, "recording the loss of the relay log")
+	}
+}

@@ -1,0 +1,127 @@
+package relaylog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/role"
+)
+
+const (
+	// binlogIndex lists the binary log files; package mycnf sets the name.
+	binlogIndex = "binlog.index"
+	// successorPoll is how often a crashed primary looks at the cached Cluster.
+	successorPoll = 50 * time.Millisecond
+)
+
+// BeforeStart returns the extra options for the next start of the server, which must not be running. It can wait for
+// role.SuccessorWait. cluster returns the Cluster as last seen, or nil.
+func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func() *api.Cluster) ([]string, error) {
+	crash := role.Crash{Instance: instance, Refused: g.truncating.Load()}
+	info, err := os.Stat(filepath.Join(g.o.DataDir, g.Dialect().RelayLog.SourceFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("checking for a replication configuration: %w", err)
+	}
+	if crash.Replica = err == nil && info.Size() > 0; crash.Replica {
+		if err := g.checkFiles(); err != nil {
+			return nil, err
+		}
+	}
+	if crash.Unclean, err = unclean(g.o.LogDir); err != nil {
+		return nil, fmt.Errorf("checking whether the server crashed: %w", err)
+	}
+	for began := time.Now(); ; crash.Waited = time.Since(began) {
+		c := cluster()
+		known := withCluster(crash, c)
+		switch role.DecideRecovery(known) {
+		case role.KeepTail:
+			return nil, nil
+		case role.TruncateTail:
+			return g.truncate(c.Status.MariaDBTimeline[known.LastTenure()+1]), nil
+		case role.AwaitSuccessor:
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(successorPoll):
+		}
+	}
+}
+
+// Answered must be called when the server accepts connections. Until then, no further start truncates.
+func (g *Guard) Answered() { g.truncating.Store(false) }
+
+// checkFiles records missing files. The server would replace them with an empty relay log and report nothing.
+func (g *Guard) checkFiles() error {
+	_, versions, err := list(g.o.LogDir)
+	if err != nil {
+		return err
+	}
+	if len(versions) == 0 || slices.ContainsFunc(versions, func(v version) bool { return v.size < 0 }) {
+		g.lose(debt{Unknown: true}, "relay log files are missing")
+	}
+	return g.record.add(debt{})
+}
+
+// truncate first records the successor's handoff. The tail may be the second copy of a confirmed commit, so this
+// instance must not count in another failover until it has that again. Without the record it keeps the tail.
+func (g *Guard) truncate(successor api.TimelineEntry) []string {
+	handoff, err := gtid.ParseMariaDB(successor.Handoff)
+	if err == nil {
+		err = g.record.add(debt{Position: handoff})
+	}
+	if err != nil {
+		g.o.Log.Error(err, "starting without truncating the binary log")
+		return nil
+	}
+	g.o.Log.Info("crash recovery will remove uncommitted transactions from the binary log, because the primary was replaced without loss",
+		"successor", successor.Instance, "handoff", successor.Handoff)
+	g.truncating.Store(true)
+	return []string{g.Dialect().RelayLog.TruncateOption}
+}
+
+func withCluster(crash role.Crash, c *api.Cluster) role.Crash {
+	if c == nil {
+		return crash
+	}
+	s := &c.Status
+	crash.CurrentPrimary, crash.Generation = s.CurrentPrimary, s.CurrentPrimaryGeneration
+	crash.SemiSync, crash.Alone, crash.FailoverDelayed = c.SemiSyncEnabled(), len(s.InstanceNames) < 2, c.Spec.FailoverDelay > 0
+	if t := s.PendingTransition(); t != nil {
+		crash.Target = t.To
+	}
+	for _, e := range s.MariaDBTimeline {
+		crash.Tenures = append(crash.Tenures, role.Tenure{Generation: e.Generation, Instance: e.Instance, Lossless: e.Lossless})
+	}
+	return crash
+}
+
+// unclean reports whether the last binary log is marked as in use, which is what makes the server run crash recovery.
+func unclean(dir string) (bool, error) {
+	const flagInUse = 1
+	names, err := listed(filepath.Join(dir, binlogIndex))
+	if err != nil || len(names) == 0 {
+		return false, err
+	}
+	f, err := os.Open(filepath.Join(dir, names[len(names)-1]))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	head, err := io.ReadAll(io.NewSectionReader(f, int64(len(binlog.Magic)), binlog.HeaderSize))
+	h, malformed := binlog.ParseHeader(head)
+	return malformed == nil && h.Flags&flagInUse != 0, err
+}
