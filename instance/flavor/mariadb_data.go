@@ -10,7 +10,9 @@ type DataTools struct {
 	Scripts  []string
 	// Backup streams and prepares a copy, Extract unpacks the stream, and Upgrade upgrades the system tables.
 	Backup, Extract, Upgrade string
-	// SetPosition durably tells a server without binary logs which transactions its data holds.
+	// Upgrading are the options of the server that Upgrade connects to, after Programs.Repair.
+	Upgrading []string
+	// SetPosition deletes the binary logs and durably records which transactions the data holds.
 	SetPosition func(position string) []string
 }
 
@@ -36,13 +38,14 @@ var mariadbData = DataTools{
 		"share/m*/m*_system_tables.sql", "share/m*/m*_performance_tables.sql", "share/m*/m*_system_tables_data.sql",
 		"share/m*/fill_help_tables.sql", "share/m*/maria_add_gis_sp_bootstrap.sql", "share/m*/m*_sys_schema.sql",
 	},
-	Backup:  "mariadb-backup",
-	Extract: "mbstream",
-	Upgrade: "mariadb-upgrade",
+	Backup:    "mariadb-backup",
+	Extract:   "mbstream",
+	Upgrade:   "mariadb-upgrade",
+	Upgrading: []string{"--skip-grant-tables", "--transaction-read-only=OFF", "--max-statement-time=0", "--max-user-connections=0", "--init-connect="},
 	// With gtid_binlog_state the server refuses a replica that needs earlier transactions, instead of skipping them.
 	SetPosition: func(position string) []string {
 		return []string{
-			"SET GLOBAL gtid_binlog_state = " + Quote(position), "SET GLOBAL gtid_slave_pos = " + Quote(position), "FLUSH LOCAL ENGINE LOGS",
+			"RESET MASTER", "SET GLOBAL gtid_binlog_state = " + Quote(position), "SET GLOBAL gtid_slave_pos = " + Quote(position), "FLUSH LOCAL ENGINE LOGS",
 		}
 	},
 }

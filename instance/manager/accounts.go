@@ -32,6 +32,9 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	if err != nil {
 		return command, err
 	}
+	if err := m.copies.upgrade(ctx, command); err != nil {
+		return command, err
+	}
 	m.accounts.BeforeStart(ctx, command)
 	return command, ctx.Err()
 }

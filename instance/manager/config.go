@@ -30,6 +30,8 @@ type Config struct {
 	Dialect *flavor.Dialect
 	// Mysqld is the server's program with these arguments, of which the first is the option file.
 	Mysqld func(args ...string) mysqld.Command
+	// Program is another program of the image, such as mariadb-backup; nil looks it up in PATH.
+	Program func(name string, args ...string) mysqld.Command
 	// Watchdog is the program of the dead man's switch; nil for none.
 	Watchdog func() mysqld.Command
 	// Archiver is the program that calls RunArchiver; nil for none.

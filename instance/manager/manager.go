@@ -58,6 +58,7 @@ type manager struct {
 	archiving    *archiving
 	archiver     *archiverProcess
 	purger       *purger
+	copies       *copies
 	recovered    atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
@@ -117,6 +118,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	others := peers.New(m.certificates, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
+	m.copies = m.newCopies(others.HTTP())
 	m.assembleLease(client, others, guard)
 	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, func() {
 		m.wake()
@@ -243,6 +245,7 @@ func (m *manager) provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
 		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor, Recovery: m.recovery(),
+		Copy:    m.copies.join(),
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
 	})
@@ -282,7 +285,7 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
-		Binlogs: m.archiving,
+		Binlogs: m.archiving, Copies: m.copies.handler(),
 	}
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()

@@ -26,6 +26,9 @@ func (m *manager) mayOpen() error {
 	if m.holder.Remaining() <= 0 {
 		return errors.New("this instance does not hold a valid primary lease")
 	}
+	if err := m.copies.mayOpen(); err != nil {
+		return err
+	}
 	if m.watchdog != nil {
 		return m.watchdog.Ready(m.supervisor.State().Pid)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/physical"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -109,7 +110,28 @@ func (m *maker) joinByCopy(ctx context.Context) error {
 		}
 	}
 	m.tell(protocol.StepRestarting, 100)
-	return m.startServer(ctx)
+	if err := m.startServer(ctx); err != nil {
+		return err
+	}
+	return m.insist(ctx, func() error { return m.setPosition(ctx) })
+}
+
+// setPosition tells the server which transactions its copy holds. The data is not marked complete before that is durable.
+func (m *maker) setPosition(ctx context.Context) error {
+	tools := m.p.Dialect.DataTools()
+	if tools == nil {
+		return nil
+	}
+	position, err := physical.Position(m.p.Layout.Data)
+	if err != nil {
+		return err
+	}
+	for _, statement := range tools.SetPosition(position.String()) {
+		if err := m.p.Server.Execute(ctx, statement); err != nil {
+			return fmt.Errorf("setting the position of the copy: %w", err)
+		}
+	}
+	return nil
 }
 
 // clone copies the donor's data, telling the progress. One that stands still is ended.

@@ -44,6 +44,8 @@ type Control struct {
 	Voter    Voter
 	// Binlogs may be nil; protocol.PathBinlog is then not served.
 	Binlogs Binlogs
+	// Copies may be nil; protocol.PathCopy is then not served.
+	Copies Copies
 	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
 	Refused error
 	// Done ends the streams.
@@ -58,6 +60,9 @@ func (c *Control) Handler() http.Handler {
 	mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
 	if c.Binlogs != nil {
 		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
+	}
+	if c.Copies != nil {
+		mux.HandleFunc("GET "+protocol.PathCopy, c.copy)
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		problem(w, http.StatusNotFound, "unknown path or method")

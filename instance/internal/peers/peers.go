@@ -47,6 +47,9 @@ func New(certificates *certs.Reloader, address func(instance string) string) *Cl
 	return &Client{client: &http.Client{Transport: transport}, address: address}
 }
 
+// HTTP returns the client for requests that another package builds.
+func (p *Client) HTTP() *http.Client { return p.client }
+
 // Ask implements Asker. It ignores a report from any other instance than the one queried.
 func (p *Client) Ask(ctx context.Context, instances []string) []protocol.Report {
 	ctx, cancel := context.WithTimeout(ctx, pace.AskTimeout)

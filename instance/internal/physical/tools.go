@@ -1,0 +1,197 @@
+package physical
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/mysqld"
+)
+
+// Tools runs the programs of the image.
+type Tools struct {
+	// Dialect must have flavor.DataTools.
+	Dialect *flavor.Dialect
+	Reaper  *mysqld.Reaper
+	// Program returns the command for a program. Nil looks it up in PATH.
+	Program func(name string, args ...string) mysqld.Command
+	Log     logr.Logger
+}
+
+// Login is how to reach the local server.
+type Login struct{ Socket, User, Password string }
+
+var optionEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\t", `\t`, "\n", `\n`, "\r", `\r`)
+
+// optionFile returns the login as an option file in memory.
+func (l Login) optionFile() (*os.File, error) {
+	e := optionEscapes.Replace
+	f, err := file.InMemory(fmt.Sprintf("[client]\nprotocol=socket\nsocket=\"%s\"\nuser=\"%s\"\npassword=\"%s\"\n", e(l.Socket), e(l.User), e(l.Password)))
+	if err != nil {
+		return nil, err
+	}
+	// The programs ignore a world-writable option file.
+	if err := f.Chmod(0o600); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Stream writes a consistent copy of the running local server in the xbstream format. It blocks commits for a moment at
+// the end, and for that it waits for commits that are in progress. After an error the output is worthless.
+func (t Tools) Stream(ctx context.Context, login Login, out io.Writer) error {
+	options, err := login.optionFile()
+	if err != nil {
+		return err
+	}
+	defer options.Close()
+	r, w, err := os.Pipe()
+	if err != nil {
+		return fmt.Errorf("creating a pipe: %w", err)
+	}
+	defer r.Close()
+	name := t.Dialect.DataTools().Backup
+	// Nothing is written to the target directory.
+	c := t.command(name, "--defaults-file=/proc/self/fd/3", "--backup", "--stream=xbstream", "--target-dir="+os.TempDir())
+	c.Files, c.Stdout = []*os.File{options}, w
+	p, err := t.start(ctx, name, c)
+	_ = w.Close()
+	if err != nil {
+		return err
+	}
+	if _, err := io.Copy(out, r); err != nil {
+		p.abort()
+		return fmt.Errorf("sending the copy: %w", err)
+	}
+	return p.wait(ctx)
+}
+
+// Extract unpacks a stream into an empty directory. It reads to the end, and returns the reader's error if there is one.
+// The caller must make a blocked read return when ctx ends.
+func (t Tools) Extract(ctx context.Context, in io.Reader, dir string) error {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return fmt.Errorf("creating a pipe: %w", err)
+	}
+	defer w.Close()
+	name := t.Dialect.DataTools().Extract
+	c := t.command(name, "--extract", "--directory="+dir)
+	c.Stdin = r
+	p, err := t.start(ctx, name, c)
+	_ = r.Close()
+	if err != nil {
+		return err
+	}
+	source := &trackedReader{Reader: in}
+	_, err = io.Copy(w, source)
+	if source.err != nil {
+		p.abort()
+		return source.err
+	}
+	_ = w.Close()
+	return cmp.Or(p.wait(ctx), err)
+}
+
+// trackedReader tells a read error apart from a write error in io.Copy.
+type trackedReader struct {
+	io.Reader
+	err error
+}
+
+func (r *trackedReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if !errors.Is(err, io.EOF) {
+		r.err = err
+	}
+	return n, err
+}
+
+// Prepare turns an extracted copy into a data directory, and returns its Position. The caller syncs the volume.
+func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
+	name := t.Dialect.DataTools().Backup
+	if err := t.run(ctx, name, t.command(name, "--no-defaults", "--prepare", "--target-dir="+dir)); err != nil {
+		return gtid.Set{}, err
+	}
+	return Position(dir)
+}
+
+// Position returns the GTID position of the copy in dir. A server on the copy does not know it: see
+// flavor.DataTools.SetPosition.
+func Position(dir string) (gtid.Set, error) { return gtid.MariaDBBackup(os.DirFS(dir)) }
+
+func (t Tools) command(name string, args ...string) mysqld.Command {
+	if t.Program != nil {
+		return t.Program(name, args...)
+	}
+	return mysqld.Command{Args: append([]string{name}, args...)}
+}
+
+func (t Tools) run(ctx context.Context, name string, c mysqld.Command) error {
+	p, err := t.start(ctx, name, c)
+	if err != nil {
+		return err
+	}
+	return p.wait(ctx)
+}
+
+// keptLines is how many of a failed program's last lines are in the error.
+const keptLines = 4
+
+// process is a running program. It is killed when the context of its start ends.
+type process struct {
+	*mysqld.Process
+	name    string
+	release func() bool
+
+	mu   sync.Mutex
+	tail []string
+}
+
+func (t Tools) start(ctx context.Context, name string, c mysqld.Command) (*process, error) {
+	p := &process{name: name}
+	c.Output = func(line string) {
+		t.Log.V(1).Info(line, "program", name)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.tail = append(p.tail[max(0, len(p.tail)+1-keptLines):], fmt.Sprintf("%.300s", line))
+	}
+	var err error
+	if p.Process, err = t.Reaper.Start(c); err != nil {
+		return nil, fmt.Errorf("%w; spec.imageName must have %s, as the official image does", err, name)
+	}
+	p.release = context.AfterFunc(ctx, func() { _ = p.Kill() })
+	return p, nil
+}
+
+func (p *process) abort() {
+	p.release()
+	_ = p.Kill()
+	<-p.Gone()
+}
+
+// wait returns an error unless the program succeeds.
+func (p *process) wait(ctx context.Context) error {
+	defer p.release()
+	exit, err := p.Wait(context.WithoutCancel(ctx))
+	switch {
+	case err != nil:
+		return err
+	case exit.Code == 0:
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("%s: %w", p.name, context.Cause(ctx))
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return fmt.Errorf("%s failed with %s: %s", p.name, exit, strings.Join(p.tail, "; "))
+}

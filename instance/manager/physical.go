@@ -1,0 +1,138 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/physical"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server"
+)
+
+// copies sends and receives physical copies, and upgrades the data, for a flavor whose server does not do that itself.
+// It is nil for other flavors.
+type copies struct {
+	physical.Donor
+	m      *manager
+	tools  physical.Tools
+	client *http.Client
+}
+
+func (m *manager) newCopies(client *http.Client) *copies {
+	if m.Dialect.DataTools() == nil {
+		return nil
+	}
+	log := m.log.WithName("copy")
+	c := &copies{m: m, client: client, tools: physical.Tools{Dialect: m.Dialect, Reaper: m.reaper, Program: m.Program, Log: log}}
+	c.Donor = physical.Donor{
+		Version: c.runningVersion, Stream: c.stream, Log: log,
+		Size: func() int64 { return physical.Size(m.configurer.layout().Data) },
+		Waiting: func() bool {
+			s := m.reporter.Report().MySQL
+			return s != nil && s.SemiSync.Waiting > 0
+		},
+	}
+	return c
+}
+
+// handler is for server.Control.
+func (c *copies) handler() server.Copies {
+	if c == nil {
+		return nil
+	}
+	return c
+}
+
+// MayCopy implements server.Copies.
+func (c *copies) MayCopy(subject string) bool {
+	cluster := c.m.watcher.Cluster()
+	return cluster != nil && slices.Contains(cluster.Status.InstanceNames, subject)
+}
+
+// mayOpen is physical.Donor.MayOpen, unless a replica is connected that can acknowledge commits.
+func (c *copies) mayOpen() error {
+	if c == nil {
+		return nil
+	}
+	err := c.MayOpen()
+	if err != nil {
+		if s := c.m.reporter.Report().MySQL; s != nil && s.SemiSync.Clients > 0 {
+			return nil
+		}
+	}
+	return err
+}
+
+// version is that of the server in the image.
+func (c *copies) version(ctx context.Context) (flavor.Version, error) {
+	configurer := c.m.configurer
+	configurer.mu.Lock()
+	known := configurer.server
+	configurer.mu.Unlock()
+	if known != nil {
+		return known.Version, nil
+	}
+	found, err := configurer.detect(ctx)
+	return found.Version, err
+}
+
+func (c *copies) runningVersion(ctx context.Context) (flavor.Version, error) {
+	if !c.m.instance.Running() {
+		return flavor.Version{}, errors.New("the donor's server is not running")
+	}
+	return c.version(ctx)
+}
+
+func (c *copies) stream(ctx context.Context, out io.Writer) error {
+	password, err := c.m.data.secrets.value("control", api.SecretKeyPassword)
+	if err != nil {
+		return err
+	}
+	return c.tools.Stream(ctx, physical.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, out)
+}
+
+// join is for provision.Plan.Copy.
+func (c *copies) join() func(context.Context, mysql.Source, func(protocol.Provision)) error {
+	if c == nil {
+		return nil
+	}
+	return func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error {
+		version, err := c.version(ctx)
+		if err != nil {
+			return err
+		}
+		base := "https://" + net.JoinHostPort(donor.Host, strconv.Itoa(api.PortControl))
+		return physical.Joiner{
+			Tools: c.tools, Dir: c.m.configurer.layout().Data, Progress: progress, PrepareLimit: c.m.data.maxStart(),
+			Fetch: func(ctx context.Context) (*physical.Download, error) {
+				return physical.Fetch(ctx, c.client, base, version)
+			},
+		}.Run(ctx)
+	}
+}
+
+// upgrade runs before each start, with the command that is about to start the server.
+func (c *copies) upgrade(ctx context.Context, command mysqld.Command) error {
+	if c == nil {
+		return nil
+	}
+	version, err := c.version(ctx)
+	if err != nil {
+		return err
+	}
+	dir := c.m.configurer.layout().Data
+	if stage := c.m.configurer.stage(); stage == provision.Initialising || stage == provision.Joining {
+		return physical.RecordVersion(dir, version) // the data was just created by this series
+	}
+	return c.tools.Upgrade(ctx, command, dir, c.m.Paths.Run, version)
+}
