@@ -87,14 +87,14 @@ func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want 
 func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	c := f.Cluster
 	switch {
-	case want < int(c.Spec.MinSyncReplicas) && len(ackers) > want:
+	case want < int(c.SyncReplicas()) && len(ackers) > want:
 		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d until more of "+
 			"%s have caught up; dataDurability is %s",
-			api.Acknowledgements(want), c.Spec.MinSyncReplicas, strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
-	case want < int(c.Spec.MinSyncReplicas):
+			api.Acknowledgements(want), c.SyncReplicas(), strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
+	case want < int(c.SyncReplicas()):
 		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d, because only "+
 			"%s can acknowledge; dataDurability is %s",
-			api.Acknowledgements(want), c.Spec.MinSyncReplicas, strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
+			api.Acknowledgements(want), c.SyncReplicas(), strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
 	}
 	if deaf := f.deaf(); len(deaf) > 0 {
 		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "replica-side semi-sync is off on %s", strings.Join(deaf, ", "))

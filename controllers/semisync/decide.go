@@ -132,7 +132,7 @@ func (f Facts) settings(waitFor int32) *protocol.SemiSyncSettings {
 	return &protocol.SemiSyncSettings{WaitFor: int(waitFor), Generation: f.Cluster.Status.CurrentPrimaryGeneration}
 }
 
-func (f Facts) configured() int32 { return f.Cluster.Spec.MinSyncReplicas }
+func (f Facts) configured() int32 { return f.Cluster.SyncReplicas() }
 
 // lowers tells that availability goes first: commits wait for no more acknowledgements than can be given.
 func (f Facts) lowers() bool {

@@ -19,6 +19,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	s := &c.Status
 	i := role.Intent{
 		Known:          true,
+		Timeline:       protocol.TimelineOf(s),
 		CurrentPrimary: s.CurrentPrimary,
 		Generation:     s.CurrentPrimaryGeneration,
 		Diverged:       slices.Contains(s.DivergedInstances, instance),
@@ -37,7 +38,8 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 			Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(),
 		}
 	}
-	if text := s.PromotionGTIDExecuted; text != "" {
+	// A MariaDB primary has an empty position until the first write.
+	if text := s.PromotionGTIDExecuted; text != "" || len(i.Timeline.Entries()) > 0 {
 		if set, err := i.Timeline.Parse(text); err == nil {
 			i.PromotionExecuted = &set
 		} else {

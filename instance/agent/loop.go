@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
@@ -58,7 +59,9 @@ type Loop struct {
 	o      LoopOptions
 	runner *loop.Loop
 
-	peers     *role.Peers
+	peers *role.Peers
+	// timeline resolved the GTID sets in peers.
+	timeline  gtid.Timeline
 	asked     time.Duration
 	refusal   *role.Refusal
 	refusedAt time.Duration
@@ -184,7 +187,7 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 			l.asked = l.o.Clock.Now()
 			l.peers = l.ask(ctx, m)
 			m.facts.Peers = l.answers(l.o.Clock.Now())
-			m.facts.Lease = l.o.Keeper.Facts()
+			m.facts.Lease = l.leaseFacts()
 			l.o.Log.V(1).Info("queried the peers", "why", d.Why, "answers", len(l.peers.Answers))
 		case role.Confirm:
 			cluster, err := l.live(ctx, ahead)
@@ -193,8 +196,9 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 			}
 			ahead = nil
 			m.cluster, m.intent = cluster, intentOf(cluster, l.o.Name)
+			l.resolve(m, &m.facts)
 			m.intent.Live, m.facts.SemiSync = true, cluster.SemiSyncEnabled()
-			m.facts.Lease = l.o.Keeper.Facts()
+			m.facts.Lease = l.leaseFacts()
 			m.facts.ShuttingDown, m.facts.StepDownDue = l.o.Stopping.Facts()
 		default:
 			return d, nil

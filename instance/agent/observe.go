@@ -31,13 +31,14 @@ func (l *Loop) observe(ctx context.Context) moment {
 		cancel()
 		if err == nil {
 			l.retried.mark(facts)
-			f.ServerRunning, f.MySQL, m.reported = true, facts.Resolved(m.intent.Timeline), facts
+			f.ServerRunning, m.reported = true, facts
 		} else {
 			l.o.Log.V(1).Info("cannot read the server", "error", err.Error())
 		}
 	}
+	l.resolve(&m, &f)
 	f.Closed = l.closedByOther(m.cluster, f.MySQL)
-	f.Lease = l.o.Keeper.Facts()
+	f.Lease = l.leaseFacts()
 	now := l.o.Clock.Now()
 	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
 	f.ServerStuck = l.silent.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||

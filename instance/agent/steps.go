@@ -181,7 +181,7 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 	if err != nil {
 		return err
 	}
-	err = l.o.Server.Follow(ctx, source, *d.Step.Executed)
+	err = l.o.Server.Follow(ctx, source, d.Step.Executed.Position())
 	if errors.Is(err, mysql.ErrReceivedMore) {
 		return fmt.Errorf("%w: %w", loop.ErrStale, err)
 	}

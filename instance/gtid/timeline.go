@@ -47,6 +47,18 @@ func (t Timeline) IsZero() bool { return !t.positional }
 // Entries returns the entries, oldest first.
 func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.entries) }
 
+// Extends reports whether sets that an earlier timeline resolved are comparable with those of this one: entries were
+// only appended, and not to an empty timeline.
+func (t Timeline) Extends(earlier Timeline) bool {
+	n := len(earlier.entries)
+	if n == 0 || n > len(t.entries) {
+		return n == len(t.entries)
+	}
+	return slices.EqualFunc(t.entries[:n], earlier.entries, func(a, b TimelineEntry) bool {
+		return a.Generation == b.Generation && a.ServerID == b.ServerID && a.Handoff.Equal(b.Handoff)
+	})
+}
+
 // Append returns the timeline with a new primary. What earlier primaries wrote beyond its handoff is no longer part of
 // the current history. It replaces entries of the same or a later generation.
 func (t Timeline) Append(e TimelineEntry) Timeline {

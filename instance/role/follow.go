@@ -27,8 +27,8 @@ func follow(f Facts, i Intent) Decision {
 		// To start the receiver again would be in vain. Another primary may have what it needs.
 		return wait(Replica, i.CurrentPrimary+" has purged binary logs that this replica needs; re-clone the replica with kubectl cnmsql reinit")
 	}
-	if attached && r.Broken() && !f.RetryDue {
-		return wait(Replica, "replication stopped with an error and is retried periodically")
+	if d, due := awaitRetry(f, i); attached && due {
+		return d
 	}
 	if r != nil && !attached {
 		if d, due := leaveSource(f); due {
@@ -36,6 +36,18 @@ func follow(f Facts, i Intent) Decision {
 		}
 	}
 	return attach(f, i, attached)
+}
+
+// awaitRetry keeps broken replication stopped until a retry is due. A replica that the primary refused as forked is not
+// retried: the primary would accept it once it has reused the same GTID for another transaction.
+func awaitRetry(f Facts, i Intent) (Decision, bool) {
+	switch r := f.MySQL.Replication; {
+	case r.Forked() && !i.Timeline.Inherited(f.MySQL.Held()):
+		return wait(Replica, "diverged: "+i.CurrentPrimary+" does not have the last transaction of this replica; re-clone it with kubectl cnmsql reinit"), true
+	case r.Broken() && !f.RetryDue:
+		return wait(Replica, "replication stopped with an error and is retried periodically"), true
+	}
+	return Decision{}, false
 }
 
 // keepReplica is the steady state of a replica.

@@ -12,7 +12,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -33,8 +32,6 @@ type Facts struct {
 	// Cordoned are those of Nodes that take no more Pods.
 	Cordoned map[string]bool
 	Lease    snapshot.Lease
-	// Timeline resolves the GTID positions that the instances and the lease report.
-	Timeline gtid.Timeline
 	// Fresh tells that every instance was asked anew after the Lease was looked at.
 	Fresh bool
 	// Deaf tells that there is no usable certificate by which instances could be asked.
@@ -162,7 +159,7 @@ func (f *Facts) WaitsForVolume() bool {
 // Snapshot is what the facts come to.
 func (f *Facts) Snapshot() snapshot.Snapshot {
 	s := snapshot.Snapshot{
-		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.resolvedLease(), Timeline: f.Timeline,
+		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.Lease,
 		Fresh: f.Fresh, NotReadyYet: f.notReadyYet(), NextPodRefused: f.NextPodRefused,
 	}
 	if errs := validate.Cluster(f.Cluster); len(errs) > 0 {
@@ -179,6 +176,7 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 		s.Instances = append(s.Instances, f.instance(name, classes, waiting))
 	}
 	s.Patience = waiting.again
+	s.Resolve(protocol.TimelineOf(&f.Cluster.Status))
 	return s
 }
 
@@ -220,7 +218,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.Spec.ImageName
 		sight := f.Sights[name]
 		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.
-		i.Report, i.Age, i.Asked, i.Unread = f.resolvedReport(sight.Report), sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
+		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
 		i.Silence = sight.Silence
 		if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 			// Nobody is asked there, and nobody waited for who has had no node for long.

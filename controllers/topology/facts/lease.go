@@ -42,7 +42,7 @@ func LeaseOf(l *coordinationv1.Lease) LeaseRecord {
 		r.Transitions = *l.Spec.LeaseTransitions
 	}
 	if text, ok := l.Annotations[api.AnnotationHandoffGTID]; ok {
-		if set, err := gtid.Parse(text); err == nil {
+		if set, err := gtid.ParseAny(text); err == nil {
 			r.Handoff = &set
 		}
 	}

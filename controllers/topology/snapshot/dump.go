@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Dump encodes a snapshot as JSON, with the rules' inputs and nothing else of the Cluster: no environment, parameters
@@ -52,6 +53,7 @@ func Parse(raw []byte) (Snapshot, error) {
 			return s, fmt.Errorf("instances[%d]: %s is listed twice", n, i.Name)
 		}
 	}
+	s.Resolve(protocol.TimelineOf(&s.Cluster.Status))
 	return s, nil
 }
 

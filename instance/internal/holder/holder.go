@@ -41,8 +41,6 @@ type Options struct {
 	Attached func(ctx context.Context) ([]string, error)
 	// Switch receives the deadline by which the server must be read-only. It may be nil.
 	Switch Switch
-	// Timeline interprets the GTID set of a handoff.
-	Timeline gtid.Timeline
 	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
 	Stopping func() bool
 	// Changed is called after each state change, with no lock held.
@@ -136,7 +134,7 @@ func (h *Holder) Facts() role.LeaseFacts {
 	f.PromisedTo, _ = h.state.Promised(now)
 	f.Unwatched = h.o.Switch != nil && !h.o.Switch.Trusted()
 	if text, ok := h.seen.Annotations[api.AnnotationHandoffGTID]; ok {
-		if set, err := h.o.Timeline.Parse(text); err == nil {
+		if set, err := gtid.ParseAny(text); err == nil {
 			f.Handoff = &set
 		}
 	}

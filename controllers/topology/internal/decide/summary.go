@@ -46,6 +46,7 @@ func summarize(p *plan.Plan) {
 		st.EstablishedAt = &now
 		p.Event(api.EventEstablished, "all %d instances are ready; the primary is %s", st.ReadyInstances, st.CurrentPrimary)
 	}
+	explainBypassedReadOnly(p)
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
 		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem
 	}

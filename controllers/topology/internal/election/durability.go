@@ -147,6 +147,12 @@ func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
 		return nil
 	}
 	unread := unreadAckers(view, e)
+	if slices.ContainsFunc(unread, func(name string) bool { return lostRelayLog(view, name) }) {
+		old := view.Status.CurrentPrimary
+		return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
+			"an acknowledged commit may exist only on %s, because these replicas cannot rule that out: %s; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
+			old, listNames(view, unread), old, c.name, view.AcceptLossCommand(c.name))}
+	}
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: listNames(view, unread), verdict: fmt.Sprintf(
 		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
 		listNames(view, unread), atLeast(len(unread)-health.AckCount(view)+1), c.name)}
@@ -212,7 +218,7 @@ func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left 
 	}
 	var names []string
 	for _, name := range unreadAckers(view, e) {
-		if more := view.Instance(name).ExpectedBack(bound); more > 0 && !view.Fenced(name) {
+		if more := view.Instance(name).ExpectedBack(bound); more > 0 && !view.Fenced(name) && !lostRelayLog(view, name) {
 			names = append(names, name)
 			left = min(left, more)
 		}
@@ -324,23 +330,31 @@ func atLeast(n int) string {
 }
 
 // unreadAckers returns the replicas that could have acknowledged a commit and whose data was not read. They once had
-// data, and are now unreachable or being re-cloned.
+// data, and are now unreachable or being re-cloned, or have lost their relay log.
 func unreadAckers(view *plan.View, e *Result) []string {
 	var names []string
 	for _, c := range e.candidates {
-		if _, joined := view.Status.GTIDExecutedByInstance[c.name]; c.unread && joined {
+		if _, joined := view.Status.GTIDExecutedByInstance[c.name]; c.unread && joined || lostRelayLog(view, c.name) {
 			names = append(names, c.name)
 		}
 	}
 	return names
 }
 
-// listNames lists instances and marks the fenced ones.
+// lostRelayLog reports whether a replica may have acknowledged commits that it no longer has.
+func lostRelayLog(view *plan.View, name string) bool {
+	i := view.Instance(name)
+	return name != view.Status.CurrentPrimary && i.Running() && i.Report.MySQL.RelayLogLost
+}
+
+// listNames lists instances and marks the fenced ones and those that lost their relay log.
 func listNames(view *plan.View, names []string) string {
 	all := make([]string, 0, len(names))
 	for _, name := range names {
 		if view.Fenced(name) {
 			name += " (fenced)"
+		} else if lostRelayLog(view, name) {
+			name += " (relay log lost)"
 		}
 		all = append(all, name)
 	}

@@ -43,7 +43,7 @@ func MinAckers(c *api.Cluster) int {
 	case !c.SemiSyncEnabled():
 		return 0
 	case c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired:
-		return max(int(c.Spec.MinSyncReplicas), 1)
+		return max(int(c.SyncReplicas()), 1)
 	}
 	return 1
 }

@@ -8,6 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/timeline"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 )
@@ -75,13 +76,24 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
 	errant = errant.Union(p.Errant(i.Name).Intersect(i.Report.MySQL.Held()).Minus(executed))
 	if errant.IsEmpty() {
-		return nil
+		return compareByTimeline(p, i, primary, mark)
 	}
 	if mark == nil && !hadBefore(p, i, primary, errant) {
 		p.Suspects = append(p.Suspects, i.Name)
 		return nil
 	}
 	return p.NewDivergence(i.Name, primary.Name, errant, mark)
+}
+
+// compareByTimeline judges an instance whose GTIDs the primary all has. On MariaDB it may be diverged all the same.
+func compareByTimeline(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) *api.Divergence {
+	if mark != nil && timeline.KeepsMark(p.View, i) {
+		return mark
+	}
+	if refused := timeline.Refused(p.View, i); !refused.IsEmpty() {
+		return p.NewDivergence(i.Name, primary.Name, refused, mark)
+	}
+	return nil
 }
 
 // hadBefore reports whether an instance had some of these transactions before the primary was last read, which proves

@@ -1,0 +1,76 @@
+package timeline
+
+import (
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Record appends the current primary's entry and drops those that are no longer needed. It must run before a completed
+// transition is removed. Every later transition is written together with this entry, so no primary goes unrecorded.
+func Record(p *plan.Plan) {
+	if p.Snapshot.Timeline.IsZero() {
+		return
+	}
+	entries := protocol.TimelineEntries(p.Status)
+	pruned, truncated := p.Snapshot.Timeline.Prune(needed(p.View)...)
+	if kept := pruned.Entries(); len(kept) > 0 {
+		entries = slices.DeleteFunc(slices.Clone(entries), func(e api.TimelineEntry) bool { return e.Generation < kept[0].Generation })
+	}
+	p.Status.MariaDBTimeline = entries
+	if truncated {
+		p.Warn(api.EventMariaDBTimelineTruncated, "status.mariadbTimeline is limited to %d entries and dropped one that is still needed, "+
+			"so forks before its oldest entry may go undetected; re-clone diverged and long-absent instances with kubectl cnmsql reinit", gtid.MaxTimelineEntries)
+	}
+}
+
+// needed returns the positions that must stay comparable: the recorded and the reported one of every instance, and the
+// archive's oldest. One that cannot be read is empty, which keeps every entry.
+func needed(view *plan.View) []gtid.Set {
+	var all []gtid.Set
+	for name := range view.Status.GTIDExecutedByInstance {
+		all = append(all, view.LastRecorded(name))
+	}
+	for n := range view.Snapshot.Instances {
+		if i := &view.Snapshot.Instances[n]; i.Running() && i.Joined() {
+			all = append(all, i.Report.MySQL.Executed, i.Report.MySQL.Held())
+		}
+	}
+	if a := view.Status.ContinuousArchiving; a != nil && (a.Enabled || a.OldestGTIDPosition != "") {
+		oldest, _ := view.Snapshot.Timeline.Parse(a.OldestGTIDPosition)
+		all = append(all, oldest)
+	}
+	if len(all) == 0 {
+		return []gtid.Set{{}}
+	}
+	return all
+}
+
+// Classify records on a transition that this decision starts whether it is lossless. A crashed former primary may
+// truncate its binary log only across lossless transitions.
+func Classify(p *plan.Plan) {
+	t := p.Pending()
+	if p.Snapshot.Timeline.IsZero() || len(p.Status.MariaDBTimeline) == 0 || t == nil || t.Attempt != p.Snapshot.NewAttempt {
+		return
+	}
+	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss
+	t.Lossless = t.Kind == api.TransitionSwitchover || elected && p.Decision.Risk == plan.Risk{} && acknowledged(p.View)
+}
+
+// acknowledged reports whether every commit that the primary confirmed to a client is on a replica's disk. With a
+// semi-sync timeout that is never certain: the primary may have failed before it could report a lapse.
+func acknowledged(view *plan.View) bool {
+	s := view.Status.SemiSync
+	if !view.Cluster.SemiSyncEnabled() || !view.Status.AcksBegan() || !s.Active || health.Lapsed(view) {
+		return false
+	}
+	if timeout := view.Cluster.Spec.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.LongestSemiSyncTimeout {
+		return false
+	}
+	return len(view.Names(func(i *snapshot.Instance) bool { return i.Running() && i.Report.MySQL.SemiSync.RelayLogUnsynced })) == 0
+}
