@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/relaylog"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
@@ -26,6 +27,7 @@ type async struct {
 	heartbeat lagMeter
 	loop      *agent.Loop
 	shutdown  *agent.Shutdown
+	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
 }
 
 // assembleLease creates the lease holder. guard may be nil.
@@ -58,12 +60,12 @@ func (m *manager) withAsyncState(o report.Options) report.Options {
 func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 	m.heartbeat = m.newLagMeter(others)
 	m.loop = agent.NewLoop(agent.LoopOptions{
-		Name: m.Instance, Instance: m.instance, Server: m.server, Watcher: m.watcher, Keeper: m.holder, Peers: others,
+		Name: m.Instance, Instance: m.instance, Server: m.guarded(), Watcher: m.watcher, Keeper: m.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, Publish: m.publish,
 		NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
 	})
 	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{
-		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.server, Keeper: m.holder, Watcher: m.watcher,
+		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: m.holder, Watcher: m.watcher,
 		Ordered: func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, m.Instance, m.PodUID) },
 		NoRoom:  m.reporter.NoRoom, Grace: m.Grace, Peers: others, Wake: m.wake, Abandon: m.abandon,
 		AwaitStep: m.loop.AwaitStep, Disconnect: m.disconnect, Log: m.log.WithName("shutdown"),
@@ -72,7 +74,7 @@ func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 
 // asyncParts returns the parts that run until the manager exits.
 func (m *manager) asyncParts() []func(context.Context) error {
-	return []func(context.Context) error{m.watch, m.holder.Run, m.loop.Run, m.heartbeat.Run}
+	return []func(context.Context) error{m.watch, m.holder.Run, m.loop.Run, m.runRelayLog, m.heartbeat.Run}
 }
 
 // publish passes a decision of the role loop to the parts that depend on the role.

@@ -54,17 +54,18 @@ type Crash struct {
 // DecideRecovery decides how a server starts whose flavor can truncate its binary log. It truncates only if the status
 // proves that the current primary has every commit that this instance confirmed.
 func DecideRecovery(c Crash) Recovery {
-	if !c.Unclean || c.Replica || c.Refused || !c.SemiSync || c.Target == c.Instance {
-		return KeepTail
-	}
 	undecided := KeepTail
 	if c.Waited < SuccessorWait {
 		undecided = AwaitSuccessor
 	}
-	if c.CurrentPrimary == c.Instance {
-		if c.Alone || c.FailoverDelayed {
-			return KeepTail
-		}
+	switch {
+	case !c.Unclean || c.Replica || c.Refused:
+		return KeepTail
+	case c.CurrentPrimary == "":
+		return undecided // A restarted container has not read the Cluster yet.
+	case !c.SemiSync || c.Target == c.Instance, c.CurrentPrimary == c.Instance && (c.Alone || c.FailoverDelayed):
+		return KeepTail
+	case c.CurrentPrimary == c.Instance:
 		return undecided
 	}
 	own := c.LastTenure()

@@ -23,7 +23,7 @@ func TestACrashedPrimaryTruncatesOnlyAfterLosslessPromotions(t *testing.T) {
 		"last successor lost commits":  {func(c *role.Crash) { c.Tenures[3].Lossless = false }, role.KeepTail},
 		"a generation is missing":      {func(c *role.Crash) { c.Tenures[3].Generation, c.Generation = 5, 5 }, role.KeepTail},
 		"own entry pruned":             {func(c *role.Crash) { c.Tenures = c.Tenures[2:] }, role.KeepTail},
-		"unknown Cluster":              {func(c *role.Crash) { *c = role.Crash{Instance: "a", Unclean: true} }, role.KeepTail},
+		"unknown Cluster":              {func(c *role.Crash) { *c = role.Crash{Instance: "a", Unclean: true} }, role.AwaitSuccessor},
 		"promotion not recorded":       {func(c *role.Crash) { c.Generation++ }, role.AwaitSuccessor},
 		"promotion never recorded":     {func(c *role.Crash) { c.Generation, c.Waited = 5, role.SuccessorWait }, role.KeepTail},
 		"promoted again, not recorded": {func(c *role.Crash) { c.CurrentPrimary, c.Generation = "a", 5 }, role.AwaitSuccessor},
