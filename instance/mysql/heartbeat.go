@@ -55,10 +55,18 @@ type heartbeat struct {
 // openWriter opens the pool for the manager's logged writes, as an account that cannot write on a read-only server.
 func openWriter(o Options, l *login) *sql.DB {
 	d := o.Dialect.OrDefault()
-	if d.Events.Writer != nil {
-		o.User, l = d.Events.Writer(o.User), &login{}
+	if d.Events.Writer == nil {
+		return open(o, false, l, d.Heartbeat.Session)
 	}
-	return open(o, false, l, d.Heartbeat.Session)
+	writer := o
+	writer.User = d.Events.Writer(o.User)
+	writer.Password = func() (string, error) { // the control account's, even while the Secret has another
+		if worked := l.last(); worked != nil {
+			return *worked, nil
+		}
+		return o.password()
+	}
+	return open(writer, false, &login{}, d.Heartbeat.Session)
 }
 
 // counted is the last number that this process has given to a stamp, written or being written, in the generation reign; 0 when

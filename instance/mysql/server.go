@@ -96,7 +96,7 @@ func Open(o Options) *Server {
 	s := &Server{
 		d: d, accounts: accounts, login: l,
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
-		heartbeat: heartbeat{d: d, db: open(o, false, l, d.Heartbeat.Session), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
+		heartbeat: heartbeat{d: d, db: openWriter(o, l), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
 	}
 	s.sessions = &processlist.List{DB: s.reader, SQL: d.Sessions, Timeout: o.Timeout, User: o.User, KeepUsers: o.KeepUsers, Writes: s.heartbeat.writes}
 	s.ordered.sessions = s.sessions
