@@ -101,7 +101,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		e.configured = now
 	}
 	for _, c := range collectors(e.o.Dialect.Metrics) {
-		if c.heartbeat && (e.o.Heartbeat == nil || !e.o.Heartbeat()) {
+		if c.query == "" || c.heartbeat && (e.o.Heartbeat == nil || !e.o.Heartbeat()) {
 			continue
 		}
 		if k, is := e.kept[c.name]; is && time.Since(k.at) < seldom {

@@ -8,16 +8,22 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// readReplica makes a metric of every column that is a number, under the name of the column.
+// readReplica makes a metric of every column that is a number, under the name of the column and under MySQL's name for it.
 func readReplica(s *sink) reading {
 	c := s.dialect.Replication.Columns
 	return reading{row: func(columns []string, values []sql.RawBytes) {
 		labels := []string{named(columns, values, c.SourceHost), named(columns, values, c.SourceUUID), named(columns, values, c.Channel), ""}
+		take := func(name string, v float64) {
+			desc := prometheus.NewDesc("mysql_slave_status_"+name, "From SHOW REPLICA STATUS.",
+				[]string{"master_host", "master_uuid", "channel_name", "connection_name"}, nil)
+			s.take(prometheus.MustNewConstMetric(desc, prometheus.UntypedValue, v, labels...))
+		}
 		for i, column := range columns {
 			if v, ok := number(values[i]); ok {
-				desc := prometheus.NewDesc("mysql_slave_status_"+metricName(column), "From SHOW REPLICA STATUS.",
-					[]string{"master_host", "master_uuid", "channel_name", "connection_name"}, nil)
-				s.take(prometheus.MustNewConstMetric(desc, prometheus.UntypedValue, v, labels...))
+				take(metricName(column), v)
+				if alias := s.alias(column); alias != "" {
+					take(alias, v)
+				}
 			}
 		}
 	}}

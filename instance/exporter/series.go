@@ -71,6 +71,28 @@ func (s *sink) put(called []byte, v float64, find func(called string) *series) {
 	}
 }
 
+// putVariable is put for a status or system variable. One of semi-sync also goes under MySQL's name, which the alerts and
+// the dashboard use for every flavor.
+func (s *sink) putVariable(called []byte, v float64, find func(called string) *series) {
+	s.put(called, v, find)
+	if len(called) < len(semiSync) || !bytes.EqualFold(called[:len(semiSync)], semiSync) {
+		return
+	}
+	if alias := s.alias(string(called)); alias != "" {
+		s.put([]byte(alias), v, find)
+	}
+}
+
+var semiSync = []byte("rpl_semi_sync_")
+
+// alias returns MySQL's name for what this flavor calls otherwise, or "".
+func (s *sink) alias(called string) string {
+	if s.dialect.Metrics.Alias == nil {
+		return ""
+	}
+	return s.dialect.Metrics.Alias(metricName(called))
+}
+
 // collector is one statement and what becomes of its rows.
 type collector struct {
 	name, query string

@@ -48,7 +48,7 @@ func group(name, help, label, value string, kind prometheus.ValueType) *series {
 func readStatus(s *sink) reading {
 	return reading{row: func(_ []string, values []sql.RawBytes) {
 		if v, ok := number(values[1]); ok {
-			s.put(values[0], v, statusSeries)
+			s.putVariable(values[0], v, statusSeries)
 		}
 	}}
 }
@@ -68,12 +68,15 @@ func readVariables(s *sink) reading {
 	return reading{
 		row: func(_ []string, values []sql.RawBytes) {
 			if v, ok := number(values[1]); ok {
-				s.put(values[0], v, variableSeries)
+				s.putVariable(values[0], v, variableSeries)
 			} else if _, wanted := texts[string(values[0])]; wanted {
 				texts[string(values[0])] = string(values[1])
 			}
 		},
 		end: func() {
+			for name, v := range s.dialect.Metrics.Constants {
+				s.put([]byte(name), v, variableSeries)
+			}
 			s.take(prometheus.MustNewConstMetric(versionInfo, prometheus.GaugeValue, 1, texts["innodb_version"], texts["version"], texts["version_comment"]))
 			s.take(prometheus.MustNewConstMetric(isolation, prometheus.GaugeValue, 1, texts[level]))
 		},
