@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -36,7 +37,9 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 		return command, err
 	}
 	m.accounts.BeforeStart(ctx, command)
-	return command, ctx.Err()
+	options, err := m.recoveryOptions(ctx)
+	command.Args = append(command.Args, options...)
+	return command, cmp.Or(err, ctx.Err())
 }
 
 // internalAccounts reads only the mounted Secrets, so a repair works while the API server is down.

@@ -119,6 +119,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
 	m.copies = m.newCopies(others.HTTP())
+	m.assembleRelayLog(others)
 	m.assembleLease(client, others, guard)
 	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, func() {
 		m.wake()
@@ -127,7 +128,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.assembleArchiving(client, others)
 	m.reporter = report.New(m.withAsyncState(report.Options{
 		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
-		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.server, Watcher: m.watcher, Clock: clock.Boot{},
+		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.guarded(), Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
 		Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
@@ -151,7 +152,7 @@ func (m *manager) probes() *server.Probes {
 
 // answers waits until the server does.
 func (m *manager) answers(ctx context.Context) error {
-	return m.accounts.AwaitLogin(ctx, m.configurer.answered)
+	return m.accounts.AwaitLogin(ctx, m.answered)
 }
 
 // disconnect ends everybody's connections to a server that is about to be stopped, our own for good.
