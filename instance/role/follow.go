@@ -30,6 +30,9 @@ func follow(f Facts, i Intent) Decision {
 	if d, due := awaitRetry(f, i); attached && due {
 		return d
 	}
+	if d, due := replaying(f); due {
+		return d
+	}
 	if r != nil && !attached {
 		if d, due := leaveSource(f); due {
 			return d

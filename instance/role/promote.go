@@ -103,6 +103,9 @@ func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
 
 // receive keeps both threads running while something is still to come.
 func receive(f Facts, why string) Decision {
+	if d, due := replaying(f); due {
+		return d
+	}
 	if r := f.MySQL.Replication; r != nil && !r.IORunning && (r.IOErrno == 0 || f.RetryDue) {
 		return do(Replica, StartReplica, why)
 	}

@@ -93,3 +93,14 @@ func (c Crash) LastTenure() int {
 	}
 	return -1
 }
+
+// replaying waits for an applier whose relay log would be discarded if the receiver started.
+func replaying(f Facts) (Decision, bool) {
+	if r := f.MySQL.Replication; r == nil || !r.Replaying {
+		return Decision{}, false
+	}
+	if d, due := committing(f); due {
+		return d, true
+	}
+	return wait(Replica, "applying "+transactions(f.MySQL.Unapplied())+" from the relay log before replication restarts"), true
+}
