@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/holder"
@@ -38,6 +39,8 @@ type LoopOptions struct {
 	Name     string
 	Instance *Instance
 	Server   Server
+	// Dialect is that of the server; nil means flavor.Default.
+	Dialect  *flavor.Dialect
 	Watcher  *kube.Watcher
 	Keeper   *holder.Holder
 	Peers    peers.Asker

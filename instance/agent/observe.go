@@ -18,6 +18,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	complete := l.o.Instance.Complete()
 	m.intent.Fenced = m.intent.Fenced && complete
 	f := role.Facts{Instance: l.o.Name, SemiSync: m.cluster != nil && m.cluster.SemiSyncEnabled()}
+	f.PurgesRelayLog = !l.o.Dialect.OrDefault().KeepsRelayLog
 	f.ShuttingDown, f.StepDownDue = l.o.Stopping.Facts()
 	// The order matters: a server that exits between the two checks counts as neither running nor gone.
 	f.ServerGone = l.o.Instance.Gone()

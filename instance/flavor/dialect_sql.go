@@ -16,6 +16,8 @@ type FactsSQL struct {
 	SemiSyncStatus string
 	// Executed returns the executed GTIDs.
 	Executed string
+	// Positions is nil unless the flavor's GTIDs are positions.
+	Positions *PositionSQL
 }
 
 // VariablesSQL reads server variables. Lists of variables have the columns Variable_name and Value.
@@ -88,6 +90,11 @@ type SessionsSQL struct {
 	RefusedWriters string
 	// BriefLocks limits the session's lock waits to a second.
 	BriefLocks string
+	// Variables are the flavor's own session variables for the manager's statements. It may be nil.
+	Variables map[string]string
+	// BlockCommits waits briefly for the commits in flight, and blocks new ones until the session ends. Only a flavor
+	// with KillEndsAckWait has it.
+	BlockCommits []string
 }
 
 // HeartbeatSQL writes and reads the heartbeat table.

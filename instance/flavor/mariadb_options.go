@@ -13,8 +13,12 @@ var mariadbOptions = Options{
 		// The scheduler ignores read_only, so the instance manager runs it on the writable primary only.
 		{"event_scheduler", "OFF"},
 	},
-	GTID:    []Setting{{"gtid_strict_mode", "ON"}, {"gtid_domain_id", "0"}},
-	Replica: []Setting{{"relay_log_recovery", "OFF"}, {"relay_log_purge", "ON"}, {"master_retry_count", "4294967295"}},
+	GTID: []Setting{{"gtid_strict_mode", "ON"}, {"gtid_domain_id", "0"}},
+	Replica: []Setting{
+		{"relay_log_recovery", "OFF"}, {"relay_log_purge", "ON"}, {"master_retry_count", "4294967295"},
+		// A stopping semi-sync receiver connects to its source once more. The default waits 5 s for a lost one.
+		{"rpl_semi_sync_slave_kill_conn_timeout", "1"},
+	},
 	// MariaDB has no value that disables file access. No file can be below this path.
 	Files:             []Setting{{"secure_file_priv", "/dev/null"}},
 	LogReplicaUpdates: "log_slave_updates",

@@ -62,7 +62,7 @@ func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 	m.loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: m.guarded(), Watcher: m.watcher, Keeper: m.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, Publish: m.publish,
-		NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
+		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
 	})
 	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{
 		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: m.holder, Watcher: m.watcher,

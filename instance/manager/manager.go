@@ -101,6 +101,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.server = mysql.Open(mysql.Options{
 		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password:  func() (string, error) { return m.data.secrets.value("control", api.SecretKeyPassword) },
+		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   m.mayOpen,
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
 		Log:       log.WithName("mysql"),

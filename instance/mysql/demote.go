@@ -34,6 +34,8 @@ type DemoteOptions struct {
 //     commits succeeded.
 //  4. When the statement has returned, read-only is read back.
 //
+// Where a kill ends the wait for an acknowledgement, steps 2 and 3 would be unsafe: see withoutReleasing.
+//
 // Anything else than a confirmed read-only server is an error; the statement is then taken back, and before it what
 // step 3 did. Repeated on a read-only server it only ends the clients' sessions.
 //
@@ -53,8 +55,7 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	case <-ctx.Done():
 	}
 	if s.d.KillEndsAckWait {
-		// A kill could report an unacknowledged commit as successful, so none is sent before the server is read-only.
-		if err := c.await(ctx); err != nil {
+		if err := c.withoutReleasing(ctx, o); err != nil {
 			return err
 		}
 	}

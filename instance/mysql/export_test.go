@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/facts"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // Age is beats.age of one source.
-type Age struct{ b beats }
+type Age struct{ b facts.Beats }
 
 // Of is the age for a figure, a mark and a time.
 func (a *Age) Of(micros, mark string, now time.Time) (int64, error) {
-	return a.b.age(micros, mark, now)
+	return a.b.Age(micros, mark, now)
 }
 
 // Connections logs in with what present says, by with.
@@ -29,14 +30,14 @@ const Never = flavor.Never
 var Withheld = withheld
 
 // Globals reads the first row of the facts.
-func Globals(r map[string]string) (*protocol.MySQL, error) { return globals(flavor.Default(), r) }
+func Globals(r map[string]string) (*protocol.MySQL, error) { return facts.Globals(flavor.Default(), r) }
 
 // Runs reads the state of a thread of a replica.
-var Runs = runs
+var Runs = facts.Runs
 
 // SemiSyncOf reads variables and status variables.
 func SemiSyncOf(n flavor.SemiSync, variables, status map[string]string) (protocol.SemiSync, error) {
-	return semiSync(n, rowsOf(variables), rowsOf(status))
+	return facts.SemiSync(n, rowsOf(variables), rowsOf(status))
 }
 
 func rowsOf(m map[string]string) []map[string]string {

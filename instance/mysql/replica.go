@@ -22,8 +22,13 @@ func (s *Server) StopReplica(ctx context.Context) error {
 	return s.stopReceiving(ctx, "stopping replication", flavor.BothThreads)
 }
 
-// StartReplica starts receiver and applier.
+// StartReplica starts receiver and applier. It returns ErrReceivedMore if that would delete unapplied transactions.
 func (s *Server) StartReplica(ctx context.Context) error {
+	if !s.d.KeepsRelayLog {
+		if err := prepareStart(ctx, s); err != nil {
+			return fmt.Errorf("starting replication: %w", err)
+		}
+	}
 	return s.replica(ctx, "starting replication", func(d flavor.Server) string { return d.StartReplica(flavor.BothThreads) })
 }
 
@@ -50,6 +55,8 @@ var ErrReceivedMore = errors.New("the relay log has transactions that are unappl
 // An applier that runs goes on running, with what it has still to apply. To stop it could take a minute: where the former source
 // has sent a part of a transaction and is gone, the applier waits that long for the rest. Should it stop by itself at the very
 // moment of the change, the server deletes the relay log; the new source, with which known was compared, sends all of it again.
+//
+// A flavor without KeepsRelayLog cannot change the source under its applier, so everything must have been applied.
 func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -79,10 +86,15 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	if err != nil {
 		return err
 	}
+	if !s.d.KeepsRelayLog {
+		if err := reposition(ctx, s); err != nil {
+			return fmt.Errorf("changing the replication source: %w", err)
+		}
+	}
 	if err := s.Execute(ctx, change); err != nil {
 		return fmt.Errorf("pointing replication at %s: %w", source.Host, err)
 	}
-	err = s.StartReplica(ctx)
+	err = s.replica(ctx, "starting replication", func(d flavor.Server) string { return d.StartReplica(flavor.BothThreads) })
 	if !among(err, s.d.Errors.RelayLogLost) {
 		return err
 	}

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/facts"
 )
 
 // SetSemiSync switches the two sides of semi-synchronous replication. waitFor is how many acknowledgements
@@ -23,6 +25,9 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		return err
 	}
 	n := server.SemiSync
+	if source && waitFor > 1 && n.WaitForReplicaCount == "" {
+		return fmt.Errorf("waiting for %d acknowledgements: %s waits for exactly one: %w", waitFor, s.d.Name, errors.ErrUnsupported)
+	}
 	now, err := s.variables(ctx, n, n.SourceEnabled, n.ReplicaEnabled, n.WaitForReplicaCount)
 	if err != nil {
 		return err
@@ -35,7 +40,7 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		}
 		defer leave()
 	}
-	if waitFor > 0 {
+	if waitFor > 0 && n.WaitForReplicaCount != "" {
 		// First, so that the source side never waits for a wrong number.
 		if _, err := s.change(ctx, now, n.WaitForReplicaCount, strconv.Itoa(waitFor), source); err != nil {
 			return err
@@ -49,27 +54,6 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		return err
 	}
 	return s.restartReceiver(ctx, server)
-}
-
-// outsiders are the servers that acknowledge commits and are no instances: they replicate with an account of their own. What such a
-// one acknowledges alone may be lost with the primary.
-func (f *factsReader) outsiders(ctx context.Context) (all []string, err error) {
-	rows, err := f.db.QueryContext(ctx, f.d.Replication.Acknowledgers)
-	if err != nil {
-		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var user, host string
-		if err := rows.Scan(&user, &host); err != nil {
-			return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
-		}
-		if !slices.Contains(f.keepUsers, user) {
-			all = append(all, user+"@"+host)
-		}
-	}
-	slices.Sort(all)
-	return all, rows.Err()
 }
 
 // Acknowledgements is how it stands with commits that wait for replicas.
@@ -122,10 +106,10 @@ func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayL
 	}
 	want := map[string]string{
 		server.SemiSync.SourceTimeout: strconv.FormatInt(timeout.Milliseconds(), 10),
-		syncBinlog:                    "1", flushLog: "1",
+		facts.SyncBinlog:              "1", facts.FlushLog: "1",
 	}
 	if relayLog {
-		want[syncRelayLog] = "1"
+		want[facts.SyncRelayLog] = "1"
 	}
 	names := slices.Sorted(maps.Keys(want))
 	now, err := s.variables(ctx, server.SemiSync, names...)
@@ -139,13 +123,6 @@ func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayL
 	}
 	return nil
 }
-
-// The variables that decide whether a commit, and what a replica acknowledges, is on disk by then.
-const (
-	syncBinlog   = "sync_binlog"
-	flushLog     = "innodb_flush_log_at_trx_commit"
-	syncRelayLog = "sync_relay_log"
-)
 
 // change sets a variable unless it has the value; one that the server does not have matters only when it is needed.
 func (s *Server) change(ctx context.Context, now map[string]string, name, value string, needed bool) (bool, error) {
@@ -176,6 +153,9 @@ func (s *Server) restartReceiver(ctx context.Context, server flavor.Server) erro
 	}
 	if err := s.StopReplicaIO(ctx); err != nil {
 		return err
+	}
+	if !s.d.KeepsRelayLog && !m.Replication.SQLRunning {
+		return nil // starting a thread now would delete the relay log; the role starts replication again
 	}
 	if err := s.Execute(ctx, server.StartReplica(flavor.Receiver)); err != nil {
 		return fmt.Errorf("starting the receiver: %w", err)

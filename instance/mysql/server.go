@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/facts"
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
@@ -48,6 +49,8 @@ type Options struct {
 	// Interrupt ends the system call in which a thread of the server waits, by the kernel's number of the thread. Without it
 	// a receiver whose source does not answer takes 2 s to stop.
 	Interrupt func(thread int) error
+	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight. It may be nil.
+	Kill func()
 	// Timeout replaces DefaultTimeout.
 	Timeout time.Duration
 	// ServerSession leaves the session variables as the server has them, but for autocommit: for statements of users.
@@ -74,7 +77,7 @@ type Server struct {
 	heartbeat heartbeat
 	sessions  *processlist.List
 	ordered   orderedSender
-	facts     factsReader
+	facts     *facts.Reader
 
 	// opening is held while writes are being opened.
 	opening sync.Mutex
@@ -100,7 +103,7 @@ func Open(o Options) *Server {
 	}
 	s.sessions = &processlist.List{DB: s.reader, SQL: d.Sessions, Timeout: o.Timeout, User: o.User, KeepUsers: o.KeepUsers, Writes: s.heartbeat.writes}
 	s.ordered.sessions = s.sessions
-	s.facts = factsReader{d: d, db: s.reader, keepUsers: o.KeepUsers}
+	s.facts = &facts.Reader{Dialect: d, DB: s.reader, KeepUsers: o.KeepUsers}
 	return s
 }
 
@@ -135,6 +138,7 @@ func (o Options) config(session map[string]string) *driver.Config {
 	if !o.ServerSession {
 		// Nothing that a user configured for sessions may change what our statements mean.
 		maps.Copy(c.Params, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
+		maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
 		maps.Copy(c.Params, session)
 	}
 	return c
@@ -175,6 +179,7 @@ func (s *Server) WaitAnswer(ctx context.Context) error { return s.wait(ctx, true
 
 func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 	s.ordered.forget(func(uint64) bool { return true }) // they ended with the server before
+	s.facts.Forget()
 	backoff := wait.Backoff{Duration: 2 * time.Millisecond, Factor: 2, Cap: 50 * time.Millisecond, Steps: math.MaxInt}
 	var last error
 	for {

@@ -17,6 +17,9 @@ import (
 func (s *Server) KillClients(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
+	if err := mayKillSessions(ctx, s); err != nil {
+		return err
+	}
 	return s.sessions.Disconnect(ctx, s.sessions.IsClient)
 }
 
@@ -48,6 +51,9 @@ func (s *Server) KillRefusedWriters(ctx context.Context) error {
 	}
 	ctx, cancel := step(ctx)
 	defer cancel()
+	if err := mayKillSessions(ctx, s); err != nil {
+		return err
+	}
 	return s.sessions.Disconnect(ctx, func(c processlist.Session) bool { return s.sessions.IsClient(c) && slices.Contains(ids, c.ID) })
 }
 
@@ -79,6 +85,9 @@ func (s *Server) endAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, endTime)
 	defer cancel()
 	if err := s.short(ctx, "refusing clients before shutdown", s.d.Writes.RefuseClients); err != nil {
+		return err
+	}
+	if err := mayKillSessions(ctx, s); err != nil {
 		return err
 	}
 	s.keepIdle(0, 1) // one does the rest, and has time to see the others off

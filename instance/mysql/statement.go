@@ -10,6 +10,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/facts"
 )
 
 // Execute runs one statement. Its text is in no error.
@@ -70,24 +71,4 @@ func pairs(rows *sql.Rows) (map[string]string, error) {
 }
 
 // row reads the present row by column names; NULL is absent.
-func row(rows *sql.Rows) (map[string]string, error) {
-	names, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values := make([]sql.NullString, len(names))
-	into := make([]any, len(names))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	if err := rows.Scan(into...); err != nil {
-		return nil, err
-	}
-	out := make(map[string]string, len(names))
-	for i, v := range values {
-		if v.Valid {
-			out[names[i]] = v.String
-		}
-	}
-	return out, nil
-}
+func row(rows *sql.Rows) (map[string]string, error) { return facts.Row(rows) }

@@ -3,6 +3,7 @@ package mysql
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
 )
@@ -34,6 +35,7 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 // and clients wait for several of these in a change of primary. A name that the server does not have fails the whole, though:
 // then they are shown after all.
 func withVariables[T any](d *flavor.Dialect, n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" }) // the flavor has no such variable
 	result, err := read(d.Variables.Select(names, []string{n.SourceEnabled, n.ReplicaEnabled}))
 	if number(err) == flavor.ErrnoUnknownVariable {
 		return read(d.Variables.Show(names...))

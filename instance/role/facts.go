@@ -27,7 +27,9 @@ type Facts struct {
 	MySQL *protocol.MySQL
 	// SemiSync tells that semi-synchronous replication is configured.
 	SemiSync bool
-	Lease    LeaseFacts
+	// PurgesRelayLog reports whether changing the source or the delay deletes the relay log: the flavor lacks KeepsRelayLog.
+	PurgesRelayLog bool
+	Lease          LeaseFacts
 	// Peers is what the other instances answered when last asked; nil when they were not asked since the
 	// last step that changed something.
 	Peers *Peers

@@ -131,6 +131,8 @@ func leaveSource(f Facts) (Decision, bool) {
 	switch {
 	case f.MySQL.Unapplied().IsEmpty():
 		return Decision{}, false
+	case r.SQLRunning && r.SQLErrno == 0 && f.PurgesRelayLog:
+		return applyBacklog(f), true
 	case r.SQLRunning && r.SQLErrno == 0:
 		return committing(f)
 	case r.IORunning:
@@ -142,6 +144,21 @@ func leaveSource(f Facts) (Decision, bool) {
 		return d, true
 	}
 	return do(Replica, StartApplier, "applying the relay log from "+protocol.HostInstance(r.SourceHost)), true
+}
+
+// applyBacklog waits for a running applier on a server that deletes its relay log when the source changes. The relay log
+// may have the only other copy of acknowledged commits.
+func applyBacklog(f Facts) Decision {
+	r := f.MySQL.Replication
+	former := protocol.HostInstance(r.SourceHost)
+	if r.IORunning {
+		return do(Replica, StopReceiver, "stopping replication from "+former)
+	}
+	if d, due := committing(f); due {
+		return d
+	}
+	return wait(Replica, fmt.Sprintf("applying the last %s from %s before following the new primary, because changing the source deletes the relay log",
+		transactions(f.MySQL.Unapplied()), former))
 }
 
 // attach starts replication from the current primary once this instance is known to hold nothing that the

@@ -121,7 +121,7 @@ func applyAll(f Facts) (Decision, bool) {
 	if d, due := committing(f); due {
 		return d, true
 	}
-	if late := f.MySQL.Replication.DelaySeconds; late > 0 {
+	if late := f.MySQL.Replication.DelaySeconds; late > 0 && !f.PurgesRelayLog {
 		return do(Replica, ApplyAtOnce, fmt.Sprintf("removing the replication delay of %d s", late)), true
 	}
 	why := fmt.Sprintf("applying the last %s", transactions(rest))

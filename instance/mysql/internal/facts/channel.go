@@ -1,0 +1,64 @@
+package facts
+
+import (
+	"fmt"
+	"strconv"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// defaultChannel is the row of the one channel that is ours, nil when none is configured.
+func defaultChannel(columns flavor.ReplicaColumns, list []map[string]string) map[string]string {
+	for _, r := range list {
+		if r[columns.Channel] == "" && r[columns.SourceHost] != "" {
+			return r
+		}
+	}
+	return nil
+}
+
+// channelState reads the columns of the replica status that all flavors have.
+func channelState(columns flavor.ReplicaColumns, show map[string]string) (*protocol.Replication, error) {
+	r := &protocol.Replication{
+		SourceHost: show[columns.SourceHost],
+		SourceUUID: show[columns.SourceUUID],
+		IOError:    show[columns.IOError],
+		SQLError:   show[columns.SQLError],
+	}
+	var err error
+	if r.IORunning, err = Runs(show[columns.IORunning]); err != nil {
+		return nil, fmt.Errorf("the receiver: %w", err)
+	}
+	if r.SQLRunning, err = Runs(show[columns.SQLRunning]); err != nil {
+		return nil, fmt.Errorf("the applier: %w", err)
+	}
+	if r.IOErrno, err = strconv.Atoi(show[columns.IOErrno]); err != nil {
+		return nil, fmt.Errorf("the receiver's error number: %w", err)
+	}
+	if r.SQLErrno, err = strconv.Atoi(show[columns.SQLErrno]); err != nil {
+		return nil, fmt.Errorf("the applier's error number: %w", err)
+	}
+	if r.DelaySeconds, err = strconv.Atoi(show[columns.Delay]); err != nil {
+		return nil, fmt.Errorf("the applier's delay: %w", err)
+	}
+	if text, known := show[columns.SecondsBehind]; known {
+		seconds, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return nil, fmt.Errorf("the replication lag: %w", err)
+		}
+		r.SecondsBehind = &seconds
+	}
+	return r, nil
+}
+
+// Runs reads whether a thread of a replica runs. A receiver that tries to connect does.
+func Runs(text string) (bool, error) {
+	switch text {
+	case "Yes", "Connecting", "Preparing":
+		return true, nil
+	case "No":
+		return false, nil
+	}
+	return false, fmt.Errorf("unknown thread state %.40q", text)
+}

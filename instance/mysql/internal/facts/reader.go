@@ -1,0 +1,73 @@
+// Package facts reads the state of a server into the form in which it is reported. No read waits for a commit: the state
+// matters most while commits are stalled.
+package facts
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Reader reads one server. It is safe for concurrent use.
+type Reader struct {
+	Dialect *flavor.Dialect
+	// DB must allow several statements in one query.
+	DB *sql.DB
+	// KeepUsers are the accounts of the Cluster's own replicas.
+	KeepUsers []string
+
+	beats          Beats
+	oldestLog      background[oldestLog]
+	readOnlyAdmins background[[]string]
+}
+
+// Forget drops what was cached about the server, which has been started again.
+func (f *Reader) Forget() {
+	f.oldestLog.forget()
+	f.readOnlyAdmins.forget()
+}
+
+// Read returns the server's state. variables is the statement that lists the variables for SemiSync.
+func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables string) (*protocol.MySQL, error) {
+	results, err := f.query(ctx, f.Dialect.Facts.Read+"; "+variables+"; "+f.Dialect.Facts.SemiSyncStatus)
+	if err != nil {
+		return nil, err
+	}
+	own := len(results) - 2
+	if own < 1 {
+		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
+	}
+	semiSync, err := SemiSync(names, results[own], results[own+1])
+	if err != nil {
+		return nil, err
+	}
+	if f.Dialect.Facts.Positions != nil {
+		return f.positions(ctx, results[:own], semiSync)
+	}
+	m, err := f.sets(results[:own])
+	if err != nil {
+		return nil, err
+	}
+	if m.SemiSync = semiSync; semiSync.SourceEnabled {
+		if m.SemiSync.Outsiders, err = f.outsiders(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if r := m.Replication; r != nil && r.SQLErrno != 0 {
+		r.SQLError = cmp.Or(f.workersError(ctx), r.SQLError)
+	}
+	return m, nil
+}
+
+func (f *Reader) query(ctx context.Context, statements string) ([][]map[string]string, error) {
+	rows, err := f.DB.QueryContext(ctx, statements)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	return collect(rows)
+}

@@ -1,0 +1,90 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// The variables that decide whether a commit, and what a replica acknowledges, is on disk by then.
+const (
+	SyncBinlog   = "sync_binlog"
+	FlushLog     = "innodb_flush_log_at_trx_commit"
+	SyncRelayLog = "sync_relay_log"
+)
+
+// SemiSync reads what the server has of it: without a plugin its variables are not there, and its numbers 0.
+func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protocol.SemiSync, error) {
+	v := map[string]string{}
+	for _, list := range [][]map[string]string{variables, status} {
+		for _, r := range list {
+			v[strings.ToLower(r["Variable_name"])] = r["Value"]
+		}
+	}
+	on := func(name string) bool { return v[strings.ToLower(name)] == "ON" }
+	var unread error
+	count := func(name string) int {
+		text, known := v[strings.ToLower(name)]
+		if !known {
+			return 0
+		}
+		i, err := strconv.Atoi(text)
+		if err != nil {
+			unread = errors.Join(unread, fmt.Errorf("%s: %w", name, err))
+		}
+		return i
+	}
+	missing := func(name string) bool {
+		_, known := v[strings.ToLower(name)]
+		return !known
+	}
+	waitFor := 1 // unless the server has a variable for it
+	if n.WaitForReplicaCount != "" {
+		waitFor = count(n.WaitForReplicaCount)
+	}
+	unsynced := func(name string) bool { return !missing(name) && v[name] != "1" }
+	return protocol.SemiSync{
+		SourceEnabled:  on(n.SourceEnabled),
+		ReplicaEnabled: on(n.ReplicaEnabled),
+		SourceMissing:  missing(n.SourceEnabled),
+		ReplicaMissing: missing(n.ReplicaEnabled),
+		SourceActive:   on(n.StatusSource),
+		ReplicaActive:  on(n.StatusReplica),
+		Clients:        count(n.StatusClients),
+		WaitFor:        waitFor,
+		Waiting:        count(n.StatusWaiting),
+		TimeoutMillis:  int64(count(n.SourceTimeout)),
+		Done:           uint64(max(count(n.StatusYes)+count(n.StatusNo), 0)), // #nosec G115 -- not negative
+		Lapses:         uint64(max(count(n.StatusOff), 0)),                   // #nosec G115 -- not negative
+
+		CommitsUnsynced:  unsynced(SyncBinlog) || unsynced(FlushLog),
+		RelayLogUnsynced: unsynced(SyncRelayLog),
+	}, unread
+}
+
+// outsiders are the servers that acknowledge commits and are no instances: they replicate with an account of their own. What such a
+// one acknowledges alone may be lost with the primary.
+func (f *Reader) outsiders(ctx context.Context) (all []string, err error) {
+	rows, err := f.DB.QueryContext(ctx, f.Dialect.Replication.Acknowledgers)
+	if err != nil {
+		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var user, host string
+		if err := rows.Scan(&user, &host); err != nil {
+			return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
+		}
+		if !slices.Contains(f.KeepUsers, user) {
+			all = append(all, user+"@"+host)
+		}
+	}
+	slices.Sort(all)
+	return all, rows.Err()
+}

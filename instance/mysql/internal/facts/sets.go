@@ -1,0 +1,80 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// sets reads the results of a flavor with GTID sets.
+func (f *Reader) sets(results [][]map[string]string) (*protocol.MySQL, error) {
+	if len(results) != 3 || len(results[0]) != 1 {
+		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
+	}
+	m, err := Globals(f.Dialect, results[0][0])
+	if err != nil {
+		return nil, err
+	}
+	channel := defaultChannel(f.Dialect.Replication.Columns, results[2])
+	switch {
+	case channel == nil:
+		return m, nil
+	case len(results[1]) != 1:
+		return nil, errors.New("the replication channel appeared while it was read")
+	}
+	m.Replication, err = f.replication(channel, results[1][0])
+	return m, err
+}
+
+func (f *Reader) replication(show, status map[string]string) (*protocol.Replication, error) {
+	r, err := channelState(f.Dialect.Replication.Columns, show)
+	if err != nil {
+		return nil, err
+	}
+	if r.Received, err = f.Dialect.ParseGTIDs(status["received"]); err != nil {
+		return nil, fmt.Errorf("the received set: %w", err)
+	}
+	r.Connected, r.Queueing = status["state"] == "ON", status["queueing"] == "1"
+	r.HeartbeatAgeMillis, err = f.beats.Age(status["age"], status["beats"]+" "+status["queued"], time.Now())
+	return r, err
+}
+
+// Globals is an error where the server says something that is not understood: it is not to be taken for writable, or for
+// something else that it is not.
+func Globals(d *flavor.Dialect, r map[string]string) (*protocol.MySQL, error) {
+	m := &protocol.MySQL{ServerUUID: r["uuid"]}
+	if m.ServerUUID == "" {
+		return nil, errors.New("server_uuid is empty")
+	}
+	var err error
+	if m.ReadOnly, err = flavor.IsReadOnly(r["ro"]); err != nil {
+		return nil, fmt.Errorf("read_only: %w", err)
+	}
+	if m.SuperReadOnly, err = flavor.IsOn(r["sro"]); err != nil {
+		return nil, fmt.Errorf("super_read_only: %w", err)
+	}
+	if m.Offline, err = flavor.IsOn(r["offline"]); err != nil {
+		return nil, fmt.Errorf("offline_mode: %w", err)
+	}
+	if m.Executed, err = d.ParseGTIDs(r["executed"]); err != nil {
+		return nil, fmt.Errorf("gtid_executed: %w", err)
+	}
+	if m.Purged, err = d.ParseGTIDs(r["purged"]); err != nil {
+		return nil, fmt.Errorf("gtid_purged: %w", err)
+	}
+	return m, nil
+}
+
+// workersError is what the applier stopped at, from the worker that met it: the coordinator only says that there was
+// something. Empty where no worker has an error, or it cannot be read.
+func (f *Reader) workersError(ctx context.Context) (text string) {
+	err := f.DB.QueryRowContext(ctx, f.Dialect.Replication.WorkerError).Scan(&text)
+	if err != nil {
+		return ""
+	}
+	return text
+}

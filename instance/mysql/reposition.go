@@ -1,0 +1,59 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// prepareStart precedes the start of both threads on a server that deletes its relay log if both were stopped.
+func prepareStart(ctx context.Context, s *Server) error {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	m, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	switch r := m.Replication; {
+	case r == nil || r.IORunning:
+		return nil
+	case m.Unapplied().IsEmpty():
+		// A former primary may still have its successor as the source, with the position from before its promotion.
+		return reposition(ctx, s)
+	case !r.SQLRunning:
+		return fmt.Errorf("%w: %s", ErrReceivedMore, m.Unapplied())
+	}
+	return nil
+}
+
+// reposition stops the applier, and makes the receiver start after everything that the server has executed. The receiver
+// must be stopped, and the relay log applied.
+func reposition(ctx context.Context, s *Server) error {
+	if err := s.replica(ctx, "stopping the applier", func(d flavor.Server) string { return d.StopReplica(flavor.BothThreads) }); err != nil {
+		return err
+	}
+	p := s.d.Facts.Positions
+	if p == nil {
+		return nil
+	}
+	var loggedText, appliedText string
+	if err := s.db.QueryRowContext(ctx, p.Read).Scan(&loggedText, &appliedText); err != nil {
+		return fmt.Errorf("reading the GTID position: %w", err)
+	}
+	logged, err := s.d.ParseGTIDs(loggedText)
+	if err != nil {
+		return fmt.Errorf("gtid_binlog_pos: %w", err)
+	}
+	applied, err := s.d.ParseGTIDs(appliedText)
+	if err != nil {
+		return fmt.Errorf("gtid_slave_pos: %w", err)
+	}
+	if applied.Contains(logged) {
+		return nil
+	}
+	if err := s.Execute(ctx, p.SetApplied(applied.Union(logged).String())); err != nil {
+		return fmt.Errorf("setting gtid_slave_pos: %w", err)
+	}
+	return nil
+}
