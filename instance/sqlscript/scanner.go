@@ -17,6 +17,8 @@ type Statement struct {
 	SQL []byte
 	// Line is where SQL begins, counted from 1.
 	Line int
+
+	mariaDBComments bool
 }
 
 // Scanner reads a script statement by statement. It holds one statement in memory, and reads no further than the
@@ -24,6 +26,8 @@ type Statement struct {
 type Scanner struct {
 	// NoBackslashEscapes is whether sql_mode has NO_BACKSLASH_ESCAPES. The Scanner follows SET sql_mode statements.
 	NoBackslashEscapes bool
+	// MariaDBComments is whether /*M! ... */ is a version comment, whose content is SQL.
+	MariaDBComments bool
 
 	in        *bufio.Reader
 	err       error // what ended the input
@@ -132,7 +136,7 @@ func (s *Scanner) scanCode(rest []byte) (Statement, bool) {
 		return s.cut(s.pos, s.pos+2), true
 	case isLineComment(rest), s.start < 0 && bytes.HasPrefix(rest, []byte("--")):
 		s.pos += len(firstLine(rest))
-	case bytes.HasPrefix(rest, []byte("/*")) && !bytes.HasPrefix(rest, []byte("/*!")):
+	case bytes.HasPrefix(rest, []byte("/*")) && versionComment(rest, s.MariaDBComments) == 0:
 		s.pos, s.comment = s.pos+2, true
 	default:
 		if s.start < 0 {
@@ -149,6 +153,8 @@ func (s *Scanner) scanCode(rest []byte) (Statement, bool) {
 var (
 	delimiterCommand = regexp.MustCompile("^(?:(?i:delimiter)|\\\\d)[ \t]+(?:'([^'\n]+)'|\"([^\"\n]+)\"|`([^`\n]+)`|(\\S+))")
 	useCommand       = regexp.MustCompile(`^(?i:use)[ \t]+\S`)
+	// sandboxCommand begins the output of mariadb-dump. It has no delimiter, and no server runs its content.
+	sandboxCommand = regexp.MustCompile(`^/\*M?!999999\\-[^\n]*?\*/`)
 )
 
 // command recognizes the client's commands that end with their line.
@@ -157,6 +163,9 @@ func (s *Scanner) command(rest []byte) (Statement, bool) {
 		s.delimiter = bytes.Join(m[1:], nil)
 		end := s.pos + len(firstLine(rest))
 		return s.cut(end, end), true
+	}
+	if m := sandboxCommand.Find(rest); m != nil {
+		return s.cut(s.pos+len(m), s.pos+len(m)), true
 	}
 	if !useCommand.Match(rest) || bytes.Contains(firstLine(rest), s.delimiter) {
 		return Statement{}, false
@@ -172,7 +181,7 @@ func (s *Scanner) cut(sqlEnd, end int) Statement {
 	if s.buf[end-1] != '\n' {
 		end = len(s.buf) - len(bytes.TrimLeft(s.buf[end:], " \t\r\n"))
 	}
-	out := Statement{Raw: s.buf[:end], Line: s.line}
+	out := Statement{Raw: s.buf[:end], Line: s.line, mariaDBComments: s.MariaDBComments}
 	if s.start >= 0 {
 		out.SQL = bytes.TrimRight(s.buf[s.start:sqlEnd], " \t\r\n")
 		out.Line += bytes.Count(s.buf[:s.start], []byte("\n"))

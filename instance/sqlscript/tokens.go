@@ -20,7 +20,10 @@ func (t Token) Is(word string) bool { return !t.Quoted && strings.EqualFold(t.Te
 func (s Statement) Tokens(limit int) []Token {
 	var out []Token
 	for rest := s.SQL; len(rest) > 0 && len(out) < limit; {
-		n := ignored(rest)
+		n := versionComment(rest, s.mariaDBComments)
+		if n == 0 {
+			n = ignored(rest)
+		}
 		switch {
 		case n > 0:
 		case isQuote(rest[0]):
@@ -59,15 +62,25 @@ func (s Statement) Assigned(variable string) (value Token, found bool) {
 	return Token{}, false
 }
 
-// ignored is the length of the space, comment or version comment mark that text begins with.
+// versionComment is the length of the mark, with its version, by which text begins a version comment, or 0.
+func versionComment(text []byte, mariaDB bool) int {
+	rest, found := bytes.CutPrefix(text, []byte("/*!"))
+	if !found && mariaDB {
+		rest, found = bytes.CutPrefix(text, []byte("/*M!"))
+	}
+	if !found {
+		return 0
+	}
+	return len(text) - len(bytes.TrimLeft(rest, "0123456789"))
+}
+
+// ignored is the length of the space, comment or end of a version comment that text begins with.
 func ignored(text []byte) int {
 	switch {
 	case isSpace(text[0]):
 		return 1
 	case isLineComment(text):
 		return len(firstLine(text))
-	case bytes.HasPrefix(text, []byte("/*!")):
-		return len(text) - len(bytes.TrimLeft(text[3:], "0123456789"))
 	case bytes.HasPrefix(text, []byte("*/")):
 		return 2
 	case bytes.HasPrefix(text, []byte("/*")):

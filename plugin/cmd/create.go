@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -47,7 +48,8 @@ func clusterCreateCommand(o Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.Int32Var(&s.instances, "instances", 3, "number of instances, including the primary")
-	f.StringVar(&s.image, "image", "mysql:9.7", "MySQL server image")
+	f.StringVar(&s.flavor, "flavor", "", "database server: mysql or mariadb (default: mysql)")
+	f.StringVar(&s.image, "image", "", "server image (default: "+api.DefaultImageName+", or "+api.DefaultMariaDBImageName+" for --flavor mariadb)")
 	f.StringVar(&s.storage, "storage", "10Gi", "size of each volume")
 	f.StringVar(&s.class, "storage-class", "", "StorageClass of the volumes (default: the default StorageClass)")
 	f.Int32Var(&s.sync, "sync", -1, "replicas that must acknowledge each commit; 0 disables semi-sync (default: 1 if there are replicas)")
@@ -63,11 +65,15 @@ func clusterCreateCommand(o Options) *cobra.Command {
 type scaffold struct {
 	instances, sync                                     int32
 	image, storage, class, database, owner, cpu, memory string
+	flavor string
 	required                                            bool
 }
 
 // cluster is the Cluster asked for, if admission would take it.
 func (s scaffold) cluster(name string) (*api.Cluster, error) {
+	if _, err := flavor.DialectOf(flavor.Flavor(s.flavor)); err != nil {
+		return nil, fmt.Errorf("--flavor: %w", err)
+	}
 	if s.instances < 1 {
 		return nil, fmt.Errorf("--instances %d: must be at least 1", s.instances)
 	}
@@ -78,7 +84,12 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 	c := &api.Cluster{
 		TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Cluster"},
 		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       api.ClusterSpec{Instances: s.instances, ImageName: s.image},
+		Spec:       api.ClusterSpec{Instances: s.instances, ImageName: s.image, Flavor: api.Flavor(s.flavor)},
+	}
+	if s.image == "" {
+		defaulted := c.DeepCopy()
+		defaulted.Default()
+		c.Spec.ImageName = defaulted.Spec.ImageName
 	}
 	if s.sync < 0 && s.instances > 1 {
 		s.sync = 1

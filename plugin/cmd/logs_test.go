@@ -23,6 +23,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // aPod is an instance's, with a container of this id; empty for none.
@@ -199,17 +200,17 @@ func TestTheClientIsStartedInThePodAndNoPasswordLeavesIt(t *testing.T) {
 	for _, tc := range []struct {
 		args, want []string
 	}{
-		{[]string{"mysql"}, []string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login, "mysql", "root", "piped"}},
+		{[]string{"mysql"}, []string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped"}},
 		{[]string{"shell", "c1", "2", "--context", "prod", "--as=me", "--as-group=g", "--as-group=h", "--", "-e", "SELECT 1"},
-			[]string{"--as=me", "--as-group=g", "--as-group=h", "--context=prod", "exec", "--namespace", "a", "--quiet", "c1-2", "--container", "mysql", "--", "sh", "-c", login, "mysql", "root", "typed", "-e", "SELECT 1"}},
+			[]string{"--as=me", "--as-group=g", "--as-group=h", "--context=prod", "exec", "--namespace", "a", "--quiet", "c1-2", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-e", "SELECT 1"}},
 		{[]string{"mysql", "c1", "--", "-n", "x"},
-			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login, "mysql", "root", "piped", "-n", "x"}},
+			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped", "-n", "x"}},
 		{[]string{"mysql", "2"},
-			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-2", "--container", "mysql", "--", "sh", "-c", login, "mysql", "root", "piped"}},
+			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-2", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped"}},
 		{[]string{"mysql", "--account", "app", "--", "-e", "SELECT 1"},
-			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login, "mysql", "app", "typed", "--database=app", "-e", "SELECT 1"}},
+			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "app", "typed", "--database=app", "-e", "SELECT 1"}},
 		{[]string{"mysql", "--", "-sNe", "SELECT 1"},
-			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login, "mysql", "root", "typed", "-sNe", "SELECT 1"}},
+			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-sNe", "SELECT 1"}},
 	} {
 		if _, err := w.call(tc.args...); err != nil || !slices.Equal(ran, tc.want) {
 			t.Errorf("%q: %v\nran  %q\nwant %q", tc.args, err, ran, tc.want)
@@ -263,7 +264,7 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 	// A Secret of the user's for root may hold any user name: root is called root all the same.
 	write("credentials/root/username", "admin", 0o600)
 	write("credentials/app/username", "shop's \"owner\"", 0o600)
-	script := strings.ReplaceAll(login, objects.PathCredentials, filepath.Join(dir, "credentials"))
+	script := strings.ReplaceAll(login(flavor.Default()), objects.PathCredentials, filepath.Join(dir, "credentials"))
 	run := func(account, who string, arguments ...string) []string {
 		t.Helper()
 		c := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "mysql", account, who}, arguments...)...)

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,13 +33,17 @@ const (
 // login starts the client inside the Pod. The password is read there and handed over in the client's environment: it is in no
 // argument, here or there, and does not leave the Pod. Newer clients take their own commands (\G, source) only if told to: they
 // are, for what a person types, and not for what comes out of a file.
-var login = `set -eu
+func login(d *flavor.Dialect) string {
+	client := strings.Join(append([]string{d.Programs.Client}, d.Scripts().ClientOptions...), " ")
+	piped := strings.Join(d.Scripts().PipedOptions, " ")
+	return `set -eu
 account=` + objects.PathCredentials + `/$1; shift
 user=root
 if [ "${account##*/}" != root ]; then user=$(cat "$account/username"); fi
 MYSQL_PWD=$(cat "$account/password"); export MYSQL_PWD
-case $1:$(` + flavor.Default().Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; *) commands= ;; esac; shift
-exec ` + flavor.Default().Programs.Client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
+case $1:$(` + d.Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; piped:*) commands='` + piped + `' ;; *) commands= ;; esac; shift
+exec ` + client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
+}
 
 func mysqlCommand(o Options) *cobra.Command {
 	account := ""
@@ -46,7 +51,7 @@ func mysqlCommand(o Options) *cobra.Command {
 		Use:     "mysql [CLUSTER] [INSTANCE] [-- ARGUMENTS]",
 		Aliases: []string{"shell"},
 		Short:   "Open a MySQL client on the primary or another instance",
-		Long: "Run the mysql client in the Pod of the primary, or of INSTANCE. Arguments after -- go to the client. " +
+		Long: "Run the mysql or mariadb client in the Pod of the primary, or of INSTANCE. Arguments after -- go to the client. " +
 			"Without -e, piped input is run as a script. In a script, client commands such as \\G and source are errors with newer clients, " +
 			"a dump's mysql schema is skipped, and statements that turn off the binary log or change the operator's accounts are refused. " +
 			"Requires kubectl in the PATH and permission to create pods/exec. " + namesInstance + " " + namesCluster,
@@ -78,26 +83,7 @@ func mysqlCommand(o Options) *cobra.Command {
 				}
 				rest = slices.Concat(database, rest)
 			}
-			kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", namespace, "--quiet"})
-			var sql *script
-			// What a script reads line by line is not for a client that has its statement.
-			if o.Terminal || !slices.ContainsFunc(rest, isStatement) {
-				kubectl = append(kubectl, "--stdin")
-				if !o.Terminal {
-					sql = newScript(o, found, rest)
-				}
-			}
-			// What goes into a file is not drawn for a terminal.
-			if o.Terminal && o.screen().Width > 0 {
-				kubectl = append(kubectl, "--tty")
-			}
-			kubectl = append(kubectl, instance, "--container", objects.ContainerMySQL, "--", "sh", "-c", login, "mysql", account)
-			kubectl = append(kubectl, who(o, rest))
-			if sql == nil {
-				return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
-			}
-			err = o.Kubectl(cmd.Context(), sql, append(kubectl, rest...)...)
-			return cmp.Or(sql.err(), err)
+			return runClient(cmd, o, found, instance, account, rest)
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -105,6 +91,34 @@ func mysqlCommand(o Options) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&account, "account", accountRoot, "account to log in as: "+accountRoot+", or "+accountApp+" for the application's account and database")
 	return cmd
+}
+
+// runClient runs the flavor's client in the Pod of an instance, with the arguments in rest.
+func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account string, rest []string) error {
+	d, err := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor))
+	if err != nil {
+		return err
+	}
+	kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", c.Namespace, "--quiet"})
+	var sql *script
+	// What a script reads line by line is not for a client that has its statement.
+	if o.Terminal || !slices.ContainsFunc(rest, isStatement) {
+		kubectl = append(kubectl, "--stdin")
+		if !o.Terminal {
+			sql = newScript(o, c, d, rest)
+		}
+	}
+	// What goes into a file is not drawn for a terminal.
+	if o.Terminal && o.screen().Width > 0 {
+		kubectl = append(kubectl, "--tty")
+	}
+	kubectl = append(kubectl, instance, "--container", objects.ContainerMySQL, "--", "sh", "-c", login(d), "mysql", account)
+	kubectl = append(kubectl, who(o, rest))
+	if sql == nil {
+		return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
+	}
+	err = o.Kubectl(cmd.Context(), sql, append(kubectl, rest...)...)
+	return cmp.Or(sql.err(), err)
 }
 
 // appDatabase is the client's argument for the application's database. A recovered Cluster does not name one.

@@ -204,7 +204,7 @@ func onWhomWritesDepend(c *api.Cluster, primary string) string {
 	}
 	needed := 1
 	if c.SemiSyncEnabled() && c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
-		needed = int(c.Spec.MinSyncReplicas)
+		needed = int(c.SyncReplicas())
 	}
 	if !c.SemiSyncEnabled() || len(can)+len(cannot) == 0 || len(can) > needed {
 		return ""

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func reinitCommand(o Options) *cobra.Command {
@@ -161,7 +161,7 @@ func loss(c *api.Cluster, name string) string {
 // lastKnown is what is known of an instance that cannot be compared with the primary.
 func lastKnown(c *api.Cluster, name string) string {
 	const since = "Its mysqld is not running, so any later commits are unknown."
-	var timeline gtid.Timeline
+	timeline := protocol.TimelineOf(&c.Status)
 	held, err := timeline.Parse(c.Status.GTIDExecutedByInstance[name])
 	primary, primaryErr := timeline.Parse(c.Status.GTIDExecutedByInstance[c.Status.CurrentPrimary])
 	if err != nil || primaryErr != nil || held.IsEmpty() {

@@ -19,14 +19,18 @@ type script struct {
 	failure atomic.Pointer[error]
 }
 
-func newScript(o Options, c *api.Cluster, clientArgs []string) *script {
+func newScript(o Options, c *api.Cluster, d *flavor.Dialect, clientArgs []string) *script {
 	return &script{filter: dumpfilter.New(o.In, dumpfilter.Options{
+		Dialect:   d,
 		Database:  defaultDatabase(clientArgs),
-		Heartbeat: c.HeartbeatEnabled(),
+		Heartbeat: c.HeartbeatEnabled() || !d.Stamps,
 		Skipping: func(schema string, line int) {
-			what := "the mysql schema, which would replace the operator's accounts. Accounts in it are not loaded: use CREATE USER and GRANT"
-			if schema == flavor.HeartbeatDatabase {
+			what := "the mysql schema, which would replace the operator's accounts. " + d.Scripts().SchemaAdvice
+			switch schema {
+			case flavor.HeartbeatDatabase:
 				what = "the heartbeat tables, which the operator maintains"
+			case dumpfilter.Position:
+				what = "the dump's replication position, because the operator manages replication"
 			}
 			_, _ = fmt.Fprintf(o.Err, "Warning: line %d: skipping %s.\n", line, what)
 		},

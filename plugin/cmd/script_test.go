@@ -9,6 +9,8 @@ import (
 	"testing/iotest"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // The first lines of dumps that mysqldump 9.7 made, with and without --set-gtid-purged=OFF.
@@ -68,7 +70,7 @@ func TestTheMySQLSchemaOfADumpIsSkippedWithAWarning(t *testing.T) {
 	const dump = "DROP TABLE IF EXISTS `user`;\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n"
 	for _, args := range [][]string{{"mysql"}, {"-Dmysql"}, {"-D", "mysql"}, {"--database=mysql", "--max-allowed-packet", "1G"}} {
 		var warnings bytes.Buffer
-		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(dump), Err: &warnings}, cluster("a", "c1"), args))
+		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(dump), Err: &warnings}, cluster("a", "c1"), flavor.Default(), args))
 		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n" {
 			t.Errorf("%q: error %v, output %q", args, err, got)
 		}

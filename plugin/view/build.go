@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // unknown is what stands for what could not be found out.
@@ -194,7 +194,7 @@ func semiSync(c *api.Cluster) *SemiSync {
 	if !c.SemiSyncEnabled() {
 		return nil
 	}
-	s := &SemiSync{Wanted: c.Spec.MinSyncReplicas, Ackers: []string{}}
+	s := &SemiSync{Wanted: c.SyncReplicas(), Ackers: []string{}}
 	if st := c.Status.SemiSync; st != nil {
 		// Effective is what a failover relies on. It trails the server's number until replicas have caught up.
 		s.Known, s.WaitFor, s.Active = true, max(st.Effective, c.Status.AcksRaise().To), st.Active
@@ -287,7 +287,7 @@ func behind(st *api.ClusterStatus, name string) *uint64 {
 	if !known || !primaryKnown {
 		return nil
 	}
-	var timeline gtid.Timeline
+	timeline := protocol.TimelineOf(st)
 	a, err := timeline.Parse(ours)
 	if err != nil {
 		return nil

@@ -7,25 +7,19 @@ import (
 	"slices"
 	"strings"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/sqlscript"
 )
 
 const systemSchema = "mysql"
 
-// systemTables are the tables of the mysql schema that hold accounts, plugins and the state of replication. Scripts may
-// write to the others, as the output of mysql_tzinfo_to_sql does.
-var systemTables = []string{
-	"user", "db", "global_grants", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "default_roles",
-	"role_edges", "password_history", "plugin", "component", "gtid_executed", "slave_master_info",
-	"slave_relay_log_info", "slave_worker_info", "global_priv",
-}
-
-var heartbeatTables = []string{"heartbeat", "disabled_events"}
+// Position is what Options.Skipping gets in place of a schema for statements that set the replication position.
+const Position = "replication position"
 
 // Options configure a Filter.
 type Options struct {
+	// Dialect is that of the Cluster's flavor; nil means flavor.Default.
+	Dialect *flavor.Dialect
 	// Database is the client's default database, if any.
 	Database string
 	// Heartbeat is whether the heartbeat tables are the Cluster's.
@@ -47,6 +41,7 @@ func (r *Refusal) Error() string {
 // Filter reads the filtered script. A refused statement is a *Refusal error.
 type Filter struct {
 	o       Options
+	rules   *flavor.Scripts
 	scanner *sqlscript.Scanner
 	skipped map[string]bool // by schema
 	pending []byte
@@ -55,7 +50,10 @@ type Filter struct {
 
 // New returns a Filter that reads from in.
 func New(in io.Reader, o Options) *Filter {
-	return &Filter{o: o, scanner: sqlscript.NewScanner(in), skipped: map[string]bool{}}
+	o.Dialect = o.Dialect.OrDefault()
+	f := &Filter{o: o, rules: o.Dialect.Scripts(), scanner: sqlscript.NewScanner(in), skipped: map[string]bool{}}
+	f.scanner.MariaDBComments = f.rules.MariaDBComments
+	return f
 }
 
 // Read implements io.Reader.
@@ -76,17 +74,20 @@ func (f *Filter) next() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	head := statement.Tokens(headTokens)
+	head := headOf(statement)
 	if len(head) < 2 {
 		return statement.Raw, nil
 	}
-	if reason := refusal(statement, head); reason != "" {
+	if reason := refusal(f.rules, statement, head); reason != "" {
 		return nil, &Refusal{Line: statement.Line, Reason: reason}
 	}
 	if head[0].Is("USE") {
 		f.o.Database = head[1].Text
 	}
 	schema := f.protected(head)
+	if f.setsPosition(statement, head) {
+		schema = Position
+	}
 	if schema == "" {
 		return statement.Raw, nil
 	}
@@ -105,45 +106,18 @@ func (f *Filter) protected(head []sqlscript.Token) string {
 	switch {
 	case !found:
 	// Once the script is known to be a dump of the mysql schema, all its tables are skipped.
-	case schema == systemSchema && (table == "" || f.skipped[schema] || slices.Contains(systemTables, table)):
+	case schema == systemSchema && (table == "" || f.skipped[schema] || slices.Contains(f.rules.SystemTables, table)):
 		return schema
-	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat && slices.Contains(heartbeatTables, table):
+	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat && (table == "disabled_events" || table == "heartbeat" && f.o.Dialect.Stamps):
 		return schema
 	}
 	return ""
 }
 
-// refusal returns why a statement must not run, or "".
-func refusal(statement sqlscript.Statement, head []sqlscript.Token) string {
-	if name := internalAccount(statement, head); name != "" {
-		return fmt.Sprintf("the statement changes %s, an account that the operator needs. Remove it from the script", name)
+// setsPosition reports whether a statement would make the server a replica of the dump's source.
+func (f *Filter) setsPosition(statement sqlscript.Statement, head []sqlscript.Token) bool {
+	if f.rules.Position == "" {
+		return false
 	}
-	if !head[0].Is("SET") {
-		return ""
-	}
-	logBin, _ := statement.Assigned("sql_log_bin")
-	_, purged := statement.Assigned("gtid_purged")
-	if purged || slices.Contains([]string{"0", "OFF", "FALSE"}, strings.ToUpper(logBin.Text)) {
-		return "the script turns off sql_log_bin or sets gtid_purged, so replicas would not get its data and the next " +
-			"failover would lose it. Create the dump with --set-gtid-purged=OFF"
-	}
-	return ""
-}
-
-// accountTokens bounds how much of an account statement is searched.
-const accountTokens = 4096
-
-// internalAccount returns the internal account that an account management statement names, or "".
-func internalAccount(statement sqlscript.Statement, head []sqlscript.Token) string {
-	manages := isAny(head[0], "GRANT", "REVOKE") || head[0].Is("SET") && head[1].Is("PASSWORD") ||
-		isAny(head[0], "CREATE", "ALTER", "DROP", "RENAME") && isAny(head[1], "USER", "ROLE")
-	if !manages {
-		return ""
-	}
-	for _, t := range statement.Tokens(accountTokens) {
-		if t.Text == api.AccountControl || t.Text == api.AccountReplication {
-			return t.Text
-		}
-	}
-	return ""
+	return head[0].Is("CHANGE") && head[1].Is("MASTER") || head[0].Is("SET") && assigns(statement, f.rules.Position)
 }
