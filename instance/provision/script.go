@@ -40,6 +40,7 @@ func runScript(ctx context.Context, session *mysql.Server, script string) error 
 	}
 	scanner := sqlscript.NewScanner(strings.NewReader(script))
 	scanner.NoBackslashEscapes = strings.Contains(mode, "NO_BACKSLASH_ESCAPES")
+	scanner.MariaDBComments = session.Dialect().Scripts().MariaDBComments
 	for {
 		statement, err := scanner.Next()
 		if errors.Is(err, io.EOF) {
