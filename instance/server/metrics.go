@@ -100,7 +100,8 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 	if r.MySQL != nil && r.MySQL.Replication != nil {
 		gauge(ioRunning, number(r.MySQL.Replication.IORunning && r.MySQL.Replication.Connected))
 		gauge(sqlRunning, number(r.MySQL.Replication.SQLRunning))
-		gauge(unapplied, float64(r.MySQL.Unapplied().Count()))
+		// The difference of two MariaDB positions is a position, which counts its whole history.
+		gauge(unapplied, float64(r.MySQL.Held().Count()-r.MySQL.Executed.Count()))
 	}
 	if behind, known := r.Lag(); known {
 		gauge(lag, behind.Seconds())

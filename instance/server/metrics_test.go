@@ -46,6 +46,23 @@ func TestMetricsSayWhatTheReportSays(t *testing.T) {
 	}
 }
 
+func TestMetricsOfMariaDB(t *testing.T) {
+	r := replica()
+	executed, err := gtid.ParseMariaDB("0-1-100")
+	received, receivedErr := gtid.ParseMariaDB("0-2-107")
+	if err != nil || receivedErr != nil {
+		t.Fatal(err, receivedErr)
+	}
+	r.MySQL.Executed, r.MySQL.Replication.Received = executed, received
+	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_replica_unapplied_transactions 7\n") {
+		t.Error(body)
+	}
+	r.Role.Name, r.Heartbeat = "primary", &protocol.Heartbeat{Passive: true, WaitingMillis: 2000}
+	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_heartbeat_waiting_seconds 2\n") || strings.Contains(body, "heartbeat_failing") {
+		t.Error(body)
+	}
+}
+
 func TestAnInstanceThatIsBeingMadeSaysSo(t *testing.T) {
 	r := protocol.Report{Server: protocol.Server{State: protocol.ServerProvisioning}, Provision: &protocol.Provision{Step: protocol.StepCloning}}
 	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_provisioning 1\n") || !strings.Contains(body, "\ncnmsql_instance_up 0\n") {
