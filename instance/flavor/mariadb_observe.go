@@ -7,7 +7,11 @@ import "strings"
 func WriterUser(control string) string { return control + "_writer" }
 
 // MariaDB has no heartbeat table (ADR 18). The database holds only the record of disabled events.
-var mariadbHeartbeat = HeartbeatSQL{CreateDatabase: CreateHeartbeatDatabase}
+var mariadbHeartbeat = HeartbeatSQL{
+	CreateDatabase: CreateHeartbeatDatabase,
+	// WriterUser's sessions are logged, and it may not set the variable.
+	Session: map[string]string{"sql_log_bin": ""},
+}
 
 // mariadbProcess identifies the running server by its server_id and start time. The server_id alone would not do: a
 // re-cloned or restored instance can have that of the server that wrote the record.

@@ -140,6 +140,7 @@ func (o Options) config(session map[string]string) *driver.Config {
 		maps.Copy(c.Params, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
 		maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
 		maps.Copy(c.Params, session)
+		maps.DeleteFunc(c.Params, func(_, value string) bool { return value == "" }) // left as the server has it
 	}
 	return c
 }
