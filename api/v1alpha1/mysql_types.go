@@ -111,7 +111,7 @@ type ReplicationConfiguration struct {
 
 // HeartbeatConfiguration configures the timestamps that the primary writes to measure replication lag. They go to the
 // table heartbeat.heartbeat, which has pt-heartbeat's columns, in UTC. Comparisons between instances do not count
-// heartbeat writes as transactions.
+// heartbeat writes as transactions. MariaDB has no such table: replicas sample the primary's position at this interval.
 type HeartbeatConfiguration struct {
 	// Enabled makes the primary write the heartbeat. Default: true.
 	// +optional
