@@ -3,6 +3,7 @@ package mysql_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
 )
 
 // TestScheduledEvents goes through what becomes of them when two servers take turns as the primary.
@@ -46,6 +48,9 @@ func keepEvents(t *testing.T, s *mysqltest.Server) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	must(t, s.SQL.KeepEvents(ctx))
+	if start := s.SQL.Dialect().Events.StartScheduler; start != "" {
+		must(t, s.SQL.Execute(ctx, start))
+	}
 }
 
 // schedule is every scheduled event of a server with all that is known of it.
@@ -107,7 +112,7 @@ func eventsRunOnTheNewPrimary(t *testing.T, p *pair) {
 	defer c.Close()
 	const ran = " DO INSERT INTO app.ran VALUES ('x', @@server_id)"
 	must(t, <-later(c,
-		"CREATE USER 'o''dd `x`\"@é'@'%' IDENTIFIED BY 'x'", "GRANT ALL ON *.* TO 'o''dd `x`\"@é'@'%'",
+		"CREATE USER 'o''dd `x`\"@é'@'%' IDENTIFIED BY 'x'", "GRANT SELECT, INSERT, EVENT ON *.* TO 'o''dd `x`\"@é'@'%'",
 		"CREATE EVENT app.plain ON SCHEDULE EVERY 1 SECOND"+ran,
 		"CREATE EVENT app.hourly ON SCHEDULE EVERY 1 HOUR STARTS CURRENT_TIMESTAMP - INTERVAL 30 MINUTE DO INSERT INTO app.ran VALUES ('hourly', 0)",
 		"CREATE EVENT app.off ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO app.ran VALUES ('off', 0)",
@@ -182,7 +187,11 @@ func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
 	p.Eventually(func() int { return read(t, p.b).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	must(t, p.b.SQL.Demote(ctx, demoteNow))
+	if err := p.b.SQL.Demote(ctx, demoteNow); errors.Is(err, mysql.ErrCommitsInFlight) {
+		p.b.Supervisor.Kill() // as the manager does
+	} else {
+		must(t, err)
+	}
 	select {
 	case err := <-ended:
 		if err == nil {
@@ -219,6 +228,7 @@ func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
 
 // A former primary, and a clone of one, have events enabled.
 func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "scheduler that suspends itself")
 	t.Parallel()
 	p := &pair{WithT: gomega.NewWithT(t), a: mysqltest.Start(t, "a", mysqltest.Options{})}
 	must(t, p.a.SQL.OpenWrites(t.Context()))
@@ -254,4 +264,52 @@ func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
 	gone("after a restart")
 	must(t, p.a.SQL.OpenWrites(t.Context()))
 	p.runsOn(t, p.a)
+}
+
+// MariaDB's read_only stops neither a privileged definer nor the logged DROP EVENT of an expired event.
+func TestAStepDownStopsMariaDBsEventScheduler(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "event scheduler that ignores read_only")
+	t.Parallel()
+	p := &pair{WithT: gomega.NewWithT(t), a: mysqltest.Start(t, "a", mysqltest.Options{})}
+	must(t, p.a.SQL.OpenWrites(t.Context()))
+	definer := "CREATE DEFINER = " + mysqltest.Accounts.Control.User + "@localhost EVENT "
+	p.a.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.ran (event VARCHAR(64), server INT UNSIGNED)",
+		definer+"app.e ON SCHEDULE EVERY 1 SECOND DO INSERT INTO app.ran VALUES ('x', @@server_id)",
+		definer+"app.slow ON SCHEDULE AT CURRENT_TIMESTAMP + INTERVAL 2 SECOND DO BEGIN DO SLEEP(600); INSERT INTO app.ran VALUES ('slow', 0); END")
+	keepEvents(t, p.a)
+	p.runsOn(t, p.a)
+	sleeping := func() string {
+		return p.a.Query(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'DO SLEEP%'")
+	}
+	p.Eventually(sleeping).WithTimeout(patience).Should(gomega.Equal("1"))
+	must(t, p.a.SQL.Demote(t.Context(), demoteNow))
+	before := all(t, p.a)
+	if state := p.a.Query(t, "SELECT @@event_scheduler"); state != "OFF" || sleeping() != "0" {
+		t.Errorf("the scheduler is %s, and %s events still run", state, sleeping())
+	}
+	if err := p.a.SQL.KeepEvents(t.Context()); err != nil && !errors.Is(err, mysql.ErrReadOnly) {
+		t.Error(err)
+	}
+	if now := all(t, p.a); !now.Equal(before) {
+		t.Errorf("written after the step-down: %s", now.Minus(before))
+	}
+}
+
+// A restored or re-cloned server can have the server_id of the one that wrote the record.
+func TestMariaDBEnablesEventsRecordedUnderItsOwnServerID(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "reuse of its identity")
+	t.Parallel()
+	s := mysqltest.Start(t, "a", mysqltest.Options{})
+	must(t, s.SQL.OpenWrites(t.Context()))
+	s.Exec(t, "CREATE DATABASE app", "CREATE ROLE r", "CREATE DEFINER = r EVENT app.e ON SCHEDULE EVERY 1 HOUR DO DO 1")
+	keepEvents(t, s)
+	recorded := all(t, s)
+	if keepEvents(t, s); !all(t, s).Equal(recorded) {
+		t.Error("the server does not recognize its own record")
+	}
+	s.Exec(t, "ALTER DEFINER = r EVENT app.e DISABLE ON SLAVE", "UPDATE heartbeat.disabled_events SET server_uuid = CONCAT(@@server_id, '-1')")
+	keepEvents(t, s)
+	if e := schedule(t, s)["e"]; e["STATUS"] != "ENABLED" || e["DEFINER"] != "r@" {
+		t.Errorf("event %v", e)
+	}
 }

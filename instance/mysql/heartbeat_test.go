@@ -18,6 +18,9 @@ import (
 // all is everything that a server has executed, stamps included.
 func all(t testing.TB, s *mysqltest.Server) gtid.Set {
 	t.Helper()
+	if !s.SQL.Dialect().Stamps {
+		return read(t, s).Executed
+	}
 	set, err := gtid.Parse(s.Query(t, "SELECT @@global.gtid_executed"))
 	must(t, err)
 	return set
@@ -58,6 +61,7 @@ func stampOf(t testing.TB, of, on *mysqltest.Server) time.Time {
 
 // TestTheHeartbeat goes through the life of the heartbeat of two servers.
 func TestTheHeartbeat(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	p := newPair(t)
 	for _, s := range []*mysqltest.Server{p.a, p.b} {
@@ -240,6 +244,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 
 // A table that pt-heartbeat made is taken over, and another one of that name is left alone.
 func TestATableOfSomebodyElse(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	s := mysqltest.Start(t, "s", mysqltest.Options{})
 	must(t, s.SQL.OpenWrites(t.Context()))
