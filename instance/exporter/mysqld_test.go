@@ -27,7 +27,7 @@ const namesFile = "testdata/names.txt"
 
 // of is the endpoint of a server of the tests.
 func of(s *mysqltest.Server, o exporter.Options) http.Handler {
-	o.Server, o.Log = s.SQL, logr.Discard()
+	o.Server, o.Dialect, o.Log = s.SQL, s.SQL.Dialect(), logr.Discard()
 	o.Heartbeat = func() bool { return true }
 	return endpoint(exporter.New(o))
 }
@@ -66,6 +66,9 @@ func pair(t testing.TB) (primary, replica *mysqltest.Server) {
 		}
 		return m.SemiSync.Clients, nil
 	}).WithTimeout(patience).Should(gomega.Equal(1))
+	if !primary.SQL.Dialect().Stamps {
+		return primary, replica
+	}
 	must(t, primary.SQL.Stamp(t.Context(), 1))
 	eventually(func() ([]mysql.Stamp, error) { return replica.SQL.Stamps(t.Context()) }).WithTimeout(patience).Should(gomega.HaveLen(1))
 	return primary, replica
@@ -81,6 +84,7 @@ func must(t testing.TB, err error) {
 }
 
 func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "list of names")
 	primary, replica := pair(t)
 	endpoints := []http.Handler{of(primary, exporter.Options{}), of(replica, exporter.Options{})}
 	read := func() []string {
@@ -133,6 +137,7 @@ func TestAServerThatHangsEndsNoScrape(t *testing.T) {
 
 // A statement that waits goes on waiting when its client has hung up.
 func TestStatementsThatWaitDoNotPileUp(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "collector that reads a table")
 	primary, _ := pair(t)
 	db := primary.DB(t)
 	conn, err := db.Conn(t.Context())
