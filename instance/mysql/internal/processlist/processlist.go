@@ -123,13 +123,19 @@ func (l *List) IDs(ctx context.Context, what, query string) (ids []uint64, err e
 // IsClient reports whether a session must be killed when the primary steps down. That excludes the server's threads,
 // replicas, and the manager's own sessions unless they are writing.
 func (l *List) IsClient(c Session) bool {
-	if l.Writes(c.ID) {
+	if l.Writes(c.ID) || c.User == l.User && c.runsEvent() {
 		return true
 	}
 	if c.User == l.User || slices.Contains(l.SQL.ServerUsers, c.User) {
 		return false
 	}
 	return !l.IsReplica(c) && c.Command != "Daemon"
+}
+
+// runsEvent tells a scheduled event whose definer is the control account from the manager's own sessions, which have no
+// user database. On MariaDB such an event could write on a read-only server.
+func (c Session) runsEvent() bool {
+	return c.Command == "Connect" && c.Database != "" && c.Database != "information_schema"
 }
 
 // IsReplica reports whether a session reads the binary log, or belongs to a replica that is about to. An
