@@ -23,6 +23,7 @@ var mariadbFacts = FactsSQL{
 	Positions: &PositionSQL{
 		Read:       "SELECT @@global.gtid_binlog_pos, @@global.gtid_slave_pos",
 		SetApplied: func(position string) string { return "SET GLOBAL gtid_slave_pos = " + Quote(position) },
+		AcceptOwn:  "SET GLOBAL rpl_semi_sync_slave_enabled = ON",
 		BinaryLogs: "SHOW BINARY LOGS",
 		Before:     func(file string) string { return "SELECT BINLOG_GTID_POS(" + Quote(file) + ", 4)" },
 		Received:   "Gtid_IO_Pos", SourceFile: "Master_Log_File", SourceOffset: "Read_Master_Log_Pos", Heartbeats: "Slave_received_heartbeats",
@@ -76,7 +77,10 @@ var mariadbReplication = ReplicationSQL{
 	ResetAll:     "RESET SLAVE ALL",
 	ChangeSource: mariadbChangeSource,
 	ShowReplicas: "SHOW SLAVE HOSTS",
-	Purge:        mysqlReplication.Purge,
+	// A semi-sync receiver that stops connects to its source once more, so every receiver is listed.
+	ConnectingThreads: `SELECT TID FROM information_schema.PROCESSLIST
+ WHERE USER = 'system user' AND (COMMAND = 'Slave_IO' OR STATE = 'Connecting to master')`,
+	Purge: mysqlReplication.Purge,
 	// Without LOCAL the statement is logged, and becomes an errant transaction on a replica.
 	ReloadTLS: "FLUSH LOCAL SSL",
 	Columns: ReplicaColumns{

@@ -8,6 +8,9 @@ type PositionSQL struct {
 	Read string
 	// SetApplied sets the position from which the receiver starts. Replication must be stopped.
 	SetApplied func(position string) string
+	// AcceptOwn makes the next receiver accept transactions with the server's own server_id. Otherwise it drops them, and
+	// still advances the position.
+	AcceptOwn string
 	// BinaryLogs lists the binary logs, oldest first, with the name in Log_name. It waits for commits.
 	BinaryLogs string
 	// Before returns the position at which a binary log starts, or NULL if the file does not exist.

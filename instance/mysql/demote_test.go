@@ -52,13 +52,14 @@ func later(c *sql.Conn, statements ...string) <-chan error {
 }
 
 func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "way to end a commit's wait without answering its group")
 	t.Parallel()
 	g := gomega.NewWithT(t)
 	s := unacknowledged(t)
 	ctx := t.Context()
 	// Only the first of a group waits for the acknowledgement, the others wait for the first.
 	committing := func() string {
-		return s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE INFO IS NOT NULL AND ID <> CONNECTION_ID() AND USER IN ('client', 'cnmsql_control')")
+		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE INFO IS NOT NULL AND ID <> CONNECTION_ID() AND USER IN ('client', 'cnmsql_control')")
 	}
 
 	// A commit in the middle of its wait, one by a transaction of several statements, the manager's own
@@ -146,8 +147,9 @@ func TestAPrimaryWithoutWorkStepsDownAtOnceAndEndsItsClients(t *testing.T) {
 	if _, err := idle.ExecContext(t.Context(), "DO 1"); err == nil {
 		t.Error("the idle client still has its connection")
 	}
-	if err := s.Client(t, "client", "x").PingContext(t.Context()); err == nil || !strings.Contains(err.Error(), "3032") {
-		t.Errorf("a client that comes back meets: %v, want error 3032 (offline mode)", err)
+	refused := byFlavor(t, "3032", "1203")
+	if err := s.Client(t, "client", "x").PingContext(t.Context()); err == nil || !strings.Contains(err.Error(), refused) {
+		t.Errorf("a client that comes back meets: %v, want error %s", err, refused)
 	}
 	// The source side stays on when nobody waited: that is for the next step.
 	if !read(t, s).SemiSync.SourceEnabled {
@@ -175,7 +177,7 @@ func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
 		"CREATE USER client@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO client@'%'")
 	slow := later(client(t, s), "INSERT INTO app.t SELECT 1, SLEEP(5)")
 	g.Eventually(func() string {
-		return s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE STATE = 'User sleep'")
+		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE = 'User sleep'")
 	}).WithTimeout(patience).Should(gomega.Equal("1"))
 	must(t, s.SQL.Demote(t.Context(), mysql.DemoteOptions{DrainAfter: 20 * time.Second}))
 	// Its client may be sent away after the commit and before the answer.
@@ -186,20 +188,21 @@ func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
 }
 
 func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "way to end a commit's wait without answering its group")
 	t.Parallel()
 	s := unacknowledged(t)
 	ctx := t.Context()
 	waiter := later(client(t, s), "INSERT INTO app.t VALUES (7, 1)")
 	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
 	// A session of the manager's own account is not killed, and holds what the statement waits for.
-	holder := mysql.Open(mysql.Options{Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
+	holder := mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
 		return mysqltest.Accounts.Control.Password, nil
 	}})
 	defer holder.Close()
 	held := make(chan error, 1)
 	go func() { held <- holder.Execute(context.Background(), "INSERT INTO app.t SELECT 1, SLEEP(6)") }()
 	gomega.NewWithT(t).Eventually(func() string {
-		return s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE STATE = 'User sleep'")
+		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE = 'User sleep'")
 	}).WithTimeout(patience).Should(gomega.Equal("1"))
 
 	short, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -210,7 +213,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	}
 	// A killed statement may need a moment to end. The holder goes on for longer than this.
 	gomega.NewWithT(t).Eventually(func() string {
-		return s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE STATE LIKE 'Waiting for%lock'")
+		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE 'Waiting for%lock'")
 	}).WithTimeout(2*time.Second).Should(gomega.Equal("0"), "statements that still wait for a lock")
 	m := read(t, s)
 	if m.ReadOnly || m.SuperReadOnly {

@@ -59,7 +59,7 @@ func openWriter(o Options, l *login) *sql.DB {
 		return open(o, false, l, d.Heartbeat.Session)
 	}
 	writer := o
-	writer.User = d.Events.Writer(o.User)
+	writer.User, writer.logged = d.Events.Writer(o.User), true
 	writer.Password = func() (string, error) { // the control account's, even while the Secret has another
 		if worked := l.last(); worked != nil {
 			return *worked, nil

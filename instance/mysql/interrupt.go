@@ -21,7 +21,7 @@ func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.
 	defer hurrying.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if s.o.Interrupt != nil && s.d.Replication.ConnectingThreads != "" {
+	if s.o.Interrupt != nil {
 		hurrying.Go(func() {
 			if err := s.interruptConnecting(ctx); err != nil && ctx.Err() == nil {
 				s.o.Log.Error(err, "cannot interrupt the receiver; it may take 2 s longer to stop")

@@ -34,10 +34,10 @@ func connectInVain(t testing.TB, s *mysqltest.Server) {
 	t.Helper()
 	source := s.Source(s.TLS)
 	source.Port = silentPort(t)
-	s.Exec(t, "SET GLOBAL replica_net_timeout = 3600")
+	s.Exec(t, "SET GLOBAL "+s.SQL.Dialect().Options.NetTimeout+" = 3600")
 	must(t, s.Follow(t.Context(), source))
 	gomega.NewWithT(t).Eventually(func() string {
-		return s.Query(t, "SELECT COUNT(*) FROM performance_schema.threads WHERE PROCESSLIST_STATE = 'Connecting to source'")
+		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE 'Connecting to %'")
 	}).WithTimeout(patience).Should(gomega.Equal("1"))
 }
 

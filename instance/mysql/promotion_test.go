@@ -10,6 +10,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 )
 
@@ -23,20 +24,20 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 		defer cancel()
 		must(t, timed(t, name, func() error { return do(ctx) }))
 	}
-	before := read(t, p.a).Executed
+	before, acks := read(t, p.a).Executed, byFlavor(t, 2, 1)
 	soon("StopReplicaIO", p.a.SQL.StopReplicaIO)
 	soon("ResetReplicaAll", p.a.SQL.ResetReplicaAll)
-	soon("SetSemiSync", func(ctx context.Context) error { return p.a.SQL.SetSemiSync(ctx, true, false, 2) })
+	soon("SetSemiSync", func(ctx context.Context) error { return p.a.SQL.SetSemiSync(ctx, true, false, acks) })
 	soon("OpenWrites", p.a.SQL.OpenWrites)
 	m := read(t, p.a)
-	if !m.Writable() || !m.SemiSync.SourceEnabled || !m.SemiSync.SourceActive || m.SemiSync.WaitFor != 2 || m.SemiSync.Clients != 0 || m.SemiSync.Waiting != 0 {
+	if !m.Writable() || !m.SemiSync.SourceEnabled || !m.SemiSync.SourceActive || m.SemiSync.WaitFor != acks || m.SemiSync.Clients != 0 || m.SemiSync.Waiting != 0 {
 		t.Errorf("the new primary: %+v", m)
 	}
 	if !m.Executed.Equal(before) {
 		t.Errorf("the promotion made transactions: %s", m.Executed.Minus(before))
 	}
 	soon("Stamp", func(ctx context.Context) error {
-		if err := p.a.SQL.Stamp(ctx, 9); !errors.Is(err, mysql.ErrUnacknowledged) {
+		if err := p.a.SQL.Stamp(ctx, 9); !errors.Is(err, byFlavor(t, mysql.ErrUnacknowledged, errors.ErrUnsupported)) {
 			return errors.Join(errors.New("a stamp was begun"), err)
 		}
 		return nil
@@ -49,7 +50,11 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 	if n := read(t, p.a).SemiSync.Waiting; n != 1 {
 		t.Errorf("%d commits wait: nobody has acknowledged", n)
 	}
-	soon("Demote", func(ctx context.Context) error { return p.a.SQL.Demote(ctx, mysql.DemoteOptions{}) })
+	if p.a.SQL.Dialect().KillEndsAckWait {
+		demoteByKilling(t, p.a)
+	} else {
+		soon("Demote", func(ctx context.Context) error { return p.a.SQL.Demote(ctx, mysql.DemoteOptions{}) })
+	}
 	if err := <-commit; err == nil {
 		t.Error("the commit was answered OK, and nobody had acknowledged it")
 	}
@@ -60,6 +65,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 }
 
 func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
+	mysqltest.OnlyMySQL(t, "change of source that keeps the relay log")
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
 	p.b.Exec(t, "STOP REPLICA SQL_THREAD", "CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 3600", "START REPLICA SQL_THREAD")
@@ -82,6 +88,7 @@ func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
 
 // A client of b keeps the applier from going on, until its session is ended.
 func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
+	mysqltest.OnlyMySQL(t, "change of source that keeps the relay log")
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
 	reader := connection(t, p.b.DB(t))
@@ -109,7 +116,7 @@ func aRowThatAClientHasLockedIsSeen(t *testing.T, p *pair) {
 	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
 	reader := connection(t, p.b.DB(t))
 	defer reader.Close()
-	for _, statement := range []string{"BEGIN", "SELECT * FROM app.t FOR SHARE"} {
+	for _, statement := range []string{"BEGIN", "SELECT * FROM app.t LOCK IN SHARE MODE"} {
 		_, err := reader.ExecContext(ctx, statement)
 		must(t, err)
 	}

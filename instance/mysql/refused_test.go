@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/internal/mysqltest"
 )
 
 func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {
+	mysqltest.OnlyMySQL(t, "statement history by default")
 	g, ctx := gomega.NewWithT(t), t.Context()
 	p.a.Exec(t, "CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
 	p.caughtUp(t, p.a, p.b)

@@ -37,6 +37,9 @@ func reposition(ctx context.Context, s *Server) error {
 	if p == nil {
 		return nil
 	}
+	if err := s.ordered.send(ctx, s.db, p.AcceptOwn, nil); err != nil {
+		return fmt.Errorf("enabling the semi-sync replica: %w", err)
+	}
 	var loggedText, appliedText string
 	if err := s.db.QueryRowContext(ctx, p.Read).Scan(&loggedText, &appliedText); err != nil {
 		return fmt.Errorf("reading the GTID position: %w", err)

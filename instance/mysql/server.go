@@ -56,6 +56,9 @@ type Options struct {
 	// ServerSession leaves the session variables as the server has them, but for autocommit: for statements of users.
 	ServerSession bool
 	Log           logr.Logger
+
+	// logged is for the account whose writes replicate. It may not set the variables of flavor.SessionsSQL.
+	logged bool
 }
 
 // Server is one mysqld, reached through its socket. It may be used by several goroutines at once, and
@@ -138,7 +141,9 @@ func (o Options) config(session map[string]string) *driver.Config {
 	if !o.ServerSession {
 		// Nothing that a user configured for sessions may change what our statements mean.
 		maps.Copy(c.Params, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
-		maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
+		if !o.logged {
+			maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
+		}
 		maps.Copy(c.Params, session)
 		maps.DeleteFunc(c.Params, func(_, value string) bool { return value == "" }) // left as the server has it
 	}

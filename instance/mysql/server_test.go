@@ -34,6 +34,15 @@ func read(t testing.TB, s *mysqltest.Server) *protocol.MySQL {
 	return m
 }
 
+// byFlavor chooses by the server under test.
+func byFlavor[T any](t testing.TB, onMySQL, onMariaDB T) T {
+	t.Helper()
+	if mysqltest.IsMySQL(t) {
+		return onMySQL
+	}
+	return onMariaDB
+}
+
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -59,7 +68,7 @@ func TestFactsAreReadQuickly(t *testing.T) {
 		read(t, s)
 	}
 	// One read at a time needs one connection of its own, one for all else.
-	if n := s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE USER = 'cnmsql_control'"); n > "2" {
+	if n := s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE USER = 'cnmsql_control'"); n > "2" {
 		t.Errorf("%s connections stay open", n)
 	}
 
@@ -75,7 +84,7 @@ func TestFactsAreReadQuickly(t *testing.T) {
 	})
 	t.Run("settings for sessions do not change what is read", func(t *testing.T) {
 		s.Exec(t, "SET GLOBAL sql_mode = 'ANSI_QUOTES,NO_BACKSLASH_ESCAPES,NO_ZERO_DATE,STRICT_ALL_TABLES'", "SET GLOBAL time_zone = '+05:00'")
-		other := mysql.Open(mysql.Options{Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
+		other := mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
 			return mysqltest.Accounts.Control.Password, nil
 		}})
 		defer other.Close()
@@ -124,7 +133,7 @@ func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := mysqltest.Start(t, "one", mysqltest.Options{})
-			late, deliver := lateWith(t, s, flavor.OpenForWrites)
+			late, deliver := lateWith(t, s, s.SQL.Dialect().Writes.Open)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if err := late.OpenWrites(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -143,26 +152,30 @@ func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 func TestFewerAcknowledgementsThatWereGivenUpDoNotComeLater(t *testing.T) {
 	t.Parallel()
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
-	must(t, s.SQL.SetSemiSync(t.Context(), true, false, 2))
+	names, most := mysqltest.Flavor(t).SemiSync, byFlavor(t, 2, 1)
+	must(t, s.SQL.SetSemiSync(t.Context(), true, false, most))
 	for _, c := range []struct {
 		statement string
 		source    bool
 		waitFor   int
 	}{
-		{flavor.SetGlobal("rpl_semi_sync_source_wait_for_replica_count", "1"), true, 1},
-		{flavor.SetGlobal("rpl_semi_sync_source_enabled", "OFF"), false, 0},
+		{flavor.SetGlobal(names.WaitForReplicaCount, "1"), true, 1},
+		{flavor.SetGlobal(names.SourceEnabled, "OFF"), false, 0},
 	} {
 		t.Run(c.statement, func(t *testing.T) {
+			if c.source {
+				mysqltest.OnlyMySQL(t, "acknowledgement count")
+			}
 			late, deliver := lateWith(t, s, c.statement)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if err := late.SetSemiSync(ctx, c.source, false, c.waitFor); !errors.Is(err, context.DeadlineExceeded) {
 				t.Fatalf("set: %v", err)
 			}
-			must(t, late.SetSemiSync(t.Context(), true, false, 2))
+			must(t, late.SetSemiSync(t.Context(), true, false, most))
 			late.Close()
 			deliver()
-			if got := read(t, s).SemiSync; !got.SourceEnabled || got.WaitFor != 2 {
+			if got := read(t, s).SemiSync; !got.SourceEnabled || got.WaitFor != most {
 				t.Errorf("set later: %+v", got)
 			}
 		})
@@ -174,7 +187,7 @@ func lateWith(t *testing.T, s *mysqltest.Server, statement string) (late *mysql.
 	t.Helper()
 	socket, deliver := holdBack(t, s.Socket, statement)
 	control := mysqltest.Accounts.Control
-	return mysql.Open(mysql.Options{Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }}), deliver
+	return mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }}), deliver
 }
 
 // holdBack is a socket that leads to another one and keeps a statement back until deliver is called, even from somebody who has hung
@@ -241,13 +254,13 @@ func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 	writes := later(writer, "INSERT INTO app.t SELECT GET_LOCK('held', 600)")
 	state := func(like string) func() string {
 		return func() string {
-			return s.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE STATE LIKE '"+like+"'")
+			return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE '"+like+"'")
 		}
 	}
 	g.Eventually(state("User lock")).WithTimeout(patience).Should(gomega.Equal("1"))
-	person, err := s.DB(t).Conn(t.Context())
+	person, err := s.Control(t).Conn(t.Context())
 	must(t, err)
-	closes := later(person, "SET GLOBAL super_read_only = ON")
+	closes := later(person, s.SQL.Dialect().Writes.Close)
 	g.Eventually(state("Waiting for%lock")).WithTimeout(patience).Should(gomega.Equal("1"))
 	before := read(t, s)
 	t.Logf("while the statement runs: read_only %t, super_read_only %t", before.ReadOnly, before.SuperReadOnly)
@@ -279,7 +292,7 @@ func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 		// Not replicated: the replica's own manager would be locked out with its next connection.
 		source.Exec(t, "SET SESSION sql_mode = '', sql_log_bin = 0", fmt.Sprintf("ALTER USER cnmsql_control@localhost IDENTIFIED BY %s", quoted),
 			fmt.Sprintf("ALTER USER cnmsql_replication@'%%' IDENTIFIED BY %s", quoted))
-		manager := mysql.Open(mysql.Options{Socket: source.Socket, User: "cnmsql_control", Password: func() (string, error) { return password, nil }})
+		manager := mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: source.Socket, User: "cnmsql_control", Password: func() (string, error) { return password, nil }})
 		if err := manager.Ping(t.Context()); err != nil {
 			t.Errorf("the manager with password %q: %v", password, err)
 		}

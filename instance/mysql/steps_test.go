@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -93,6 +94,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		}
 	})
 	t.Run("what its source sent is known as that, whoever numbered it", func(t *testing.T) {
+		mysqltest.OnlyMySQL(t, "received set that survives a restart")
 		before := read(t, p.a)
 		p.a.Exec(t, "SET gtid_next = 'ffffffff-0000-4000-8000-000000000009:1'", "INSERT INTO app.t (v) VALUES (1)", "SET gtid_next = AUTOMATIC")
 		p.caughtUp(t, p.a, p.b)
@@ -129,7 +131,8 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 	})
 	t.Run("idle for longer than a heartbeat it still hears its source", func(t *testing.T) {
 		beats := func() string {
-			return p.b.Query(t, "SELECT COUNT_RECEIVED_HEARTBEATS FROM performance_schema.replication_connection_status")
+			return p.b.Query(t, byFlavor(t, "SELECT COUNT_RECEIVED_HEARTBEATS FROM performance_schema.replication_connection_status",
+				"SELECT VARIABLE_VALUE FROM information_schema.global_status WHERE VARIABLE_NAME = 'Slave_received_heartbeats'"))
 		}
 		before := beats()
 		p.Eventually(beats).WithTimeout(patience).ShouldNot(gomega.Equal(before))
@@ -137,6 +140,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			Should(gomega.BeNumerically("<=", 1000), "the age right after a heartbeat")
 	})
 	t.Run("received and not applied is held", func(t *testing.T) {
+		mysqltest.OnlyMySQL(t, "relay log that survives starting a thread while both are stopped")
 		must(t, p.b.SQL.StopReplica(ctx))
 		must(t, p.b.SQL.Execute(ctx, "START REPLICA IO_THREAD"))
 		p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
@@ -165,6 +169,10 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		p.a.Exec(t, "CREATE TABLE app.u (v INT PRIMARY KEY)")
 		p.Eventually(func() bool { return read(t, p.b).Executed.Contains(read(t, p.a).Executed) }).WithTimeout(patience).Should(gomega.BeTrue())
 		replicaOnly := func(statement string) {
+			if !mysqltest.IsMySQL(t) {
+				must(t, p.b.SQL.Execute(ctx, statement)) // the control account is not bound by read_only, and does not log
+				return
+			}
 			p.b.Exec(t, "SET GLOBAL super_read_only = 0", "SET sql_log_bin = 0", statement, "SET GLOBAL super_read_only = 1")
 		}
 		replicaOnly("INSERT INTO app.u VALUES (3)")
@@ -208,6 +216,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		p.caughtUp(t, p.a, p.b)
 	})
 	t.Run("stopped as a whole, a replica still gets the rest of a transaction", func(t *testing.T) {
+		mysqltest.OnlyMySQL(t, "applier that waits for the rest of a transaction")
 		aPartArrives(t, p, func() {
 			const begun = `SELECT EXISTS (SELECT 1 FROM performance_schema.replication_applier_status_by_worker WHERE APPLYING_TRANSACTION <> '')
 				OR EXISTS (SELECT 1 FROM app.large)`
@@ -254,8 +263,18 @@ func aPartArrives(t *testing.T, p *pair, do func()) {
 	p.a.Exec(t, "DROP TABLE IF EXISTS app.large", "CREATE TABLE app.large (id INT PRIMARY KEY, v LONGBLOB)")
 	p.caughtUp(t, p.a, p.b)
 	received := func() (n int) {
-		_, err := fmt.Sscan(p.b.Query(t, "SELECT SUM_NUMBER_OF_BYTES_WRITE FROM performance_schema.file_summary_by_event_name WHERE EVENT_NAME = 'wait/io/file/sql/relaylog'"), &n)
+		if mysqltest.IsMySQL(t) {
+			_, err := fmt.Sscan(p.b.Query(t, "SELECT SUM_NUMBER_OF_BYTES_WRITE FROM performance_schema.file_summary_by_event_name WHERE EVENT_NAME = 'wait/io/file/sql/relaylog'"), &n)
+			must(t, err)
+			return n
+		}
+		files, err := filepath.Glob(filepath.Join(p.b.Layout.Binlog, "relay.0*"))
 		must(t, err)
+		for _, file := range files {
+			if info, err := os.Stat(file); err == nil { // the applier deletes files meanwhile
+				n += int(info.Size())
+			}
+		}
 		return n
 	}
 	before := received()
@@ -274,7 +293,8 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	p.semiSync(t)
 	// A receiver that is started anew has another thread.
 	receiver := func() string {
-		return p.b.Query(t, "SELECT THREAD_ID FROM performance_schema.replication_connection_status")
+		return p.b.Query(t, byFlavor(t, "SELECT THREAD_ID FROM performance_schema.replication_connection_status",
+			"SELECT MAX(ID) FROM information_schema.processlist WHERE COMMAND = 'Slave_IO'"))
 	}
 	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.BeEmpty()) // it was started anew just now
 	before := receiver()
@@ -285,7 +305,8 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, false, 0))
 	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.Equal(before))
 	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.BeZero())
-	for want := 1; want <= 3; want++ {
+	most := byFlavor(t, 3, 1)
+	for want := 1; want <= most; want++ {
 		must(t, p.a.SQL.SetSemiSync(t.Context(), true, false, want))
 		if got := read(t, p.a).SemiSync.WaitFor; got != want {
 			t.Errorf("waits for %d, want %d", got, want)
@@ -293,7 +314,7 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	}
 	must(t, p.a.SQL.SetSemiSync(t.Context(), true, false, 0))
 	defer func() { must(t, p.a.SQL.SetSemiSync(t.Context(), false, false, 1)) }()
-	if got := read(t, p.a).SemiSync.WaitFor; got != 3 {
+	if got := read(t, p.a).SemiSync.WaitFor; got != most {
 		t.Errorf("0 changed the count to %s", fmt.Sprint(got))
 	}
 }
@@ -369,7 +390,7 @@ func theRoleMovesByHand(t *testing.T, p *pair) {
 	ctx := t.Context()
 	p.semiSync(t)
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
-	if n := p.a.Query(t, "SELECT VARIABLE_VALUE FROM performance_schema.global_status WHERE VARIABLE_NAME = 'Rpl_semi_sync_source_yes_tx'"); n == "0" {
+	if n := status(t, p.a, mysqltest.Flavor(t).SemiSync.StatusYes); n == "0" {
 		t.Error("no commit was acknowledged")
 	}
 
@@ -413,10 +434,10 @@ func theRoleMovesByHand(t *testing.T, p *pair) {
 	}
 
 	t.Run("a certificate is exchanged without a restart", func(t *testing.T) {
-		before := p.a.Query(t, "SELECT VALUE FROM performance_schema.tls_channel_status WHERE PROPERTY = 'Ssl_server_not_after' AND CHANNEL = 'mysql_main'")
+		before := servedUntil(t, p.a)
 		p.a.PKI.Renew(t, "a", 48*time.Hour)
 		must(t, p.a.SQL.ReloadTLS(ctx))
-		after := p.a.Query(t, "SELECT VALUE FROM performance_schema.tls_channel_status WHERE PROPERTY = 'Ssl_server_not_after' AND CHANNEL = 'mysql_main'")
+		after := servedUntil(t, p.a)
 		if before == after {
 			t.Errorf("the certificate is still valid until %s", after)
 		}
@@ -424,7 +445,7 @@ func theRoleMovesByHand(t *testing.T, p *pair) {
 		if err := p.a.SQL.ReloadTLS(ctx); err == nil {
 			t.Error("a broken certificate was loaded")
 		}
-		if now := p.a.Query(t, "SELECT VALUE FROM performance_schema.tls_channel_status WHERE PROPERTY = 'Ssl_server_not_after' AND CHANNEL = 'mysql_main'"); now != after {
+		if now := servedUntil(t, p.a); now != after {
 			t.Errorf("a broken certificate replaced the good one: %s", now)
 		}
 		p.a.PKI.Renew(t, "a", 48*time.Hour)
@@ -464,6 +485,9 @@ func noStepOnAReplicaWritesATransaction(t *testing.T, p *pair) {
 	}
 	before := read(t, p.a).Executed
 	for _, s := range steps {
+		if d := replica.Dialect(); s.name == "ApplyAtOnce" && !d.KeepsRelayLog || strings.HasPrefix(s.name, "Clone") && d.Clone.Start == nil {
+			continue
+		}
 		for range 2 { // a step may be repeated
 			if err := s.do(); err != nil {
 				t.Fatalf("%s: %v", s.name, err)
@@ -480,6 +504,24 @@ func noStepOnAReplicaWritesATransaction(t *testing.T, p *pair) {
 	}
 }
 
+// status returns a global status variable.
+func status(t *testing.T, s *mysqltest.Server, name string) string {
+	t.Helper()
+	var value string
+	must(t, s.DB(t).QueryRowContext(t.Context(), s.SQL.Dialect().Variables.Status(name)).Scan(&name, &value))
+	return value
+}
+
+// servedUntil returns the end of validity of the certificate that a new connection gets.
+func servedUntil(t *testing.T, s *mysqltest.Server) string {
+	t.Helper()
+	var name, value string
+	db := s.Replica(t, s.PKI.Issue(t, "cnmsql-replication"))
+	defer db.Close()
+	must(t, db.QueryRowContext(t.Context(), "SHOW STATUS LIKE 'Ssl_server_not_after'").Scan(&name, &value))
+	return value
+}
+
 // timed logs how long a step takes.
 func timed(t *testing.T, what string, do func() error) error {
 	t.Helper()
@@ -492,6 +534,7 @@ func timed(t *testing.T, what string, do func() error) error {
 // A server that is killed while it forgets its relay log has removed the files, and still has the record of them. It would start
 // no applier ever again.
 func TestAReplicaThatHasLostItsRelayLogFollowsAgain(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "record of its relay log that outlives the files")
 	t.Parallel()
 	p := newPair(t)
 	must(t, p.b.Supervisor.Stop(t.Context()))

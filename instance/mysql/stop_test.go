@@ -54,11 +54,11 @@ func aStopLeavesNobodyConnected(t *testing.T, p *pair) {
 	}
 	p.Eventually(func() (left string, err error) {
 		// b comes back at once.
-		err = look.QueryRowContext(ctx, `SELECT COALESCE(GROUP_CONCAT(user, ' ', command), '') FROM performance_schema.processlist
+		err = look.QueryRowContext(ctx, `SELECT COALESCE(GROUP_CONCAT(user, ' ', command), '') FROM information_schema.processlist
 			WHERE id <> CONNECTION_ID() AND command <> 'Daemon' AND user NOT IN ('system user', 'event_scheduler', 'unauthenticated user', ?)`, mysqltest.Accounts.Replication.User).Scan(&left)
 		return left, err
 	}).WithTimeout(patience).Should(gomega.BeEmpty())
-	_, err = look.ExecContext(ctx, "SET GLOBAL offline_mode = OFF")
+	_, err = look.ExecContext(ctx, s.SQL.Dialect().Writes.AdmitClients)
 	must(t, err)
 	must(t, s.SQL.WaitReady(ctx))
 }

@@ -10,6 +10,7 @@ import (
 )
 
 func TestAServerThatLacksAPluginOfSemiSyncIsReadAndSetAllTheSame(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "semi-sync plugins")
 	t.Parallel()
 	g, s := gomega.NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})
 	must(t, s.SQL.TuneSemiSync(t.Context(), 7*time.Second, true))

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -193,21 +192,6 @@ func (s *Supervisor) held() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hold
-}
-
-// Interrupt ends the system call in which one thread of the present server waits, with SIGALRM: mysqld has a handler for it that
-// does nothing, and sends it to its threads for the same purpose. It does nothing when the server has no such thread, or none runs.
-func (s *Supervisor) Interrupt(thread int) error {
-	s.mu.Lock()
-	p := s.process
-	s.mu.Unlock()
-	if p == nil {
-		return nil
-	}
-	if err := syscall.Tgkill(p.Pid(), thread, syscall.SIGALRM); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return fmt.Errorf("interrupting thread %d of the server: %w", thread, err)
-	}
-	return nil
 }
 
 // Kill ends the present server at once, without a shutdown. Unless it is being stopped, it is started

@@ -123,6 +123,7 @@ func New(t testing.TB, name string, o Options) *Server {
 		s.Interrupts.Add(1)
 		return s.Supervisor.Interrupt(thread)
 	}
+	m.Kill = func() { s.Supervisor.Kill() }
 	m.Log = Log(t, name)
 	s.SQL = mysql.Open(m)
 	s.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{

@@ -1,0 +1,51 @@
+package mysqld
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// libcSignal is reserved by the C library for its threads. Its handler ignores the signal from another process.
+const libcSignal = syscall.Signal(33)
+
+// Interrupt ends the system call in which one thread of the running server waits, with a signal whose handler does
+// nothing. It does nothing if the server handles no such signal or has no such thread, or if none runs.
+func (s *Supervisor) Interrupt(thread int) error {
+	s.mu.Lock()
+	p := s.process
+	s.mu.Unlock()
+	if p == nil {
+		return nil
+	}
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/status", p.Pid(), thread))
+	if signal, handled := wakeSignal(string(status)); err == nil && handled {
+		err = syscall.Tgkill(p.Pid(), thread, signal)
+	}
+	if err != nil && !errors.Is(err, syscall.ESRCH) && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("interrupting thread %d of the server: %w", thread, err)
+	}
+	return nil
+}
+
+// wakeSignal chooses a signal by a thread's status file. MySQL and MariaDB 10.11 send SIGALRM to their own threads for
+// this purpose. MariaDB 11.8 has no handler for it, and would exit.
+func wakeSignal(status string) (signal syscall.Signal, handled bool) {
+	_, rest, _ := strings.Cut(status, "\nSigCgt:")
+	mask, _, _ := strings.Cut(rest, "\n")
+	caught, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
+	if err != nil {
+		return 0, false
+	}
+	switch {
+	case caught&(1<<(syscall.SIGALRM-1)) != 0:
+		return syscall.SIGALRM, true
+	case caught&(1<<(libcSignal-1)) != 0:
+		return libcSignal, true
+	}
+	return 0, false
+}
