@@ -49,7 +49,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.LetGo = int64(now) < l.letGo.Load()
 	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
 	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
-	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent.Transition, now)
+	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent, now)
 	f.Misled = l.misled(ctx, &f, m.intent, now)
 	f.RetryDue = l.retryDue(f.MySQL, now)
 	if m.intent.CurrentPrimary == l.o.Name {

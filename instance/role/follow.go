@@ -157,8 +157,19 @@ func applyBacklog(f Facts) Decision {
 	if d, due := committing(f); due {
 		return d
 	}
-	return wait(Replica, fmt.Sprintf("applying the last %s from %s before following the new primary, because changing the source deletes the relay log",
-		transactions(f.MySQL.Unapplied()), former))
+	why := fmt.Sprintf("applying the last %s from %s before following the new primary, because changing the source deletes the relay log",
+		transactions(f.MySQL.Unapplied()), former)
+	if f.ApplierLocked {
+		return do(Replica, EndSessions, why+": disconnecting clients whose locks block the applier")
+	}
+	return wait(Replica, why)
+}
+
+// BacklogDelaysFollow reports whether this replica must apply its relay log before it can follow the primary, whose
+// commits may be waiting for it.
+func BacklogDelaysFollow(f Facts, i Intent) bool {
+	return f.PurgesRelayLog && i.CurrentPrimary != f.Instance && !f.MySQL.Unapplied().IsEmpty() &&
+		protocol.HostInstance(f.MySQL.Replication.SourceHost) != i.CurrentPrimary
 }
 
 // attach starts replication from the current primary once this instance is known to hold nothing that the

@@ -364,7 +364,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		return ""
 	},
 	role.EndSessions: func(f role.Facts, i role.Intent, _ role.Decision) string {
-		if !target(f, i) || !holds(f) || !f.ApplierLocked || !unapplied(f) {
+		if !(target(f, i) && holds(f) || role.BacklogDelaysFollow(f, i)) || !f.ApplierLocked || !unapplied(f) {
 			return "nobody waits for that"
 		}
 		return ""
