@@ -159,34 +159,39 @@ func (t Timeline) line(entry int, domain uint32, limit uint64) []span {
 	return append(upTo(inherited, limit), own.only(top(inherited).last()+1, limit)...)
 }
 
-// ResolveReplica is Resolve for the executed position of a replica that has received up to another position. That shows
-// where the transactions begin that were written on the replica itself, and which foreign ones its source sent.
-func (t Timeline) ResolveReplica(server string, executed, received Set) Set {
-	all, sent := t.Resolve(executed), t.Resolve(received)
+// ResolveReplica is Resolve for the executed position of a server that has applied and received up to these positions
+// as a replica. They show where its own writes begin, and which foreign transactions its source sent.
+func (t Timeline) ResolveReplica(server string, executed, applied, received Set) Set {
+	all := t.Resolve(executed)
 	id, ok := ParseServerID(server)
 	if !ok || len(t.entries) == 0 || len(executed.positions) == 0 {
 		return all
 	}
 	out := Set{sequences: all.sequences}
 	for _, list := range byDomain(all.spans) {
-		out.spans = append(out.spans, t.onReplica(id, list, inDomain(sent.spans, list[0].domain))...)
+		switch end := top(list); {
+		case end.origin == beforeTimeline || containsSpans(t.inherited[len(t.entries)-1], list):
+		case end.server == id:
+			list = writtenAfter(list, inDomain(t.Resolve(applied).spans, end.domain))
+		case end.origin == offTimeline:
+			if sent := inDomain(t.Resolve(received).spans, end.domain); top(sent).last() > end.last() {
+				list = upTo(sent, end.last())
+			}
+		}
+		out.spans = append(out.spans, list...)
 	}
 	return out
 }
 
-// onReplica corrects the executed history of one domain by the received one.
-func (t Timeline) onReplica(server uint32, executed, received []span) []span {
-	end, sent := top(executed), top(received)
-	switch {
-	case len(received) == 0 || containsSpans(received, executed) || containsSpans(t.inherited[len(t.entries)-1], executed):
-	case end.server == server && (end.origin == offTimeline || end.origin > 0 && end.origin < sent.origin):
-		shared := min(sent.last(), end.last()-1)
-		end.ranged = true
-		return unionSpans(upTo(received, shared), end.only(shared+1, end.last()))
-	case end.origin == offTimeline && sent.last() > end.last():
-		return upTo(received, end.last())
+// writtenAfter corrects a history that ends in its server's own transactions, unless it wrote them as the primary: they
+// follow what it applied.
+func writtenAfter(executed, applied []span) []span {
+	end, base := top(executed), top(applied)
+	if len(applied) == 0 || base.last() >= end.last() || end.origin != offTimeline && end.origin >= base.origin {
+		return executed
 	}
-	return executed
+	end.ranged = true
+	return unionSpans(applied, end.only(base.last()+1, end.last()))
 }
 
 // BySource returns the transactions of a resolved set that originated on the server with this UUID or decimal

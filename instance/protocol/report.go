@@ -292,6 +292,8 @@ type MySQL struct {
 	// Executed is gtid_executed, Purged gtid_purged.
 	Executed gtid.Set `json:"executed"`
 	Purged   gtid.Set `json:"purged"`
+	// Replicated is MariaDB's gtid_slave_pos. What Executed has beyond it was written on this server.
+	Replicated gtid.Set `json:"replicated,omitzero"`
 	// Replication is the state of the channel; nil when none is configured.
 	Replication *Replication `json:"replication,omitempty"`
 	SemiSync    SemiSync     `json:"semiSync"`
@@ -344,7 +346,7 @@ func (m *MySQL) Coarse() *MySQL {
 		return nil
 	}
 	out := *m.Steady()
-	out.Executed, out.Purged = m.Strays(), gtid.Set{}
+	out.Executed, out.Purged, out.Replicated = m.Strays(), gtid.Set{}, gtid.Set{}
 	out.SemiSync.Waiting = 0
 	if out.Replication != nil {
 		r := *out.Replication

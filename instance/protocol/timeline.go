@@ -55,10 +55,10 @@ func (m *MySQL) Resolved(t gtid.Timeline) *MySQL {
 		return nil
 	}
 	out := *m
-	out.Executed, out.Purged = t.Resolve(m.Executed), t.Resolve(m.Purged)
+	var received gtid.Set
 	if m.Replication != nil {
 		r := *m.Replication
-		out.Executed, r.Received = t.ResolveReplica(m.ServerUUID, m.Executed, r.Received), t.Resolve(r.Received)
+		received, r.Received = r.Received, t.Resolve(r.Received)
 		// A MariaDB position includes all that the replica had before it connected, so the source vouches for it only
 		// if it accepted the position and still has the same data.
 		if r.Forked() || !t.CouldSend(r.SourceUUID, r.Received) {
@@ -66,6 +66,7 @@ func (m *MySQL) Resolved(t gtid.Timeline) *MySQL {
 		}
 		out.Replication = &r
 	}
+	out.Executed, out.Purged = t.ResolveReplica(m.ServerUUID, m.Executed, m.Replicated, received), t.Resolve(m.Purged)
 	return &out
 }
 

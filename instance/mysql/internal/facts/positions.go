@@ -63,7 +63,7 @@ func positionGlobals(d *flavor.Dialect, r map[string]string) (m *protocol.MySQL,
 	if err != nil {
 		return nil, logged, fmt.Errorf("gtid_slave_pos: %w", err)
 	}
-	m.SuperReadOnly, m.Executed = m.ReadOnly, logged.Union(applied)
+	m.SuperReadOnly, m.Executed, m.Replicated = m.ReadOnly, logged.Union(applied), applied
 	return m, logged, nil
 }
 
