@@ -29,7 +29,7 @@ type behavior struct {
 	holdApplier func(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) (resume func() error)
 }
 
-// badParameter is a setting with the pattern of the server's error.
+// badParameter is a setting with the pattern of the server's error and the operator's remedy.
 type badParameter struct{ parameter, value, pattern string }
 
 func expected() behavior {
@@ -39,7 +39,7 @@ func expected() behavior {
 			unknownOption:  "mysql: [ERROR] unknown option '--nonsense'.\n",
 			heartbeatTable: true,
 			damage:         "rm ibdata1",
-			failsAtStart:   badParameter{"authentication_policy", "nonsense,,", `MY-013797 Option --authentication-policy is set to an invalid value\.`},
+			failsAtStart:   badParameter{"authentication_policy", "nonsense,,", `MY-013797 Option --authentication-policy is set to an invalid value\..*; correct spec\.mysql\.parameters`},
 			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {
 				return e.SQL(ctx, pod, cluster, "SET GLOBAL super_read_only = OFF; "+statement+"; SET GLOBAL super_read_only = ON")
 			},
@@ -49,7 +49,7 @@ func expected() behavior {
 			unknownColumn: "--------------\nSELECT nonsense\n--------------\n\nERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in ",
 			unknownOption: "mariadb: unknown option '--nonsense'\n",
 			damage:        "rm ibdata1 && echo damaged >ibdata1",
-			failsAtStart:  badParameter{"default_storage_engine", "nonsense", `.*Unknown/unsupported storage engine: nonsense`},
+			failsAtStart:  badParameter{"innodb_temp_data_file_path", "/nonexistent/x:12M", `.*/nonexistent/x.*; see kubectl logs `},
 			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {
 				return e.ControlSQL(ctx, pod, cluster, statement)
 			},

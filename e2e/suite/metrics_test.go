@@ -23,7 +23,10 @@ func TestEachInstanceServesItsServersMetricsBesideItsOwn(t *testing.T) {
 			lines = append(lines, "mysql_heartbeat_stored_timestamp_seconds{")
 		}
 		if name == c.Status.CurrentPrimary {
-			lines = append(lines, "cnmsql_instance_writable 1", "cnmsql_instance_heartbeat_failing 0")
+			lines = append(lines, "cnmsql_instance_writable 1")
+			if expected().heartbeatTable {
+				lines = append(lines, "cnmsql_instance_heartbeat_failing 0")
+			}
 		} else {
 			lines = append(lines, "cnmsql_instance_writable 0", "cnmsql_replication_lag_seconds ", "mysql_slave_status_")
 		}

@@ -35,7 +35,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 		bad := expected().failsAtStart
 		set(`{"no_such_variable":null,"` + bad.parameter + `":"` + bad.value + `"}`)
 		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, readyWithin, "200ms").Should(
-			MatchRegexp(`the server does not start: ` + bad.pattern + `.*; correct spec\.mysql\.parameters`))
+			MatchRegexp(`the server does not start: ` + bad.pattern))
 		stopped, now := madeAgain(t, e, key, before), status(t, e, key).Status
 		g.Expect(stopped).To(HaveLen(1))
 		g.Expect(stopped).NotTo(ContainElement(now.CurrentPrimary))

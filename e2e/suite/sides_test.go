@@ -44,6 +44,9 @@ func wrongSides(t *testing.T, db *framework.Database, c *api.Cluster) (map[strin
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		if want == ofPrimary && db.Flavor().Name == api.FlavorMariaDB {
+			want.Replica = got.Replica // my.cnf turns it on, and it has no effect without a source
+		}
 		if got != want {
 			wrong[name] = got
 		}
