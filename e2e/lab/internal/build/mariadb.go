@@ -28,8 +28,7 @@ func MariaDB(ctx context.Context, o Options, want string) (MariaDBBuild, error) 
 	if !known {
 		return MariaDBBuild{}, fmt.Errorf("MariaDB %q is not available: use one of %s", want, strings.Join(slices.Sorted(maps.Keys(mariadbSuites)), ", "))
 	}
-	// A cache of its own has its own lock, so this does not wait for a build of the lab.
-	b := &builder{Options: o, cache: cache{filepath.Join(o.Cache, "mariadb")}}
+	b := &builder{Options: o, cache: mariadbCache(o.Cache)}
 	unlock, err := b.cache.lock(o.Say)
 	if err != nil {
 		return MariaDBBuild{}, err
@@ -49,6 +48,10 @@ func MariaDB(ctx context.Context, o Options, want string) (MariaDBBuild, error) 
 	}
 	return mariadbIn(b.cache.path(want, k)), err
 }
+
+// mariadbCache has its own lock, so it does not wait for a build of the lab. It lies deeper than the lab's cache looks
+// for interrupted builds.
+func mariadbCache(dir string) cache { return cache{filepath.Join(dir, "on-demand", "mariadb")} }
 
 func mariadbIn(dir string) MariaDBBuild {
 	return MariaDBBuild{Root: filepath.Join(dir, "rootfs"), Image: filepath.Join(dir, "image.tar")}

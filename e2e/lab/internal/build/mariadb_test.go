@@ -37,3 +37,19 @@ func TestTheMariaDBImageIsTaggedWithTheSeriesThatItHas(t *testing.T) {
 		t.Errorf("a suite with another series: %v", err)
 	}
 }
+
+func TestABuildOfTheLabLeavesARunningMariaDBBuildAlone(t *testing.T) {
+	dir := t.TempDir()
+	err := mariadbCache(dir).put("11.8", "key", func(filling string) error {
+		unlock, err := cache{dir}.lock(t.Logf)
+		if err != nil {
+			return err
+		}
+		unlock()
+		_, err = os.Stat(filling)
+		return err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
