@@ -3398,10 +3398,12 @@ spec:
                   (MySQL and Percona Server).'
                 enum:
                 - mysql
+                - mariadb
                 type: string
               imageName:
-                description: 'ImageName is the unmodified server image: MySQL or Percona
-                  Server, 8.0.26 or later. Default: mysql:9.7.'
+                description: |-
+                  ImageName is the unmodified server image: MySQL or Percona Server, 8.0.26 or later; or MariaDB 10.11, 11.4 or
+                  11.8. Default: mysql:9.7, or mariadb:11.8 with flavor mariadb.
                 minLength: 1
                 type: string
               imagePullPolicy:
@@ -5093,6 +5095,11 @@ spec:
                       MissingGTIDs are committed transactions that are neither in the archive nor in any reachable instance's binary
                       log. Recovery cannot cross them without a later base backup.
                     type: string
+                  oldestGTIDPosition:
+                    description: |-
+                      OldestGTIDPosition is the MariaDB GTID position at which the oldest archived binary log starts. The operator
+                      keeps the entries of mariadbTimeline from there on.
+                    type: string
                   pendingFiles:
                     description: PendingFiles counts the primary's closed binary log
                       files that hold unarchived transactions.
@@ -5109,8 +5116,8 @@ spec:
                 format: int64
                 type: integer
               currentPrimaryServerUUID:
-                description: CurrentPrimaryServerUUID is the server_uuid in the GTIDs
-                  that the current primary commits.
+                description: 'CurrentPrimaryServerUUID is the server_uuid (MariaDB:
+                  server_id) in the GTIDs that the current primary commits.'
                 type: string
               currentPrimaryTimestamp:
                 description: CurrentPrimaryTimestamp is when the primary recorded
@@ -5333,6 +5340,44 @@ spec:
                   LeavingInstance is the instance that a scale-down is removing. It has stopped receiving transactions, and stays
                   in the Cluster until enough other instances have all of its transactions.
                 type: string
+              mariadbTimeline:
+                description: |-
+                  MariaDBTimeline lists the primaries of a MariaDB Cluster, oldest first. A MariaDB GTID position names only the
+                  server of its last transaction, so the operator needs this history to detect errant transactions.
+                items:
+                  description: |-
+                    TimelineEntry is one primary generation of a MariaDB Cluster. In each replication domain, its server wrote the
+                    sequence numbers after its handoff, up to the handoff of the next entry.
+                  properties:
+                    generation:
+                      description: Generation is the currentPrimaryGeneration of this
+                        primary.
+                      format: int64
+                      type: integer
+                    handoff:
+                      description: Handoff is its GTID position at the promotion;
+                        absent if it had no transactions.
+                      type: string
+                    instance:
+                      description: Instance is the instance that was promoted.
+                      type: string
+                    lossless:
+                      description: Lossless is true if the handoff is known to include
+                        every commit that the previous primary confirmed to a client.
+                      type: boolean
+                    serverID:
+                      description: ServerID is its server_id.
+                      format: int64
+                      maximum: 4294967295
+                      minimum: 0
+                      type: integer
+                  required:
+                  - generation
+                  - instance
+                  - serverID
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 description: ObservedGeneration is the metadata.generation that the
                   phase and conditions describe.
@@ -5443,6 +5488,11 @@ spec:
                     - switchover
                     - failover
                     type: string
+                  lossless:
+                    description: |-
+                      Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
+                      set only for MariaDB, and is copied to mariadbTimeline.
+                    type: boolean
                   reason:
                     description: Reason describes the cause.
                     type: string
