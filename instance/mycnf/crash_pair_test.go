@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/disktest"
 	"cnmsql.co/operator/instance/mycnf"
 )
 
@@ -22,7 +23,7 @@ import (
 // reaches the source through a wire that can be cut as well.
 type pair struct {
 	source, replica *realServer
-	blank           *disk
+	blank           *disktest.Disk
 	wire            *wire
 }
 
@@ -44,9 +45,9 @@ func newPair(t *testing.T, onDisk func(*pair) *realServer) *pair {
 		CREATE USER r IDENTIFIED BY 'r'; GRANT REPLICATION SLAVE, CONNECTION_ADMIN ON *.* TO r; CREATE DATABASE d; CREATE TABLE d.t (id BIGINT PRIMARY KEY, fill LONGBLOB)`)
 	first.stop(t)
 	// The index of binary logs has paths of this server, the other file its name.
-	shell(t, "rm -r "+p.source.in.BinlogDir+" "+p.source.in.DataDir+"/auto.cnf")
-	shell(t, "mkdir "+p.source.in.BinlogDir)
-	shell(t, "cp -a "+p.source.dir+"/disk/. "+p.replica.dir+"/disk")
+	disktest.Shell(t, "rm -r "+p.source.in.BinlogDir+" "+p.source.in.DataDir+"/auto.cnf")
+	disktest.Shell(t, "mkdir "+p.source.in.BinlogDir)
+	disktest.Shell(t, "cp -a "+p.source.dir+"/disk/. "+p.replica.dir+"/disk")
 	if crashing := onDisk(p); crashing != nil {
 		p.moveToDisk(t, crashing)
 	}
@@ -65,7 +66,7 @@ func (p *pair) moveToDisk(t *testing.T, crashing *realServer) {
 	if err := os.Mkdir(crashing.dir+"/disk", 0o750); err != nil {
 		t.Fatal(err)
 	}
-	p.blank = newDisk(t, content, crashing.dir+"/disk")
+	p.blank = disktest.New(t, content, crashing.dir+"/disk")
 }
 
 // connect makes the replica follow the source, and both semi-synchronous. What there was of an earlier trial is gone.

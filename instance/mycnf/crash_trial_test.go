@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/disktest"
 )
 
 // crashReplica crashes the replica and takes the source away.
@@ -20,8 +21,8 @@ func (p *pair) crashReplica(t *testing.T, tr trial) outcome {
 	// write out-of-order") it goes on without acknowledgements.
 	source := p.source.start(t, "--log-error-verbosity=3")
 	defer source.kill()
-	d := p.blank.copy(t)
-	defer d.remove()
+	d := p.blank.Copy(t)
+	defer d.Remove()
 	replica := p.start(t, p.replica, tr)
 	defer func() { replica.kill() }()
 	p.connect(t)
@@ -52,8 +53,8 @@ func (p *pair) crashReplica(t *testing.T, tr trial) outcome {
 // crashSource crashes the source and asks it what it has, while the replica has everything.
 func (p *pair) crashSource(t *testing.T, tr trial) outcome {
 	t.Helper()
-	d := p.blank.copy(t)
-	defer d.remove()
+	d := p.blank.Copy(t)
+	defer d.Remove()
 	source := p.start(t, p.source, tr)
 	defer func() { source.kill() }()
 	p.connect(t)
@@ -99,7 +100,7 @@ func (p *pair) awaitAcks(t *testing.T, w *clients) {
 }
 
 // crashServer ends a server in the midst of its work.
-func crashServer(t *testing.T, c crash, r *running, d *disk) {
+func crashServer(t *testing.T, c crash, r *running, d *disktest.Disk) {
 	t.Helper()
 	pid := r.cmd.Process.Pid
 	target := pid
@@ -112,11 +113,11 @@ func crashServer(t *testing.T, c crash, r *running, d *disk) {
 	}
 	awaitStopped(t, pid)
 	if c == powerLost {
-		d.stop(t)
+		d.CutPower(t)
 	}
 	r.kill() // the first process of a container takes all others with it
 	if c == powerLost {
-		d.comeBack(t)
+		d.Remount(t)
 	}
 }
 

@@ -47,3 +47,23 @@ func TestACrashedPrimaryTruncatesOnlyAfterLosslessPromotions(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaAppliesAReplayedRelayLogBeforeItStartsTheReceiver(t *testing.T) {
+	replaying := func(s *scenario) {
+		newPrimary(s)
+		r := s.f.MySQL.Replication
+		r.SourceHost, r.Received, r.SQLRunning, r.Replaying = "c.ns.svc", s.set(uuidA+":50-105"), true, true
+	}
+	runCases(t, []ruleCase{
+		{"it waits", healthyReplica, replaying, role.Wait, nil},
+		{"but not for acknowledgements of its own", healthyReplica, func(s *scenario) {
+			replaying(s)
+			s.f.MySQL.SemiSync.SourceEnabled = true
+		}, role.ReplicaSemiSync, nil},
+		{"then it starts the receiver", healthyReplica, func(s *scenario) {
+			replaying(s)
+			r := s.f.MySQL.Replication
+			s.f.MySQL.Executed, r.Replaying = s.f.MySQL.Held(), false
+		}, role.StartReplica, nil},
+	})
+}

@@ -76,9 +76,9 @@ func (g *Guard) checkFiles() error {
 // truncate first records the successor's handoff. The tail may be the second copy of a confirmed commit, so this
 // instance must not count in another failover until it has that again. Without the record it keeps the tail.
 func (g *Guard) truncate(successor api.TimelineEntry) []string {
-	handoff, err := gtid.ParseMariaDB(successor.Handoff)
+	handoff, err := gtid.ParseAny(successor.Handoff)
 	if err == nil {
-		err = g.record.add(debt{Position: handoff})
+		err = g.record.add(debt{Position: handoff.Position()})
 	}
 	if err != nil {
 		g.o.Log.Error(err, "starting without truncating the binary log")

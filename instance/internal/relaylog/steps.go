@@ -28,7 +28,7 @@ func (g *Guard) Follow(ctx context.Context, source mysql.Source, known gtid.Set)
 		if rest := m.Unapplied(); !rest.IsEmpty() && (stopped(m) || m.Replication.Replaying) {
 			return fmt.Errorf("changing the replication source: %w: %s", mysql.ErrReceivedMore, rest)
 		}
-		if g.replay.Load() != nil {
+		if g.replay.Load() != nil || stopped(m) {
 			if err := g.useGTIDs(ctx); err != nil {
 				return err
 			}
@@ -108,7 +108,12 @@ func (g *Guard) useGTIDs(ctx context.Context) error {
 	}
 	sql := g.Dialect().RelayLog
 	err := g.Execute(ctx, sql.UseGTIDs)
-	if g.unusable(err) {
+	var m *protocol.MySQL
+	if err == nil {
+		m, err = g.Server.Read(ctx)
+	}
+	// Only a reset makes the server forget a received position whose transactions are gone.
+	if g.unusable(err) || !m.Unapplied().IsEmpty() {
 		if err = g.Execute(ctx, sql.Reset); err == nil {
 			err = g.Execute(ctx, sql.UseGTIDs)
 		}
