@@ -1,5 +1,7 @@
 package flavor
 
+import "fmt"
+
 // DataTools describes how the programs of an image create, copy and upgrade a data directory, for a flavor whose server
 // does not do that itself.
 type DataTools struct {
@@ -12,6 +14,8 @@ type DataTools struct {
 	Backup, Extract, Upgrade string
 	// Upgrading are the options of the server that Upgrade connects to, after Programs.Repair.
 	Upgrading []string
+	// PositionAt returns the GTID position at an offset of a binary log, or NULL.
+	PositionAt func(binlog string, offset uint64) string
 	// SetPosition deletes the binary logs and durably records which transactions the data holds.
 	SetPosition func(position string) []string
 }
@@ -42,6 +46,9 @@ var mariadbData = DataTools{
 	Extract:   "mbstream",
 	Upgrade:   "mariadb-upgrade",
 	Upgrading: []string{"--skip-grant-tables", "--transaction-read-only=OFF", "--max-statement-time=0", "--max-user-connections=0", "--init-connect="},
+	PositionAt: func(binlog string, offset uint64) string {
+		return fmt.Sprintf("SELECT BINLOG_GTID_POS(%s, %d)", Quote(binlog), offset)
+	},
 	// With gtid_binlog_state the server refuses a replica that needs earlier transactions, instead of skipping them.
 	SetPosition: func(position string) []string {
 		return []string{

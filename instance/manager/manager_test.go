@@ -62,6 +62,9 @@ func newCluster(t *testing.T, semiSync bool) *cluster {
 	c.dir = dir
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	spec := api.ClusterSpec{Instances: 3, MySQL: api.MySQLConfiguration{Parameters: small}}
+	if !mysqltest.IsMySQL(t) {
+		spec.Flavor, spec.MySQL.Parameters = api.FlavorMariaDB, mysqltest.Small(t)
+	}
 	if semiSync {
 		enableSemiSync(&spec)
 	}
@@ -129,11 +132,9 @@ func (c *cluster) start(n int) *member {
 	e := Config{
 		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address,
 		Mysqld: func(args ...string) mysqld.Command {
-			return mysqltest.Command(c.root, "usr/sbin/mysqld", append(args,
-				"--basedir="+filepath.Join(c.root, "usr"), "--lc-messages-dir="+filepath.Join(c.root, "usr/share/mysql"),
-				"--character-sets-dir="+filepath.Join(c.root, "usr/share/mysql/charsets"), "--plugin-dir="+filepath.Join(c.root, "usr/lib/mysql/plugin"),
-				"--bind-address="+address, "--user=root")...)
+			return mysqltest.MysqldWith(c.root, append(args, "--bind-address="+address)...)
 		},
+		Dialect: mysqltest.Dialect(c.t), Program: mysqltest.Programs(c.t),
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beWatchdog + "=1"}}
 		},

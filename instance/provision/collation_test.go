@@ -13,6 +13,7 @@ import (
 // The spec has changed, and the primary has not been restarted yet.
 func TestAJoinerClonesAPrimaryWithOtherCharacterSetsAndKeepsItsOwn(t *testing.T) {
 	mysqltest.Extended(t)
+	mysqltest.OnlyMySQL(t, "CLONE")
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})
 	donor := primary.Source(pki.Issue(t, "cnmsql-replication"))

@@ -16,6 +16,7 @@ import (
 
 func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
 	mysqltest.Extended(t)
+	mysqltest.OnlyMySQL(t, "copy without a position")
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{})
 	p, told := plan(t, s)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }

@@ -63,7 +63,7 @@ func (s *steps) last() protocol.Provision {
 func plan(t testing.TB, s *mysqltest.Server) (provision.Plan, *steps) {
 	told := &steps{}
 	return provision.Plan{
-		ClusterUID: "cluster", Instance: s.Name, Layout: s.Layout,
+		ClusterUID: "cluster", Instance: s.Name, Layout: s.Layout, Dialect: mysqltest.Dialect(t),
 		Origin:   func(context.Context) (provision.Origin, error) { return provision.InitDB, nil },
 		Accounts: func(context.Context) (provision.Accounts, error) { return mysqltest.Accounts, nil },
 		Database: func(context.Context) (provision.Database, error) {
@@ -110,9 +110,13 @@ func stage(t testing.TB, s *mysqltest.Server) provision.Stage {
 
 // TestTheFirstInstance goes through what can happen to one volume, each part from where the last one left it.
 func TestTheFirstInstance(t *testing.T) {
-	s := mysqltest.New(t, "c1-1", mysqltest.Options{Parameters: map[string]string{
-		"autocommit": "OFF", "loose_authentication_policy": "sha256_password,,", "loose_default_authentication_plugin": "sha256_password",
-	}})
+	parameters := map[string]string{"autocommit": "OFF", "sql_mode": "NO_BACKSLASH_ESCAPES,ONLY_FULL_GROUP_BY", "innodb_force_primary_key": "ON"}
+	if mysqltest.IsMySQL(t) {
+		parameters = map[string]string{
+			"autocommit": "OFF", "loose_authentication_policy": "sha256_password,,", "loose_default_authentication_plugin": "sha256_password",
+		}
+	}
+	s := mysqltest.New(t, "c1-1", mysqltest.Options{Parameters: parameters})
 	if err := os.MkdirAll(filepath.Join(s.Layout.Data, "lost+found"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +144,7 @@ func initialisationCutShort(t *testing.T, s *mysqltest.Server) {
 		_, err := provision.Ensure(ctx, p)
 		done <- err
 	}()
-	g.Eventually(filepath.Join(s.Layout.Data, "mysql.ibd")).WithTimeout(patience).Should(gomega.BeAnExistingFile())
+	g.Eventually(filepath.Join(s.Layout.Data, "ibdata1")).WithTimeout(patience).Should(gomega.BeAnExistingFile())
 	cancel()
 	g.Expect(<-done).To(gomega.MatchError(context.Canceled))
 	g.Expect(stage(t, s)).To(gomega.Equal(provision.Initialising))
@@ -203,29 +207,25 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 		t.Error("the new server is writable")
 	}
 	// The database, its owner, the right and seven of postInitSQL; none of the accounts every server has.
-	if n := m.Executed.Count(); n != 10 || !m.Executed.Equal(m.Executed.BySource(m.ServerUUID)) {
-		t.Errorf("executed %s", m.Executed)
+	queries, executed := mariadbContent, "0-"+m.ServerUUID+"-10"
+	if mysqltest.IsMySQL(t) {
+		queries, executed = mysqlContent, m.ServerUUID+":1-10"
 	}
-	for query, want := range map[string]string{
-		"SELECT GROUP_CONCAT(who ORDER BY id) FROM my_app.t":                                             "root@localhost,quotes;",
-		"SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'my_app'":    "utf8mb4_bin",
-		"SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME LIKE '%lost%'":               "0",
-		"SELECT COUNT(*) FROM mysql.user WHERE user = 'root'":                                            "1",
-		"SELECT COUNT(*) FROM mysql.user WHERE authentication_string = '' AND account_locked = 'N'":      "0",
-		"SELECT CONVERT(x509_subject USING utf8mb4) FROM mysql.user WHERE user = 'cnmsql_replication'":   mysqltest.ReplicationSubject,
-		"SELECT db FROM mysql.db WHERE user = 'owner'":                                                   `my\_app`,
-		"SELECT COUNT(*) > 100 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'performance_schema'": "1",
-		"SELECT COUNT(*) FROM mysql.user WHERE user LIKE 'cnmsql%' AND password_lifetime = 0":            "2",
-		"SELECT @@performance_schema":   "1",
-		"SELECT COUNT(*) FROM my_app.u": "2",
-		"SELECT COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'my_app'":         "2",
-		"SELECT GROUP_CONCAT(User) FROM mysql.user WHERE plugin <> 'caching_sha2_password'":        "owner",
-		"SELECT @@innodb_flush_method <> 'nosync' AND CONCAT(@@innodb_doublewrite) IN ('ON', '1')": "1",
-	} {
-		if got := s.Query(t, query); got != want {
-			t.Errorf("%s: %q, want %q", query, got, want)
-		}
+	if m.Executed.String() != executed {
+		t.Errorf("executed %s, want %s", m.Executed, executed)
 	}
+	expectRows(t, s, queries)
+	expectRows(t, s, map[string]string{
+		"SELECT GROUP_CONCAT(who ORDER BY id) FROM my_app.t":                                           "root@localhost,quotes;",
+		"SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'my_app'":  "utf8mb4_bin",
+		"SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME LIKE '%lost%'":             "0",
+		"SELECT COUNT(*) FROM mysql.user WHERE user = 'root'":                                          "1",
+		"SELECT CONVERT(x509_subject USING utf8mb4) FROM mysql.user WHERE user = 'cnmsql_replication'": mysqltest.ReplicationSubject,
+		"SELECT db FROM mysql.db WHERE user = 'owner'":                                                 `my\_app`,
+		"SELECT @@performance_schema":                                                                  "1",
+		"SELECT COUNT(*) FROM my_app.u":                                                                "2",
+		"SELECT COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'my_app'":             "2",
+	})
 	hasRoomForItsOwnAccounts(t, s)
 	owner := s.Client(t, "owner", ownerPassword)
 	if err := owner.PingContext(t.Context()); err == nil || !m.Offline {
@@ -257,8 +257,9 @@ func ownerCreatesStoredPrograms(t *testing.T, s *mysqltest.Server) {
 // What a user limits for all accounts locks out neither the manager nor replicas.
 func hasRoomForItsOwnAccounts(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
+	before := s.Query(t, "SELECT @@global.max_user_connections")
 	s.Exec(t, "SET GLOBAL max_user_connections = 1")
-	defer s.Exec(t, "SET GLOBAL max_user_connections = 0")
+	defer s.Exec(t, "SET GLOBAL max_user_connections = "+before)
 	control := s.Local(t, mysqltest.Accounts.Control.User, mysqltest.Accounts.Control.Password)
 	for range 3 {
 		c, err := control.Conn(t.Context())
@@ -334,6 +335,7 @@ func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *test
 }
 
 func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "CLONE")
 	g := gomega.NewWithT(t)
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})
@@ -429,6 +431,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 }
 
 func TestACloneThatStandsStillIsBegunAnew(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "CLONE")
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})
 	donor := primary.Source(pki.Issue(t, "cnmsql-replication"))

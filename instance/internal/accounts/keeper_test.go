@@ -53,7 +53,7 @@ func start(t *testing.T, name string, o mysqltest.Options) *instance {
 		Restart:      func(within time.Duration) { i.Supervisor.Restart(within) },
 	})
 	i.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
-		Reaper: i.Reaper, Log: log,
+		Dialect: mysqltest.Dialect(t), Reaper: i.Reaper, Log: log,
 		Prepare: func(ctx context.Context) (mysqld.Command, error) {
 			i.starts.Add(1)
 			i.keeper.BeforeStart(ctx, i.Command())
@@ -85,6 +85,9 @@ func (i *instance) checks(t *testing.T, n int32) {
 // definition is the accounts without their salted hashes.
 func (i *instance) definition(t *testing.T) string {
 	t.Helper()
+	if !mysqltest.IsMySQL(t) {
+		return i.mariadbDefinition(t)
+	}
 	return i.Query(t, `SELECT GROUP_CONCAT(CONCAT_WS(' ', User, plugin, account_locked, password_expired, password_lifetime, Super_priv,
  Repl_slave_priv, Grant_priv, ssl_type, max_questions, max_connections, max_user_connections,
  (SELECT COUNT(*) FROM mysql.global_grants g WHERE g.USER = u.User AND PRIV IN ('BACKUP_ADMIN', 'CLONE_ADMIN'))) ORDER BY User)
@@ -103,10 +106,14 @@ func (i *instance) logins(t *testing.T) error {
 
 func (i *instance) executed(t *testing.T) string {
 	t.Helper()
+	if !mysqltest.IsMySQL(t) {
+		return i.Query(t, "SELECT @@global.gtid_binlog_pos")
+	}
 	return i.Query(t, "SELECT @@global.gtid_executed")
 }
 
 func TestThePrimaryRepairsItselfAndItsReplicaWithoutARestart(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "replicated account repair")
 	g := gomega.NewWithT(t)
 	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{"password_history": "3", "password_require_current": "ON"}}
 	primary, replica := start(t, "a", o), start(t, "b", o)
@@ -148,6 +155,7 @@ func TestThePrimaryRepairsItselfAndItsReplicaWithoutARestart(t *testing.T) {
 }
 
 func TestDeprecatedPluginsAreMigrated(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "deprecated authentication plugin")
 	mysqltest.Extended(t)
 	g, a := gomega.NewWithT(t), mysqltest.Accounts
 	i := start(t, "a", mysqltest.Options{})
@@ -168,6 +176,7 @@ func TestDeprecatedPluginsAreMigrated(t *testing.T) {
 }
 
 func TestADeniedManagerRepairsItsServerOffline(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "super_read_only")
 	mysqltest.Extended(t)
 	g := gomega.NewWithT(t)
 	i := start(t, "a", mysqltest.Options{})

@@ -94,13 +94,18 @@ func Command(root, program string, args ...string) mysqld.Command {
 
 // Mysqld is the server with an option file.
 func Mysqld(root, cnf string) mysqld.Command {
+	return MysqldWith(root, "--defaults-file="+cnf, "--bind-address=127.0.0.1")
+}
+
+// MysqldWith is the server with these arguments, and those by which it finds its files in the root filesystem.
+func MysqldWith(root string, args ...string) mysqld.Command {
 	share := locate(root, "usr/share/mariadb", "usr/share/mysql")
-	c := Command(root, "usr/sbin/mysqld", "--defaults-file="+cnf,
+	c := Command(root, "usr/sbin/mysqld", args...)
+	c.Args = append(c.Args,
 		"--basedir="+filepath.Join(root, "usr"),
 		"--lc-messages-dir="+share,
 		"--character-sets-dir="+filepath.Join(share, "charsets"),
-		"--plugin-dir="+filepath.Join(root, "usr/lib/mysql/plugin"),
-		"--bind-address=127.0.0.1")
+		"--plugin-dir="+filepath.Join(root, "usr/lib/mysql/plugin"))
 	if os.Getuid() == 0 {
 		c.Args = append(c.Args, "--user=root")
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 
@@ -28,7 +29,7 @@ type Tools struct {
 	Log     logr.Logger
 }
 
-// Login is how to reach the local server.
+// Login is how to reach the local server. The directory of Socket must be writable.
 type Login struct{ Socket, User, Password string }
 
 var optionEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\t", `\t`, "\n", `\n`, "\r", `\r`)
@@ -55,15 +56,31 @@ func (t Tools) Stream(ctx context.Context, login Login, out io.Writer) error {
 		return err
 	}
 	defer options.Close()
+	summary, err := os.MkdirTemp(filepath.Dir(login.Socket), "copy")
+	if err != nil {
+		return fmt.Errorf("creating a directory for the summary of the copy: %w", err)
+	}
+	defer func() { _ = os.RemoveAll(summary) }()
+	name := t.Dialect.DataTools().Backup
+	c := t.command(name, "--defaults-file=/proc/self/fd/3", "--backup", "--stream=xbstream", "--target-dir="+summary, "--extra-lsndir="+summary)
+	c.Files = []*os.File{options}
+	if err := t.pipe(ctx, name, c, out); err != nil {
+		return err
+	}
+	if err := t.appendPosition(ctx, login, summary, out); err != nil {
+		return fmt.Errorf("recording the position of the copy: %w", err)
+	}
+	return nil
+}
+
+// pipe runs a program and copies its standard output.
+func (t Tools) pipe(ctx context.Context, name string, c mysqld.Command, out io.Writer) error {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("creating a pipe: %w", err)
 	}
 	defer r.Close()
-	name := t.Dialect.DataTools().Backup
-	// Nothing is written to the target directory.
-	c := t.command(name, "--defaults-file=/proc/self/fd/3", "--backup", "--stream=xbstream", "--target-dir="+os.TempDir())
-	c.Files, c.Stdout = []*os.File{options}, w
+	c.Stdout = w
 	p, err := t.start(ctx, name, c)
 	_ = w.Close()
 	if err != nil {
@@ -124,10 +141,6 @@ func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	}
 	return Position(dir)
 }
-
-// Position returns the GTID position of the copy in dir. A server on the copy does not know it: see
-// flavor.DataTools.SetPosition.
-func Position(dir string) (gtid.Set, error) { return gtid.MariaDBBackup(os.DirFS(dir)) }
 
 func (t Tools) command(name string, args ...string) mysqld.Command {
 	if t.Program != nil {

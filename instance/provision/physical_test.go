@@ -1,0 +1,98 @@
+package provision_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/physical"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+)
+
+// cutWriter fails after a number of bytes.
+type cutWriter struct {
+	io.Writer
+	left int
+}
+
+func (w *cutWriter) Write(p []byte) (int, error) {
+	if w.left -= len(p); w.left < 0 {
+		return 0, errors.New("the test cut the stream")
+	}
+	return w.Writer.Write(p)
+}
+
+// joinFrom provisions a new server from a streamed copy of another. The first cuts streams break off.
+func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mysqltest.Server, *steps) {
+	t.Helper()
+	s, version := mysqltest.New(t, name, mysqltest.Options{PKI: from.PKI}), mysqltest.Flavor(t).Version
+	p, told := plan(t, s)
+	tools := physical.Tools{Dialect: p.Dialect, Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: p.Log}
+	control := mysqltest.Accounts.Control
+	web := httptest.NewServer(&physical.Donor{
+		Version: func(context.Context) (flavor.Version, error) { return version, nil },
+		Size:    func() int64 { return physical.Size(from.Layout.Data) }, Waiting: func() bool { return false }, Log: p.Log,
+		Stream: func(ctx context.Context, out io.Writer) error {
+			if cuts--; cuts >= 0 {
+				out = &cutWriter{out, 13 << 20}
+			}
+			return tools.Stream(ctx, physical.Login{Socket: from.Socket, User: control.User, Password: control.Password}, out)
+		},
+	})
+	defer web.Close()
+	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
+	p.Donor = func(context.Context) (mysql.Source, error) { return mysql.Source{Host: from.Name}, nil }
+	p.Copy = func(ctx context.Context, _ mysql.Source, progress func(protocol.Provision)) error {
+		if last := told.last(); last.Attempts > 1 {
+			t.Fatalf("the copy keeps failing: %s", last.LastError)
+		}
+		return physical.Joiner{
+			Tools: tools, Dir: s.Layout.Data, Progress: progress,
+			Fetch: func(ctx context.Context) (*physical.Download, error) {
+				return physical.Fetch(ctx, web.Client(), web.URL, version)
+			},
+		}.Run(ctx)
+	}
+	ensure(t, p)
+	return s, told
+}
+
+func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "mariadb-backup")
+	g := gomega.NewWithT(t)
+	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{})
+	source := primary.Source(primary.PKI.Issue(t, "cnmsql-replication"))
+	g.Expect(primary.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
+	// The last transaction has another server_id, which the position that mariadb-backup records omits.
+	primary.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT PRIMARY KEY)", "SET server_id = 99", "INSERT INTO app.t VALUES (1), (2)")
+
+	s, told := joinFrom(t, "c1-2", primary, 1)
+	g.Expect(told.last().Attempts).To(gomega.BeEquivalentTo(1))
+	g.Expect(told.last().LastError).To(gomega.ContainSubstring(physical.ErrIncomplete.Error()))
+	g.Expect(told.names()).To(gomega.ContainElement(protocol.StepCloning))
+	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
+
+	s.Supervisor.Kill()
+	g.Expect(s.Supervisor.Stop(t.Context())).To(gomega.Succeed())
+	s.Run(t)
+	g.Expect(s.Query(t, "SELECT CONCAT(@@gtid_slave_pos, ' ', @@gtid_binlog_pos)")).To(gomega.Equal("0-99-3 0-99-3"), "after a crash")
+	g.Expect(read(t, s).Writable()).To(gomega.BeFalse())
+
+	primary.Exec(t, "INSERT INTO app.t VALUES (3)")
+	g.Expect(s.Follow(t.Context(), source)).To(gomega.Succeed())
+	g.Eventually(func() string { return read(t, s).Executed.String() }, patience).Should(gomega.Equal(read(t, primary).Executed.String()))
+
+	second, _ := joinFrom(t, "c1-3", s, 0)
+	m := read(t, second)
+	g.Expect(m.Replication).To(gomega.BeNil(), "a copy has none of its donor's replication configuration")
+	g.Expect(m.Executed.String()).To(gomega.Equal(read(t, primary).Executed.String()))
+	g.Expect(second.Query(t, "SELECT SUM(id) FROM app.t")).To(gomega.Equal("6"))
+}
