@@ -139,7 +139,8 @@ func TestThePoliciesAllowBackupTrafficAndNoMore(t *testing.T) {
 		want     bool
 	}{
 		{instances, backup, instance, api.PortMySQL, true},
-		{instances, backup, instance, api.PortControl, false},
+		{instances, backup, instance, api.PortControl, true},
+		{instances, backup, instance, api.PortProbes, false},
 		{backups, operator, backup, api.PortProbes, true},
 		{backups, instance, backup, protocol.StorePort, true},
 		{backups, client, backup, api.PortProbes, false},

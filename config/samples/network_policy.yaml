@@ -25,6 +25,7 @@ spec:
   # Backup Jobs clone an instance. Keep this rule if you narrow the one for clients.
   - ports:
     - {protocol: TCP, port: mysql}
+    - {protocol: TCP, port: control} # MariaDB only
     from:
     - podSelector:
         matchLabels:

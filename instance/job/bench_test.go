@@ -45,6 +45,7 @@ type bench struct {
 
 // TestBenchmark is "make bench-backup".
 func TestBenchmark(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "CLONE")
 	if os.Getenv("CNMSQL_BENCH_SIZE") == "" {
 		t.Skip("run it with make bench-backup")
 	}

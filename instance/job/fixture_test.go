@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/job"
@@ -83,6 +84,9 @@ func runJob(ctx context.Context, t testing.TB, j protocol.Job) protocol.JobResul
 	defer os.RemoveAll(dir)
 	o := jobOptions(dir)
 	o.Log = mysqltest.Log(t, "job")
+	if j.Backup != nil && j.Backup.Donor.ControlPort != 0 {
+		o.Program = mysqltest.Programs(t)
+	}
 	writeJSON(t, o.JobFile, j)
 	err := job.Run(ctx, o)
 	var result protocol.JobResult
@@ -104,6 +108,8 @@ type source struct {
 	chunks      int64
 	// chunkSize is where archive cuts chunks.
 	chunkSize int
+	// timeline is empty on MySQL.
+	timeline branch.Timeline
 }
 
 func newSource(t testing.TB, store protocol.Store, parameters map[string]string) *source {
@@ -116,10 +122,27 @@ func newSource(t testing.TB, store protocol.Store, parameters map[string]string)
 	var err error
 	s.repo, err = repository.Open(s.destination)
 	check(t, err)
-	s.Exec(t, flavor.OpenForWrites, flavor.AdmitClients, flavor.CreateHeartbeatDatabase, flavor.CreateHeartbeatTable)
+	open(t, s.Server)
+	if mysqltest.IsMySQL(t) {
+		s.Exec(t, flavor.CreateHeartbeatDatabase, flavor.CreateHeartbeatTable)
+	} else {
+		s.timeline = branch.Timeline{{Generation: 1, ServerID: uint32(s.Port)}}
+	}
 	s.db = s.DB(t)
 	s.db.SetMaxIdleConns(32)
 	return s
+}
+
+// open makes a server writable and admits clients.
+func open(t testing.TB, s *mysqltest.Server) {
+	t.Helper()
+	statements := []string{flavor.OpenForWrites, flavor.AdmitClients}
+	if !mysqltest.IsMySQL(t) {
+		statements = []string{"SET GLOBAL read_only = OFF", "SET GLOBAL max_user_connections = 0"}
+	}
+	for _, q := range statements {
+		check(t, s.SQL.Execute(t.Context(), q))
+	}
 }
 
 // session runs statements in a session of their own.
@@ -137,9 +160,12 @@ func (s *source) session(t testing.TB, statements ...string) {
 
 func executed(t testing.TB, db *sql.DB) gtid.Set {
 	t.Helper()
-	var text string
-	check(t, db.QueryRow("SELECT @@global.gtid_executed").Scan(&text))
-	set, err := gtid.Parse(text)
+	text, query := "", "SELECT @@global.gtid_executed"
+	if !mysqltest.IsMySQL(t) {
+		query = "SELECT @@global.gtid_binlog_pos"
+	}
+	check(t, db.QueryRow(query).Scan(&text))
+	set, err := gtid.ParseAny(text)
 	check(t, err)
 	return set.WithoutSource(flavor.HeartbeatSource)
 }
@@ -148,12 +174,13 @@ func (s *source) backupJob(t testing.TB, id string) protocol.Job {
 	t.Helper()
 	client := s.Source(s.PKI.Issue(t, "cnmsql-replication"))
 	return protocol.Job{Destination: s.destination, Backup: &protocol.BackupJob{
-		ID: id, Name: id, Checksums: true,
+		ID: id, Name: id, Checksums: true, Timeline: s.timeline,
 		// The Job must not take this much memory.
 		Server: protocol.ServerSettings{Parameters: map[string]string{"innodb_buffer_pool_size": "900G"}},
 		Donor: protocol.Donor{
 			Instance: s.Name, Host: client.Host, Port: client.Port, User: client.User, Password: client.Password,
 			CA: string(read(t, client.CA)), Certificate: string(read(t, client.Cert)), Key: string(read(t, client.Key)),
+			ControlPort: serveCopies(t, s.Server),
 		},
 	}}
 }
@@ -181,6 +208,7 @@ func (s *source) archive(t testing.TB) {
 	first := s.index == nil
 	if first {
 		s.index = new(archive.Catalog{}.Takeover(1, gtid.Set{}, ""))
+		s.index.Timeline = s.timeline
 	}
 	for _, file := range s.binlogs(t) {
 		s.archiveFile(t, file)
@@ -196,6 +224,7 @@ func (s *source) archiveFile(t testing.TB, file string) {
 	check(t, err)
 	scanner, err := binlog.NewScanner(in, preamble.Description)
 	check(t, err)
+	line := branch.LineOf(s.timeline.Primary(executed(t, s.db)))
 	var c archive.Chunk
 	var body []byte
 	put := func() {
@@ -216,7 +245,7 @@ func (s *source) archiveFile(t testing.TB, file string) {
 			return
 		}
 		check(t, err)
-		if s.archived.Contains(tx.GTID.WithoutSource(flavor.HeartbeatSource)) {
+		if tx.GTID = line.Last(tx.GTID); s.archived.Contains(tx.GTID.WithoutSource(flavor.HeartbeatSource)) {
 			continue
 		}
 		var events bytes.Buffer
@@ -260,7 +289,7 @@ func newTarget(t testing.TB, request protocol.Recovery, parameters map[string]st
 	g.accounts.Root, g.accounts.Replication.Password = `new 'root' \`, "new replication"
 	in := mycnf.Input{Server: mysqltest.Flavor(t), Parameters: parameters}
 	g.plan = provision.Plan{
-		ClusterUID: "uid", Instance: g.Name, Layout: g.Layout, Reaper: g.Reaper, Supervisor: g.Supervisor, Server: g.SQL,
+		Dialect: mysqltest.Dialect(t), ClusterUID: "uid", Instance: g.Name, Layout: g.Layout, Reaper: g.Reaper, Supervisor: g.Supervisor, Server: g.SQL,
 		Log: mysqltest.Log(t, "provision"), FirstBackoff: 10 * time.Millisecond,
 		Origin:   func(context.Context) (provision.Origin, error) { return provision.Recover, nil },
 		Accounts: func(context.Context) (provision.Accounts, error) { return g.accounts, nil },

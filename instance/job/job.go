@@ -32,7 +32,9 @@ import (
 type Options struct {
 	// Mysqld is the server's program with these arguments.
 	Mysqld func(args ...string) mysqld.Command
-	Log    logr.Logger
+	// Program is another program of the image, such as mbstream. By default it is looked up in PATH.
+	Program func(name string, args ...string) mysqld.Command
+	Log     logr.Logger
 	// Reaper is the process's reaper, if it has one already.
 	Reaper *mysqld.Reaper
 	// JobFile holds the protocol.Job, ResultFile takes the protocol.JobResult.
@@ -87,7 +89,7 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		return protocol.JobResult{Delete: &r}, err
 	}
 	scratch := isolated.Scratch{
-		Reaper: o.Reaper, Mysqld: o.Mysqld, Log: o.Log.WithName("mysqld"),
+		Reaper: o.Reaper, Mysqld: o.Mysqld, Program: o.Program, Log: o.Log.WithName("mysqld"),
 		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
 	}
 	if scratch.Reaper == nil {

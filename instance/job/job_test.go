@@ -108,6 +108,9 @@ func TestABackupFailsWithoutAManifestOrRetries(t *testing.T) {
 	t.Run("a donor that denies access fails the backup", func(t *testing.T) {
 		j := s.backupJob(t, "denied")
 		j.Backup.Donor.Password = "a wrong secret"
+		if !mysqltest.IsMySQL(t) {
+			j.Backup.Donor.CA = string(read(t, mysqltest.NewPKI(t).CA))
+		}
 		r := runJob(t.Context(), t, j)
 		stored, _ := filepath.Glob(filepath.Join(s.destination.Store.Directory, "shop/*/base/*"))
 		if r.Failure == nil || r.Failure.Cause != protocol.CauseCloneFailed || strings.Contains(r.Failure.Message, "wrong secret") || len(stored) > 0 {
@@ -115,6 +118,7 @@ func TestABackupFailsWithoutAManifestOrRetries(t *testing.T) {
 		}
 	})
 	t.Run("a busy donor and a killed session are retried", func(t *testing.T) {
+		mysqltest.OnlyMySQL(t, "CLONE") // See TestABusyDonorAndABrokenStreamAreRetried.
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		var jobs sync.WaitGroup
@@ -141,6 +145,7 @@ func TestABackupFailsWithoutAManifestOrRetries(t *testing.T) {
 }
 
 func TestAReplicaIsBackedUpToS3AndRestoredWithoutItsChannel(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "CLONE") // TestAForkedMariaDBArchive backs up a replica to S3.
 	mysqltest.Extended(t)
 	parameters := map[string]string{"character_set_server": "latin1", "disabled_storage_engines": "MyISAM,ARCHIVE,CSV"}
 	primary := newSource(t, storetest.MinIO(t), parameters)

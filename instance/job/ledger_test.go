@@ -46,7 +46,13 @@ func content(t testing.TB, db *sql.DB) string {
 
 func (s *source) point(t testing.TB, name string) point {
 	t.Helper()
-	return point{name: name, gtids: executed(t, s.db), content: content(t, s.db), at: time.Now()}
+	p := point{name: name, gtids: executed(t, s.db), content: content(t, s.db), at: time.Now()}
+	if !mysqltest.IsMySQL(t) {
+		// MariaDB's log has whole seconds, so only the beginning of one separates two transactions.
+		p.at = p.at.Truncate(time.Second).Add(time.Second)
+		<-time.After(time.Until(p.at))
+	}
+	return p
 }
 
 func (s *source) createShop(t testing.TB) {
@@ -56,7 +62,7 @@ func (s *source) createShop(t testing.TB) {
 		"CREATE TABLE shop.counters (id int PRIMARY KEY, n bigint)", "INSERT INTO shop.counters VALUES (0, 1), (1, 1), (2, 1)",
 		"CREATE TABLE shop.`odd ``name` (id int PRIMARY KEY)",
 		"CREATE USER app@'%' IDENTIFIED BY 'old'", "GRANT ALL ON shop.* TO app@'%'",
-		"CREATE USER root@'%' IDENTIFIED BY 'old'", "GRANT ALL ON *.* TO root@'%'",
+		"CREATE USER root@'%' IDENTIFIED BY 'old'", "GRANT SELECT, INSERT, SUPER ON *.* TO root@'%'",
 		"CREATE DEFINER = root@'%' VIEW shop.total AS SELECT COUNT(*) AS n FROM shop.ledger")
 }
 
@@ -75,7 +81,7 @@ func (s *source) write(t testing.TB, more func(n int) bool) {
 				if err == nil {
 					_, err = s.db.Exec(fmt.Sprintf("UPDATE shop.counters SET n = (n * 31 + %d) %% 1000003 WHERE id = %d", w, n%3))
 				}
-				if err == nil && w == 0 && n%5 == 0 {
+				if err == nil && w == 0 && n%5 == 0 && len(s.timeline) == 0 {
 					err = s.SQL.Stamp(t.Context(), 7)
 				}
 				if err != nil {
@@ -128,7 +134,15 @@ func (s *source) history(t testing.TB) []point {
 	s.write(t, func(n int) bool { return n < 60 })
 	step("concurrent writes")
 	step("commit of the base's XA transaction", "XA COMMIT 'in the base'")
-	step("compressed", "SET binlog_transaction_compression = ON", insert("REPEAT('z', 100000)"))
+	either := func(mysql, mariadb string) string {
+		return map[bool]string{true: mysql, false: mariadb}[mysqltest.IsMySQL(t)]
+	}
+	step("compressed", either("SET binlog_transaction_compression = ON", "SET GLOBAL log_bin_compress = ON"), insert("REPEAT('z', 100000)"),
+		either("DO 0", "SET GLOBAL log_bin_compress = OFF"))
+	if !mysqltest.IsMySQL(t) {
+		step("another domain", "SET gtid_domain_id = 3", insert("'domain 3'"))
+		step("sequence", "CREATE SEQUENCE shop.numbers", insert("NEXTVAL(shop.numbers)"))
+	}
 	step("new file", "FLUSH BINARY LOGS", insert("'after a rotation'"))
 	step("larger than a chunk", insert("REPEAT(UUID(), 6000)"))
 	if mysqltest.Flavor(t).TaggedGTIDs {
@@ -138,10 +152,11 @@ func (s *source) history(t testing.TB) []point {
 	step("prepared XA")
 	step("committed XA", "FLUSH BINARY LOGS", "XA COMMIT 'spans files'")
 	step("statement format", "SET binlog_format = STATEMENT", "UPDATE shop.counters SET n = n + UNIX_TIMESTAMP() % 1000")
-	step("partial JSON", "SET binlog_row_value_options = PARTIAL_JSON", "UPDATE shop.ledger SET doc = JSON_SET(doc, '$.at', 1) WHERE id < 20")
+	step("partial JSON", either("SET binlog_row_value_options = PARTIAL_JSON", "SET binlog_row_image = MINIMAL"),
+		"UPDATE shop.ledger SET doc = JSON_SET(doc, '$.at', 1) WHERE id < 20")
 	step("event", "CREATE EVENT shop.nightly ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO "+insert("'event'"))
 	step("accounts", "ALTER USER "+mysqltest.Accounts.Replication.User+"@'%' ACCOUNT LOCK",
-		"REVOKE SUPER, SYSTEM_VARIABLES_ADMIN ON *.* FROM "+mysqltest.Accounts.Control.User+"@localhost", "FLUSH PRIVILEGES",
+		"REVOKE SUPER, "+either("SYSTEM_VARIABLES_ADMIN", "SHUTDOWN")+" ON *.* FROM "+mysqltest.Accounts.Control.User+"@localhost", "FLUSH PRIVILEGES",
 		"ALTER USER "+mysqltest.Accounts.Replication.User+"@'%' ACCOUNT UNLOCK")
 	step("DDL", "ALTER TABLE shop.ledger ADD COLUMN extra int DEFAULT 5", "DROP TABLE shop.`odd ``name`")
 	s.prepareXA(t, "at the end")

@@ -25,6 +25,13 @@ import (
 
 var latest = protocol.Target{Kind: protocol.TargetLatest}
 
+func parse(t testing.TB, text string) gtid.Set {
+	t.Helper()
+	set, err := gtid.ParseAny(text)
+	check(t, err)
+	return set
+}
+
 func newKey(t testing.TB) string {
 	t.Helper()
 	identity, err := age.GenerateX25519Identity()
@@ -140,6 +147,31 @@ func (s *scenario) latestPoint(t *testing.T) {
 	if !replaying || outcome.BackupID != "first" || outcome.ArchiveID != "archive-1" || s.fingerprint(t) != stored {
 		t.Errorf("replaying %t, outcome %+v, store changed %t", replaying, outcome, s.fingerprint(t) != stored)
 	}
+	if mysqltest.IsMySQL(t) {
+		s.requireNewMySQLPrimary(t, g, db)
+	} else {
+		requireNewMariaDBPrimary(t, g, db, outcome.End)
+	}
+	check(t, g.Client(t, "app", "new").Ping())
+	if g.Client(t, "app", "old").Ping() == nil || g.Client(t, "root", "old").Ping() == nil {
+		t.Error("a password of the source still works")
+	}
+	client := g.PKI.Issue(t, "cnmsql-replication")
+	t.Run("and a donor", func(t *testing.T) {
+		mysqltest.Extended(t)
+		mysqltest.OnlyMySQL(t, "CLONE") // Package provision tests joining by a copy.
+		replica := mysqltest.New(t, "replica", mysqltest.Options{PKI: g.PKI})
+		plan, donor := g.plan, g.Source(client)
+		donor.Password = g.accounts.Replication.Password
+		joinFrom(t, plan, replica, donor)
+		if got, want := content(t, replica.Local(t, "root", g.accounts.Root)), content(t, db); got != want {
+			t.Errorf("the replica has %s, want %s", got, want)
+		}
+	})
+}
+
+func (s *scenario) requireNewMySQLPrimary(t *testing.T, g *target, db *sql.DB) {
+	t.Helper()
 	for query, want := range map[string]string{
 		"SELECT COUNT(*) FROM heartbeat.heartbeat":                                  "0",
 		"SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'cnmsql%'":                 "2",
@@ -159,21 +191,6 @@ func (s *scenario) latestPoint(t *testing.T) {
 	if got := value(t, db, "SELECT generation FROM heartbeat.heartbeat"); got != "1" {
 		t.Errorf("the heartbeat's generation is %s", got)
 	}
-	check(t, g.Client(t, "app", "new").Ping())
-	if g.Client(t, "app", "old").Ping() == nil || g.Client(t, "root", "old").Ping() == nil {
-		t.Error("a password of the source still works")
-	}
-	client := g.PKI.Issue(t, "cnmsql-replication")
-	t.Run("and a donor", func(t *testing.T) {
-		mysqltest.Extended(t)
-		replica := mysqltest.New(t, "replica", mysqltest.Options{PKI: g.PKI})
-		plan, donor := g.plan, g.Source(client)
-		donor.Password = g.accounts.Replication.Password
-		joinFrom(t, plan, replica, donor)
-		if got, want := content(t, replica.Local(t, "root", g.accounts.Root)), content(t, db); got != want {
-			t.Errorf("the replica has %s, want %s", got, want)
-		}
-	})
 }
 
 func (s *scenario) requireRefused(t *testing.T, g *target, want protocol.Cause) protocol.Provision {
@@ -188,8 +205,10 @@ func (s *scenario) requireRefused(t *testing.T, g *target, want protocol.Cause) 
 }
 
 func (s *scenario) refusals(t *testing.T) {
-	foreign, err := gtid.Parse("11111111-1111-1111-1111-111111111111:1")
-	check(t, err)
+	foreign, otherFlavor := parse(t, "11111111-1111-1111-1111-111111111111:1"), parse(t, "0-9-99999999")
+	if !mysqltest.IsMySQL(t) {
+		foreign, otherFlavor = otherFlavor, foreign
+	}
 	other := s.request(latest)
 	other.Cluster = "other"
 	for name, c := range map[string]struct {
@@ -197,11 +216,12 @@ func (s *scenario) refusals(t *testing.T) {
 		parameters map[string]string
 		want       protocol.Cause
 	}{
-		"future":      {request: s.request(protocol.Target{Kind: protocol.TargetTime, Time: time.Now().Add(time.Hour)}), want: protocol.CauseTargetBeyondArchive},
-		"too early":   {request: s.request(protocol.Target{Kind: protocol.TargetTime, Time: s.before.at}), want: protocol.CauseTargetBeforeBackup},
-		"foreign":     {request: s.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: foreign}), want: protocol.CauseTargetBeyondArchive},
-		"no source":   {request: other, want: protocol.CauseBackupNotFound},
-		"other names": {request: s.request(latest), parameters: map[string]string{"lower_case_table_names": "1"}, want: protocol.CauseIncompatibleServer},
+		"future":       {request: s.request(protocol.Target{Kind: protocol.TargetTime, Time: time.Now().Add(time.Hour)}), want: protocol.CauseTargetBeyondArchive},
+		"too early":    {request: s.request(protocol.Target{Kind: protocol.TargetTime, Time: s.before.at}), want: protocol.CauseTargetBeforeBackup},
+		"foreign":      {request: s.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: foreign}), want: protocol.CauseTargetBeyondArchive},
+		"other flavor": {request: s.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: otherFlavor}), want: protocol.CauseIncompatibleServer},
+		"no source":    {request: other, want: protocol.CauseBackupNotFound},
+		"other names":  {request: s.request(latest), parameters: map[string]string{"lower_case_table_names": "1"}, want: protocol.CauseIncompatibleServer},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newTarget(t, c.request, c.parameters)
@@ -239,8 +259,8 @@ func (s *scenario) damage(t *testing.T) {
 		change        func([]byte) []byte
 		want          protocol.Cause
 	}{
-		{"damaged part", "base/first/*1.part", flip, protocol.CauseObjectDamaged},
-		{"missing part", "base/first/*1.part", remove, protocol.CauseObjectMissing},
+		{"damaged part", "base/first/*0.part", flip, protocol.CauseObjectDamaged},
+		{"missing part", "base/first/*0.part", remove, protocol.CauseObjectMissing},
 		{"parts without a manifest", "base/first/manifest.json", remove, protocol.CauseBackupNotFound},
 		{"manifest of a later version", "base/first/manifest.json", future, protocol.CauseUnknownFormat},
 		{"damaged chunk", "binlog/*/*.chunk", flip, protocol.CauseObjectDamaged},
@@ -297,7 +317,7 @@ func (s *scenario) randomTargets(t *testing.T) {
 		base := "second"
 		if i < len(s.points)-1 {
 			base = "first"
-			if next := s.points[i+1].gtids.Minus(p.gtids); next.Count() == 1 {
+			if next := s.points[i+1].gtids.Minus(p.gtids); s.points[i+1].gtids.Count()-p.gtids.Count() == 1 {
 				targets = append(targets, protocol.Target{Kind: protocol.TargetBeforeGTID, GTIDs: next})
 			}
 		}

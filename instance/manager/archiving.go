@@ -12,6 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -23,6 +24,7 @@ type archiving struct {
 	cluster     func() *api.Cluster
 	liveCluster func(context.Context) (*api.Cluster, error)
 	read        func(context.Context) (*protocol.MySQL, error)
+	ask         archiver.Asker
 	fetch       func(ctx context.Context, peer string, want gtid.Set) (io.ReadCloser, error)
 	binlogDir   func() string
 	changed     func()
@@ -67,20 +69,27 @@ func (a *archiving) peers(c *api.Cluster) []string {
 	return slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == a.Instance })
 }
 
-func (a *archiving) readServer(ctx context.Context) (s archiver.Server, writable bool, err error) {
+func (a *archiving) readServer(ctx context.Context, c *api.Cluster) (s archiver.Server, writable bool, err error) {
 	started := time.Now()
 	m, err := a.read(ctx)
 	if err != nil {
 		return s, false, err
 	}
-	return archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}, m.Writable(), nil
+	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}
+	var timeline gtid.Timeline
+	if c != nil {
+		timeline = protocol.TimelineOf(&c.Status)
+	}
+	s, err = (&archiver.Log{Dir: a.binlogDir()}).Complete(ctx, s, a.Dialect, timeline.Entries(), a.ask)
+	return s, m.Writable(), err
 }
 
-// withServer adds the server to a view if it is the writable primary. A server that is down is not a failure of
+// withServer is the view, with the server if it is the writable primary. A server that is down is not a failure of
 // archiving, and is reported elsewhere.
-func (a *archiving) withServer(ctx context.Context, v archiver.View) archiver.View {
+func (a *archiving) withServer(ctx context.Context, c *api.Cluster) archiver.View {
+	v := a.viewOf(c)
 	if v.Generation != 0 {
-		if s, writable, err := a.readServer(ctx); err == nil && writable {
+		if s, writable, err := a.readServer(ctx, c); err == nil && writable {
 			v.Server = &s
 		}
 	}
@@ -95,7 +104,7 @@ func (a *archiving) View(ctx context.Context) (archiver.View, error) {
 	if final != nil {
 		return *final, nil
 	}
-	return a.withServer(ctx, a.viewOf(a.cluster())), nil
+	return a.withServer(ctx, a.cluster()), nil
 }
 
 // Confirm implements archiver.Manager.
@@ -104,7 +113,7 @@ func (a *archiving) Confirm(ctx context.Context) (archiver.View, error) {
 	if err != nil {
 		return archiver.View{}, fmt.Errorf("confirming that this instance is the primary: %w", err)
 	}
-	return a.withServer(ctx, a.viewOf(c)), nil
+	return a.withServer(ctx, c), nil
 }
 
 // Fetch implements archiver.Manager.
@@ -140,7 +149,7 @@ func (a *archiving) report() *protocol.Archive {
 	if generation := a.generation(c); generation == 0 || r.State != nil && r.State.Generation != generation {
 		r = protocol.Archive{}
 	}
-	r.PurgedUncovered = a.purgedUncovered
+	r.PurgedUncovered = branch.Plain(a.purgedUncovered)
 	return &r
 }
 
@@ -150,7 +159,7 @@ func (a *archiving) finish(ctx context.Context) {
 	c := a.cluster()
 	v := a.viewOf(c)
 	if v.Final = true; v.Generation != 0 && c.Status.PrimaryTransition == nil {
-		if s, _, err := a.readServer(ctx); err == nil {
+		if s, _, err := a.readServer(ctx, c); err == nil {
 			v.Server = &s
 		}
 	}
@@ -159,15 +168,25 @@ func (a *archiving) finish(ctx context.Context) {
 	a.mu.Unlock()
 }
 
+// ambiguous reports whether the server's GTIDs may stand for other transactions than the Cluster's. A MariaDB primary
+// reuses the numbers of a dead branch.
+func (a *archiving) ambiguous(c *api.Cluster, s archiver.Server) bool {
+	return s.MariaDB != nil && slices.Contains(c.Status.DivergedInstances, a.Instance)
+}
+
 // Export implements server.Binlogs.
 func (a *archiving) Export(ctx context.Context, want gtid.Set, out io.Writer) error {
 	if !a.exporting.TryLock() {
 		return errors.New("another request for transactions is in progress")
 	}
 	defer a.exporting.Unlock()
-	s, _, err := a.readServer(ctx)
+	c := a.cluster()
+	s, _, err := a.readServer(ctx, c)
 	if err != nil {
 		return err
+	}
+	if a.ambiguous(c, s) {
+		return errors.New("this instance has diverged")
 	}
 	return archiver.Export(out, a.binlogDir(), s, want)
 }

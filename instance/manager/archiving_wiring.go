@@ -23,7 +23,7 @@ const confirmTimeout = 5 * time.Second
 // assembleArchiving creates the parts of continuous archiving. They idle in a Cluster without it.
 func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 	m.archiving = &archiving{
-		Config: m.Config, cluster: m.watcher.Cluster, read: m.server.Read, fetch: others.Binlog,
+		Config: m.Config, cluster: m.watcher.Cluster, read: m.server.Read, ask: m.server.Ask, fetch: others.Binlog,
 		liveCluster: func(ctx context.Context) (*api.Cluster, error) {
 			ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 			defer cancel()

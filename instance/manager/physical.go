@@ -53,10 +53,10 @@ func (c *copies) handler() server.Copies {
 	return c
 }
 
-// MayCopy implements server.Copies.
+// MayCopy implements server.Copies. Backup Jobs have the replication certificate.
 func (c *copies) MayCopy(subject string) bool {
 	cluster := c.m.watcher.Cluster()
-	return cluster != nil && slices.Contains(cluster.Status.InstanceNames, subject)
+	return cluster != nil && (subject == api.SubjectReplication || slices.Contains(cluster.Status.InstanceNames, subject))
 }
 
 // mayOpen is physical.Donor.MayOpen, unless a replica is connected that can acknowledge commits.

@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -112,7 +113,7 @@ func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Ti
 }
 
 func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) error {
-	server, _, err := p.readServer(ctx)
+	server, _, err := p.readServer(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -121,13 +122,13 @@ func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		Now: time.Now(), Server: server, Usage: usage,
 		Expiry: time.Duration(*a.BinlogExpireSeconds) * time.Second, DropUncovered: a.OnFullVolume == api.FullVolumePurge,
 	}
-	facts.Covered, facts.Healthy = p.coverage(c)
+	facts.Covered, facts.Healthy = p.coverage(c, server)
 	p.recordUncovered(gtid.Set{}, facts.Covered)
 	// The peers are asked only if there is something to purge without them.
 	log := archiver.Log{Dir: p.binlogDir()}
 	d, err := log.Purgeable(facts)
 	if err == nil && d.Before != "" {
-		facts.Peers = p.holdings(ctx, c)
+		facts.Peers = p.holdings(ctx, c, server)
 		d, err = log.Purgeable(facts)
 	}
 	if err != nil || d.Before == "" {
@@ -141,7 +142,7 @@ func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	if d.Uncovered.IsEmpty() {
 		p.log.V(1).Info("purged archived binary logs", "before", d.Before)
 	} else {
-		p.log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", d.Uncovered.String())
+		p.log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", branch.Text(d.Uncovered))
 	}
 	return nil
 }
@@ -153,30 +154,30 @@ func (p *purger) recordUncovered(more, covered gtid.Set) {
 
 // coverage is the covered set and whether archiving works: by this instance's archiver if it has taken over, else by
 // the status.
-func (p *purger) coverage(c *api.Cluster) (covered gtid.Set, healthy bool) {
+func (p *purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.Set, healthy bool) {
 	if r := p.report(); r != nil && r.State != nil {
-		return r.State.Covered, r.Failure == nil
+		return server.Among(r.State.Covered.String()), r.Failure == nil
 	}
-	if s := c.Status.ContinuousArchiving; s != nil {
-		covered, _ = gtid.Parse(s.LastArchivedGTID) // An unreadable set covers nothing.
+	if s := c.Status.ContinuousArchiving; s != nil && !p.ambiguous(c, server) {
+		covered = server.Among(s.LastArchivedGTID)
 	}
 	return covered, meta.IsStatusConditionTrue(c.Status.Conditions, api.ConditionContinuousArchiving)
 }
 
 // holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
-func (p *purger) holdings(ctx context.Context, c *api.Cluster) []archiver.Peer {
+func (p *purger) holdings(ctx context.Context, c *api.Cluster, server archiver.Server) []archiver.Peer {
 	names := slices.DeleteFunc(p.peers(c), func(name string) bool { return slices.Contains(c.Status.DivergedInstances, name) })
 	reports := p.asker.Ask(ctx, names)
 	peers := make([]archiver.Peer, len(names))
 	for i, name := range names {
 		at := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == name && r.MySQL != nil })
 		if at < 0 {
-			peers[i].Held, _ = gtid.Parse(c.Status.GTIDExecutedByInstance[name]) // An unreadable set holds nothing.
+			peers[i].Held = server.Among(c.Status.GTIDExecutedByInstance[name])
 			continue
 		}
 		// Executed, not received: a replica discards its relay log when it changes its source.
 		m := reports[at].MySQL
-		peers[i] = archiver.Peer{Held: m.Executed, Current: settled(m)}
+		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: settled(m)}
 	}
 	return peers
 }

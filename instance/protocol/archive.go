@@ -37,6 +37,8 @@ type ArchiveState struct {
 	Disowned gtid.Set `json:"disowned,omitzero"`
 	Forked   bool     `json:"forked,omitempty"`
 	Missing  gtid.Set `json:"missing,omitzero"`
+	// Oldest is the MariaDB position at which the oldest archived binary log starts.
+	Oldest gtid.Set `json:"oldest,omitzero"`
 	// LastBinlog is the file of the last uploaded chunk, LastUpload when it was stored.
 	LastBinlog string    `json:"lastBinlog,omitempty"`
 	LastUpload time.Time `json:"lastUpload,omitzero"`

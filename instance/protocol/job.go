@@ -41,6 +41,8 @@ type BackupJob struct {
 	Server ServerSettings `json:"server"`
 	// Checksums records a checksum of every table, for verification.
 	Checksums bool `json:"checksums,omitempty"`
+	// Timeline is that of a MariaDB Cluster.
+	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
 }
 
 // Donor is the instance to clone, with the replication account and its TLS material in PEM.
@@ -53,6 +55,8 @@ type Donor struct {
 	CA          string `json:"ca"`
 	Certificate string `json:"certificate"`
 	Key         string `json:"key"`
+	// ControlPort serves PathCopy, which replaces the clone on MariaDB.
+	ControlPort uint16 `json:"controlPort,omitempty"`
 }
 
 // VerifyJob restores and checks the archive.

@@ -1,8 +1,10 @@
 package protocol
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -39,19 +41,35 @@ func (t TargetText) Parse() (Target, error) {
 		return Target{Kind: TargetGTID, GTIDs: set}, err
 	case t.BeforeGTID != "":
 		set, err := parseTargetGTIDs("targetBeforeGTID", t.BeforeGTID)
-		if err == nil && set.Count() != 1 {
-			err = fmt.Errorf("targetBeforeGTID: %q names %d transactions; give one, such as <server UUID>:42", t.BeforeGTID, set.Count())
-		}
-		return Target{Kind: TargetBeforeGTID, GTIDs: set}, err
+		target := Target{Kind: TargetBeforeGTID, GTIDs: set}
+		return target, cmp.Or(err, target.checkOne(t.BeforeGTID))
 	}
 	return Target{Kind: TargetLatest}, nil
 }
 
+// IsPosition reports whether the target is stated in MariaDB's GTIDs.
+func (t Target) IsPosition() bool {
+	return !t.GTIDs.IsEmpty() && !strings.Contains(t.GTIDs.String(), ":")
+}
+
+func (t Target) checkOne(text string) error {
+	switch {
+	case t.IsPosition() && strings.Contains(text, ","):
+		return fmt.Errorf("targetBeforeGTID: %q names several transactions; give one, such as 0-1-42", text)
+	case !t.IsPosition() && t.GTIDs.Count() != 1:
+		return fmt.Errorf("targetBeforeGTID: %q names %d transactions; give one, such as <server UUID>:42", text, t.GTIDs.Count())
+	}
+	return nil
+}
+
 // parseTargetGTIDs drops heartbeat writes, which are not archived, so that a pasted gtid_executed is a valid target.
 func parseTargetGTIDs(field, text string) (gtid.Set, error) {
+	if position, err := gtid.ParseMariaDB(text); err == nil && !position.IsEmpty() {
+		return position, nil
+	}
 	set, err := gtid.Parse(text)
 	if err != nil {
-		return gtid.Set{}, fmt.Errorf("%s: %w; use the form <server UUID>:<number>", field, err)
+		return gtid.Set{}, fmt.Errorf("%s: %w; use the form <server UUID>:<number>, or <domain>-<server ID>-<number> on MariaDB", field, err)
 	}
 	if set = set.WithoutSource(flavor.HeartbeatSource); set.IsEmpty() {
 		return gtid.Set{}, fmt.Errorf("%s: %q names no archived transaction (heartbeat writes are not archived); give a client's GTID", field, text)

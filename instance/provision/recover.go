@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/internal/restore"
@@ -138,7 +139,7 @@ func (m *maker) restore(ctx context.Context, request protocol.Recovery) (protoco
 	if err := m.replay(ctx, r, s); err != nil {
 		return protocol.Recovered{}, err
 	}
-	return protocol.Recovered{ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: r.Plan.End, EndTime: r.Plan.EndTime}, nil
+	return protocol.Recovered{ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End), EndTime: r.Plan.EndTime}, nil
 }
 
 func (m *maker) replay(ctx context.Context, r restore.Restore, s *isolated.Server) error {
@@ -168,7 +169,7 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 		return r, err
 	}
 	command, err := m.p.Command(ctx)
-	r.Host = isolated.Host{Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
+	r.Host = isolated.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
 	r.DataDir, r.LogDir, r.Progress = m.p.Layout.Data, cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data), m.recoveryProgress
 	return r, err
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
@@ -89,8 +91,19 @@ var history = [][]string{
 
 func realBinlog(t *testing.T) []byte {
 	s := mysqltest.Start(t, "source", mysqltest.Options{})
-	s.Exec(t, "SET GLOBAL read_only = OFF", "FLUSH BINARY LOGS")
-	for _, statements := range history {
+	must(t, errors.Join(s.SQL.Execute(t.Context(), "SET GLOBAL read_only = OFF"), s.SQL.Execute(t.Context(), "FLUSH BINARY LOGS")))
+	for i, statements := range history {
+		if !mysqltest.IsMySQL(t) {
+			// Its log has whole seconds, and annotates row events by default. It compresses single events.
+			compressed := strings.HasPrefix(statements[0], "SET ")
+			if compressed {
+				statements = statements[1:]
+			}
+			statements = append([]string{
+				fmt.Sprintf("SET timestamp = %d, binlog_annotate_row_events = %t", 1700000000+i, compressed),
+				fmt.Sprintf("SET GLOBAL log_bin_compress = %t, GLOBAL log_bin_compress_min_len = 10", compressed || i == 7),
+			}, statements...)
+		}
 		s.Exec(t, statements...)
 	}
 	files, err := filepath.Glob(s.Query(t, "SELECT @@log_bin_basename") + ".[0-9]*")
@@ -108,33 +121,40 @@ func storeBinlog(t *testing.T, r *repository.Repository, file []byte) (all []bin
 	must(t, err)
 	scanner, err := binlog.NewScanner(in, preamble.Description)
 	must(t, errors.Join(err, r.Init(t.Context())))
-	before := preamble.Previous
+	before, position := preamble.Previous, gtid.Set{}
+	if binlog.IsMariaDB(preamble.Description) {
+		h, err := binlog.ParseHeader(preamble.Description)
+		must(t, err)
+		x.Timeline = branch.Timeline{{Generation: 1, ServerID: h.ServerID}}
+	}
 	for {
 		next, err := scanner.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		var events bytes.Buffer
-		_, writeErr := scanner.WriteTo(&events)
+		size, writeErr := scanner.WriteTo(&events)
 		must(t, errors.Join(err, writeErr))
+		next.Length, position = size, position.Union(next.GTID)
+		named := x.Timeline.History(next.GTID).Minus(before)
 		if len(all)%4 == 0 {
 			x.Writer.Term, x.Writer.Generation, x.Next = x.Writer.Term+1, 1, 1
 		}
 		for first, n := x.Next, x.Next; events.Len() > 0; n++ {
-			c := archive.Chunk{Writer: x.Writer, Number: n, Before: before, GTIDs: next.GTID, Continued: n > first,
+			c := archive.Chunk{Writer: x.Writer, Number: n, Before: before, GTIDs: named, Continued: n > first,
 				FirstCommit: next.Commit, LastCommit: next.Commit, Description: preamble.Description}
 			body := events.Next(1 << 20)
 			if events.Len() > 0 {
-				c.GTIDs, c.Partial = gtid.Set{}, next.GTID
+				c.GTIDs, c.Partial = gtid.Set{}, named
 			}
 			sealed, err := r.Seal(c, body)
 			must(t, errors.Join(err, r.PutChunk(t.Context(), sealed)))
 			x.Append(sealed.Chunk)
 		}
-		all, before, x.Until = append(all, next), before.Union(next.GTID), next.Commit
+		all, before, x.Until = append(all, next), before.Union(named), next.Commit
 	}
 	for _, m := range []archive.Manifest{
-		{ID: "first", GTIDs: preamble.Previous, ConsistentAt: all[0].Commit.Add(-time.Second)}, {ID: "last", GTIDs: before, ConsistentAt: x.Until},
+		{ID: "first", GTIDs: preamble.Previous, ConsistentAt: all[0].Commit.Add(-time.Second)}, {ID: "last", GTIDs: preamble.Previous.Union(position), ConsistentAt: x.Until},
 	} {
 		m.Method = archive.MethodClone
 		_, err := r.PutManifest(t.Context(), m)
@@ -198,7 +218,7 @@ func TestQueriesAboutTheArchiveOfARealServer(t *testing.T) {
 	}
 
 	// A failover disowns the last transaction, and with it the last backup.
-	index.Disowned = all[8].GTID
+	index.Disowned = index.Spans[len(index.Spans)-1].GTIDs
 	must(t, r.PutIndex(t.Context(), index, false))
 	find(protocol.FindQuery{Match: "drop"}, 7)
 	c := ask(t, dir, protocol.Query{Catalog: &protocol.CatalogQuery{}}).Catalog

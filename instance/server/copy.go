@@ -12,7 +12,7 @@ type Copies interface {
 // copy answers with user data, so it does not serve the operator, nor an instance that has left the Cluster.
 func (c *Control) copy(w http.ResponseWriter, r *http.Request) {
 	if name := subject(r); name == "" || !c.Copies.MayCopy(name) {
-		problem(w, http.StatusForbidden, "only the instances in status.instanceNames of this Cluster may copy its data")
+		problem(w, http.StatusForbidden, "only the instances in status.instanceNames of this Cluster and its backup Jobs may copy its data")
 		return
 	}
 	c.Copies.ServeHTTP(w, r)

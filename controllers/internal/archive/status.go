@@ -100,6 +100,7 @@ func summarizeArchive(f *facts, next *api.ClusterStatus) {
 		return
 	}
 	s.LastArchivedGTID, s.PendingFiles = state.Covered.String(), state.PendingFiles
+	s.OldestGTIDPosition = state.Oldest.String()
 	s.DisownedGTIDs, s.MissingGTIDs = state.Disowned.String(), state.Missing.String()
 	if !state.LastUpload.IsZero() {
 		s.LastArchivedBinlog, s.LastArchivedTime = state.LastBinlog, seconds(state.LastUpload)

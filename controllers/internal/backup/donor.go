@@ -16,14 +16,28 @@ const maxDonorLag = time.Minute
 // reports has the last report of each reachable instance.
 type reports map[string]*protocol.Report
 
+// resolved returns the reports with GTID sets that can be compared.
+func (all reports) resolved(t gtid.Timeline) reports {
+	out := make(reports, len(all))
+	for name, r := range all {
+		if r != nil {
+			out[name] = new(*r)
+			out[name].MySQL = r.MySQL.Resolved(t)
+		}
+	}
+	return out
+}
+
 // chooseDonor returns the eligible replica with the least lag, else the primary. The primary must be serving.
 func chooseDonor(c *api.Cluster, target api.BackupTarget, all reports) string {
 	primary := c.Status.CurrentPrimary
 	if target == api.BackupTargetPrimary {
 		return primary
 	}
+	timeline := protocol.TimelineOf(&c.Status)
+	all = all.resolved(timeline)
 	candidates := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
-		return name == primary || excluded(&c.Status, name) || !follows(all[name], all[primary]) || !bridgesGap(c, all[name])
+		return name == primary || excluded(&c.Status, name) || !follows(timeline, all[name], all[primary]) || !bridgesGap(c, timeline, all[name])
 	})
 	if len(candidates) == 0 {
 		return primary
@@ -45,23 +59,23 @@ func excluded(s *api.ClusterStatus, name string) bool {
 }
 
 // follows reports whether a replica replicates from the primary now, and holds nothing else.
-func follows(replica, primary *protocol.Report) bool {
+func follows(t gtid.Timeline, replica, primary *protocol.Report) bool {
 	if !serving(replica) || replica.Role.Name != api.RoleReplica {
 		return false
 	}
 	channel, source := replica.MySQL.Replication, primary.MySQL
 	return channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil && channel.DelaySeconds == 0 &&
 		channel.SourceUUID == source.ServerUUID && lag(replica) <= maxDonorLag &&
-		replica.Role.Errant.IsEmpty() && replica.MySQL.Errant(source.Executed, source.ServerUUID).IsEmpty()
+		replica.Role.Errant.IsEmpty() && replica.MySQL.ErrantIn(t, source.Executed, source.ServerUUID).IsEmpty()
 }
 
 // bridgesGap reports whether a backup of the replica would hold the transactions that the archive lacks.
-func bridgesGap(c *api.Cluster, replica *protocol.Report) bool {
+func bridgesGap(c *api.Cluster, t gtid.Timeline, replica *protocol.Report) bool {
 	if c.Status.ContinuousArchiving == nil {
 		return true
 	}
-	var missing gtid.Set
-	return missing.UnmarshalText([]byte(c.Status.ContinuousArchiving.MissingGTIDs)) == nil && replica.MySQL.Executed.Contains(missing)
+	missing, err := t.Parse(c.Status.ContinuousArchiving.MissingGTIDs)
+	return err == nil && replica.MySQL.Executed.Contains(missing)
 }
 
 // lag comes from the heartbeat, else from the server. An unknown lag is acceptable, but ranks last.

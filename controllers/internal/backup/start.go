@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -157,6 +158,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Checksums: c.Spec.Backup != nil && c.Spec.Backup.Verification != nil,
+			Timeline:  protocol.TimelineOf(&c.Status).Entries(),
 		}},
 	}, nil
 }
@@ -164,6 +166,11 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 // donor has the account, the certificate and the CAs with which a replica would clone the instance.
 func (r *reconciler) donor(ctx context.Context, c *api.Cluster, instance string) (protocol.Donor, error) {
 	d := protocol.Donor{Instance: instance, Host: c.InstanceHost(instance), Port: api.PortMySQL}
+	certificate, trusted := c.ReplicaTLSSecretName(), api.TrustServers
+	if dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor)); dialect.DataTools() != nil {
+		// The copy comes from the control API, which trusts only the Cluster's own CA.
+		d.ControlPort, certificate, trusted = api.PortControl, c.ReplicationTLSSecretName(), api.TrustControl
+	}
 	var otherCAs string
 	for _, source := range []struct {
 		secret   string
@@ -171,9 +178,9 @@ func (r *reconciler) donor(ctx context.Context, c *api.Cluster, instance string)
 		optional bool
 	}{
 		{secret: c.ReplicationSecretName(), keys: map[string]*string{api.SecretKeyUsername: &d.User, api.SecretKeyPassword: &d.Password}},
-		{secret: c.ReplicaTLSSecretName(), keys: map[string]*string{corev1.TLSCertKey: &d.Certificate, corev1.TLSPrivateKeyKey: &d.Key}},
+		{secret: certificate, keys: map[string]*string{corev1.TLSCertKey: &d.Certificate, corev1.TLSPrivateKeyKey: &d.Key}},
 		{secret: api.ServerTLSSecretName(instance), keys: map[string]*string{api.SecretKeyCA: &d.CA}},
-		{secret: c.TrustSecretName(), keys: map[string]*string{api.TrustServers: &otherCAs}, optional: true},
+		{secret: c.TrustSecretName(), keys: map[string]*string{trusted: &otherCAs}, optional: true},
 	} {
 		secret := &corev1.Secret{}
 		if err := r.live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: source.secret}, secret); err != nil && !apierrors.IsNotFound(err) {

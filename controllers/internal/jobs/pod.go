@@ -76,6 +76,7 @@ func (b builder) env() []corev1.EnvVar {
 			ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.memory"},
 		}})
 	}
+	vars = append(vars, objects.FlavorEnv(b.cluster)...)
 	for i := range b.cluster.Spec.Env {
 		v := b.cluster.Spec.Env[i].DeepCopy()
 		if v.ValueFrom != nil && v.ValueFrom.ResourceFieldRef != nil {

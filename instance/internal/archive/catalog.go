@@ -103,6 +103,7 @@ func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string
 		Format: Format, Writer: Writer{Term: max(x.Writer.Term, c.LastWriter.Term) + 1, Generation: generation}, Next: 1,
 		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
 	}
+	next.Timeline = x.Timeline
 	// A dead branch that this primary has revived may be archived only in part: Until does not speak for it.
 	if revived := x.Disowned.Minus(next.Disowned); !revived.IsEmpty() {
 		next.Missing = next.Missing.Union(revived.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/branch"
 )
 
 // Format is the version of the store's layout and documents. A reader refuses a document of any other version.
@@ -19,8 +20,11 @@ type Info struct {
 	Parent string `json:"parent,omitempty"`
 }
 
-// MethodClone is the Method of a data directory copied by the clone plugin.
-const MethodClone = "clone"
+// The Method of a data directory that was copied by the clone plugin, and of one that mariadb-backup copied and prepared.
+const (
+	MethodClone         = "clone"
+	MethodMariaDBBackup = "mariadb-backup"
+)
 
 // Manifest is base/<ID>/manifest.json. It is written last and makes the backup exist.
 type Manifest struct {
@@ -31,8 +35,11 @@ type Manifest struct {
 	Instance string `json:"instance"`
 	Method   string `json:"method"`
 	Server   Server `json:"server"`
-	// GTIDs is exactly what the backup holds, without the heartbeat.
-	GTIDs gtid.Set `json:"gtids"`
+	// GTIDs is exactly what the backup holds, without the heartbeat. On MariaDB it is stored as a position, and
+	// Timeline is the Cluster's when the backup began. A Catalog moves it to Position and puts the named set here.
+	GTIDs    gtid.Set        `json:"gtids"`
+	Timeline branch.Timeline `json:"timeline,omitempty"`
+	Position gtid.Set        `json:"-"`
 	// ConsistentAt is when the copy ended: no transaction in it was committed later.
 	StartedAt    time.Time `json:"startedAt"`
 	ConsistentAt time.Time `json:"consistentAt"`
@@ -122,6 +129,8 @@ type Index struct {
 	Missing gtid.Set `json:"missing,omitzero"`
 	// Until is a time up to which every transaction is in a span, precedes one, is in a base backup or is Missing.
 	Until time.Time `json:"until,omitzero"`
+	// Timeline names MariaDB's transactions in all sets of the archive. It only grows, unlike the Cluster's.
+	Timeline branch.Timeline `json:"timeline,omitempty"`
 
 	// partialSize counts the bytes of the unfinished transaction that begins with chunk Next.
 	partialSize int64
@@ -154,6 +163,7 @@ type ExpiredSpan struct {
 
 // Transaction is what planning needs to know of one archived transaction.
 type Transaction struct {
+	// GTID is named as in the chunk's header.
 	GTID   gtid.Set
 	Commit time.Time
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -31,12 +32,15 @@ type Reader struct {
 // Plan turns a target into one exact set of transactions and the way to it. backupID names the base; without it the
 // newest one that reaches the target is used. A refusal is a protocol.Failure that names what can be recovered.
 func (c Catalog) Plan(r Reader, backupID string, t protocol.Target) (Plan, error) {
-	p := planner{history: c.history(), reader: r}
+	p := planner{history: c.history(), reader: r, wholeSeconds: len(c.Timeline()) > 0}
 	var err error
 	if p.candidates, err = c.candidates(backupID); err != nil {
 		return Plan{}, err
 	}
 	if err := c.checkNewest(backupID, t); err != nil {
+		return Plan{}, err
+	}
+	if t, err = c.named(t); err != nil {
 		return Plan{}, err
 	}
 	end, err := p.end(t)
@@ -87,6 +91,8 @@ type planner struct {
 	history
 	reader     Reader
 	candidates []Manifest
+	// wholeSeconds is set if commit times are rounded down to the second, as on MariaDB.
+	wholeSeconds bool
 }
 
 func (p planner) end(t protocol.Target) (gtid.Set, error) {
@@ -150,6 +156,11 @@ func (h history) refuse(cause protocol.Cause, format string, args ...any) error 
 	}
 	if n := len(h.bases); n > 0 {
 		hints = append(hints, fmt.Sprintf("backupID %s of %s with targetImmediate", h.bases[n-1].ID, stamp(h.bases[n-1].ConsistentAt)))
+	}
+	for i, arg := range args {
+		if set, is := arg.(gtid.Set); is {
+			args[i] = branch.Text(set)
+		}
 	}
 	fact := fmt.Sprintf(format, args...)
 	if len(hints) == 0 {

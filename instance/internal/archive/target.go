@@ -51,15 +51,22 @@ func (p planner) atTime(t time.Time) (gtid.Set, error) {
 // walkUntil follows the chunks from a base up to a time. It finds nothing if they end earlier.
 func (p planner) walkUntil(base Manifest, t time.Time) (end gtid.Set, found bool, err error) {
 	steps, reached := p.walk(base.GTIDs)
+	// A transaction in the target's own second may be later than the target, unless the base has it.
+	safe := t
+	if p.wholeSeconds {
+		safe = t.Truncate(time.Second).Add(-time.Nanosecond)
+	}
 	for _, s := range p.steps {
 		// Spans within the base count too: the clock that dated the backup may be behind the primary's.
 		onPath := base.GTIDs.Contains(s.to) || slices.ContainsFunc(steps, func(o step) bool { return o.Writer == s.Writer && o.First == s.First })
-		if !onPath || !s.LastCommit.After(t) {
+		if !onPath || !s.LastCommit.After(safe) {
 			continue
 		}
 		at, found, err := p.find(s.Span,
-			func(c Chunk) bool { return c.LastCommit.After(t) },
-			func(at position) bool { return at.Commit.After(t) })
+			func(c Chunk) bool { return c.LastCommit.After(safe) },
+			func(at position) bool {
+				return at.Commit.After(t) || at.Commit.After(safe) && !base.GTIDs.Contains(at.GTID)
+			})
 		if err != nil || found {
 			return at.before, found && at.before.Contains(base.GTIDs), err
 		}

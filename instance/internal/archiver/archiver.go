@@ -166,7 +166,7 @@ func (a *Archiver) see(v View) {
 	case !t.continuesWith(v):
 		a.term = nil
 	case v.Server != nil:
-		t.server = *v.Server
+		t.server = v.Server.namedBy(t.index().Timeline)
 	}
 }
 

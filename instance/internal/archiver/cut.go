@@ -19,11 +19,14 @@ type cutter struct {
 	// chunk and events are the chunk being filled. Its capacity is the size limit.
 	chunk  archive.Chunk
 	events []byte
+	// whole is how many of the events belong to complete transactions.
+	whole int
 	// file is the one whose next transaction may join the chunk.
 	file string
 	// after is the history at the end of the chunk, current the transaction being copied.
-	after, current gtid.Set
-	emitErr        error
+	after   gtid.Set
+	current entry
+	emitErr error
 }
 
 // cut emits those of the wanted transactions that the files hold, using buffer for their events.
@@ -46,17 +49,11 @@ func (c *cutter) add(e entry) error {
 			return err
 		}
 	}
-	if len(c.events) == 0 {
-		c.file = e.file
-		c.chunk = archive.Chunk{
-			Before: e.before, FirstCommit: e.Commit, LastCommit: e.Commit,
-			Source: source(c.server, e.file), Description: e.description,
-		}
+	if c.current, c.whole = e, len(c.events); c.whole == 0 {
+		c.begin()
 	}
-	whole := len(c.events)
-	c.current = e.GTID
 	if _, err := e.scanner.WriteTo(c); err != nil {
-		c.events = c.events[:whole]
+		c.events = c.events[:c.whole]
 		if c.emitErr != nil {
 			return c.emitErr
 		}
@@ -75,17 +72,44 @@ func (c *cutter) add(e entry) error {
 	return nil
 }
 
-// Write takes the events of the current transaction. Only one that is larger than a chunk fills the buffer.
+// begin starts a chunk with the current transaction.
+func (c *cutter) begin() {
+	e := c.current
+	c.file = e.file
+	c.chunk = archive.Chunk{
+		Before: e.before, FirstCommit: e.Commit, LastCommit: e.Commit,
+		Source: source(c.server, e.file), Description: e.description,
+	}
+}
+
+// spill empties a full buffer. If it has complete transactions, the current one, whose length was not known, moves to
+// the next chunk. Otherwise that one is larger than a chunk.
+func (c *cutter) spill() error {
+	if c.whole > 0 {
+		if err := c.emit(c.chunk, c.events[:c.whole]); err != nil {
+			return err
+		}
+		c.events, c.whole = c.events[:copy(c.events, c.events[c.whole:])], 0
+		c.begin()
+		return nil
+	}
+	part := c.chunk
+	part.Partial = c.current.GTID
+	if err := c.emit(part, c.events); err != nil {
+		return err
+	}
+	c.chunk.Continued, c.events = true, c.events[:0]
+	return nil
+}
+
+// Write takes the events of the current transaction.
 func (c *cutter) Write(p []byte) (int, error) {
 	total := len(p)
 	for len(p) > 0 {
 		if len(c.events) == cap(c.events) {
-			part := c.chunk
-			part.Partial = c.current
-			if c.emitErr = c.emit(part, c.events); c.emitErr != nil {
+			if c.emitErr = c.spill(); c.emitErr != nil {
 				return total - len(p), c.emitErr
 			}
-			c.chunk.Continued, c.events = true, c.events[:0]
 		}
 		n := min(len(p), cap(c.events)-len(c.events))
 		c.events, p = append(c.events, p[:n]...), p[n:]

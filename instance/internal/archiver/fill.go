@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
 )
 
 const (
@@ -57,7 +58,7 @@ func (a *Archiver) fill(ctx context.Context) error {
 	}
 	t.toAsk, t.askedAt = nil, time.Now()
 	if missing := t.asking.Intersect(t.lacking()); !missing.Equal(t.index().Missing) {
-		a.o.Log.Info("the set of transactions that no instance can supply has changed", "missing", missing.String())
+		a.o.Log.Info("the set of transactions that no instance can supply has changed", "missing", branch.Text(missing))
 		t.index().Missing, t.dirty = missing, true
 	}
 	return nil
@@ -66,6 +67,9 @@ func (a *Archiver) fill(ctx context.Context) error {
 func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) error {
 	t := a.term
 	want := t.asking.Intersect(t.lacking())
+	// The peer knows the Cluster's timeline, which may be shorter than the archive's and so give other names.
+	want = branch.LineOf(t.server.namedBy(t.server.timeline()).Executed).Select(want)
+	line := branch.LineOf(t.server.Executed)
 	request, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stall := time.AfterFunc(peerTimeout, cancel)
@@ -77,7 +81,8 @@ func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) e
 	defer func() { _ = answer.Close() }()
 	return receive(stallReader{answer, stall}, want, a.buffer, func(c archive.Chunk, events []byte) error {
 		// Only the primary knows how far history is complete, and the peer's errant transactions are no part of it.
-		c.Until, c.Before = time.Time{}, c.Before.Intersect(t.server.Executed)
+		c.Until, c.Before = time.Time{}, line.Select(c.Before).Intersect(t.server.Executed)
+		c.GTIDs, c.Partial = line.Select(c.GTIDs), line.Select(c.Partial)
 		if err := a.put(ctx, c, events); err != nil {
 			return err
 		}

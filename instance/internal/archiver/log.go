@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -26,6 +27,8 @@ type Server struct {
 	Purged   gtid.Set `json:"purged"`
 	// ReadAt is taken before the reading.
 	ReadAt time.Time `json:"readAt"`
+	// MariaDB is nil on MySQL. With it, the sets are named by package branch.
+	MariaDB *MariaDB `json:"mariadb,omitempty"`
 }
 
 // Log reads the binary log files of the local server, the active one included. It is not safe for concurrent use.
@@ -58,8 +61,10 @@ type entry struct {
 type walk struct {
 	log    *Log
 	server Server
-	want   gtid.Set
-	visit  func(entry) error
+	// line is what the server has executed.
+	line  branch.Line
+	want  gtid.Set
+	visit func(entry) error
 	// waiting is the commit time of the first transaction that is logged and not executed; zero if there is none.
 	waiting time.Time
 	// damage is why the first unreadable file was left out from some point on.
@@ -85,20 +90,20 @@ func (l *Log) files() ([]string, error) {
 }
 
 // previous is what the server logged before a file. It lacks what came by a clone, which only gtid_purged has.
-func (l *Log) previous(name string) (gtid.Set, error) {
+func (l *Log) previous(name string, line branch.Line) (gtid.Set, error) {
 	f, err := os.Open(filepath.Join(l.Dir, name))
 	if err != nil {
 		return gtid.Set{}, err
 	}
 	defer f.Close()
 	p, err := binlog.ReadPreamble(f)
-	return p.Previous.WithoutSource(flavor.HeartbeatSource), err
+	return line.Select(p.Previous.WithoutSource(flavor.HeartbeatSource)), err
 }
 
 // walk visits the wanted transactions in log order, up to the first transaction that the server has not executed.
 // The server must have been read before the call.
 func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, error) {
-	w := &walk{log: l, server: s, want: want.Minus(s.Purged), visit: visit}
+	w := &walk{log: l, server: s, line: branch.LineOf(s.Executed), want: want.Minus(s.Purged), visit: visit}
 	files, err := l.files()
 	for err == nil && len(files) > 0 {
 		files = files[w.firstRelevant(files):]
@@ -110,6 +115,10 @@ func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, err
 		}
 		files = files[1:]
 	}
+	// MariaDB counts a transaction as executed before it has flushed it to the file.
+	if err == nil && s.MariaDB != nil && w.damage == nil && !w.want.IsEmpty() {
+		w.waiting = s.ReadAt
+	}
 	if errors.Is(err, errStop) {
 		err = nil
 	}
@@ -119,7 +128,7 @@ func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, err
 // firstRelevant finds the first file with a wanted or unexecuted transaction, else the active one.
 func (w *walk) firstRelevant(files []string) int {
 	return sort.Search(len(files)-1, func(i int) bool {
-		through, err := w.log.previous(files[i+1])
+		through, err := w.log.previous(files[i+1], w.line)
 		return err != nil || !through.Intersect(w.want).IsEmpty() || !w.server.Executed.Contains(through)
 	})
 }
@@ -145,7 +154,7 @@ func (w *walk) file(name string, closed int) error {
 	if err != nil {
 		return damaged(err)
 	}
-	at := position{name, p.Description, p.Size, p.Previous.WithoutSource(flavor.HeartbeatSource).Union(w.server.Purged)}
+	at := position{name, p.Description, p.Size, w.line.Select(p.Previous.WithoutSource(flavor.HeartbeatSource)).Union(w.server.Purged)}
 	w.want = w.want.Minus(at.before)
 	if r := w.log.resume; r.file == name && bytes.Equal(r.description, p.Description) &&
 		r.before.Intersect(w.want).IsEmpty() && w.server.Executed.Contains(r.before) {
@@ -173,18 +182,32 @@ func (w *walk) scan(e *entry) error {
 			return damaged(err)
 		}
 		e.Transaction, e.offset = t, base+e.scanner.Offset()
-		own := t.GTID.WithoutSource(flavor.HeartbeatSource)
-		if !w.server.Executed.Contains(own) {
+		e.GTID = w.line.Last(t.GTID)
+		own := e.GTID.WithoutSource(flavor.HeartbeatSource)
+		if !w.server.Executed.Contains(own) || !w.server.MariaDB.committed(e.file, e.offset) {
 			w.waiting = t.Commit
 			return errStop
 		}
-		if w.want.Contains(t.GTID) {
+		e.before = w.line.Before(e.before, t.GTID)
+		if w.want.Contains(e.GTID) {
 			if err := w.visit(*e); err != nil {
 				return err
 			}
 		}
-		e.before, e.offset = e.before.Union(own), e.offset+t.Length
+		end, err := e.end()
+		if err != nil {
+			return damaged(err)
+		}
+		e.before, e.offset = e.before.Union(own), base+end
 	}
+}
+
+// end is where the transaction ends in the scanner's input.
+func (e *entry) end() (int64, error) {
+	if e.Length == 0 {
+		return e.scanner.Skip()
+	}
+	return e.scanner.Offset() + e.Length, nil
 }
 
 // until is the time up to which the server committed nothing besides what it had executed.
@@ -219,13 +242,14 @@ func (l *Log) backlog(s Server, want gtid.Set) (b backlog, err error) {
 }
 
 // closedFiles yields the files that can be purged, oldest first. A file whose successor is unreadable is joined with it.
-func (l *Log) closedFiles(names []string, purged gtid.Set, yield func(closedFile) bool) {
+func (l *Log) closedFiles(names []string, s Server, yield func(closedFile) bool) {
+	purged, line := s.Purged, branch.LineOf(s.Executed)
 	f := closedFile{through: purged}
 	for i := range max(len(names)-1, 0) {
 		if info, err := os.Stat(filepath.Join(l.Dir, names[i])); err == nil {
 			f.size, f.closedAt = f.size+uint64(info.Size()), info.ModTime()
 		}
-		through, err := l.previous(names[i+1])
+		through, err := l.previous(names[i+1], line)
 		if err != nil {
 			continue
 		}

@@ -8,12 +8,14 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 )
 
 func TestACommitThatWaitsForAnAcknowledgementIsNotArchived(t *testing.T) {
 	s := mysqltest.Start(t, "primary", mysqltest.Options{})
-	s.Exec(t, "SET GLOBAL read_only = OFF", "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
+	check(t, s.SQL.Execute(t.Context(), "SET GLOBAL read_only = OFF"))
+	s.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
 	log, buffer := Log{Dir: s.Layout.Binlog}, make([]byte, chunkSize)
 	var archived gtid.Set
 	var last archive.Chunk
@@ -22,12 +24,15 @@ func TestACommitThatWaitsForAnAcknowledgementIsNotArchived(t *testing.T) {
 		m, err := s.SQL.Read(t.Context())
 		check(t, err)
 		server.Executed, server.Purged = m.Executed, m.Purged
-		w, err := log.cut(server, m.Executed.Minus(archived), buffer, func(c archive.Chunk, _ []byte) error {
+		server, err = log.Complete(t.Context(), server, mysqltest.Dialect(t), branch.Timeline{{Generation: 1, ServerID: uint32(s.Port)}}, s.SQL.Ask)
+		check(t, err)
+		w, err := log.cut(server, server.Executed.Minus(archived), buffer, func(c archive.Chunk, _ []byte) error {
 			archived, last = archived.Union(c.GTIDs), c
 			return nil
 		})
 		check(t, err)
-		if !last.Before.Union(last.GTIDs).Equal(m.Executed) {
+		// MariaDB's position includes the commit that waits.
+		if waits := server.MariaDB != nil && m.SemiSync.Waiting > 0; !waits && !last.Before.Union(last.GTIDs).Equal(server.Executed) {
 			t.Fatalf("the last chunk ends at %s + %s, the server at %s", last.Before, last.GTIDs, m.Executed)
 		}
 		return w

@@ -75,7 +75,7 @@ type closedFile struct {
 // Purgeable decides which of the files to purge. The server must have been read before the call.
 func (l *Log) Purgeable(p Purge) (Purged, error) {
 	names, err := l.files()
-	return p.decide(func(yield func(closedFile) bool) { l.closedFiles(names, p.Server.Purged, yield) }), err
+	return p.decide(func(yield func(closedFile) bool) { l.closedFiles(names, p.Server, yield) }), err
 }
 
 // decide takes files from the oldest on, up to the first that must stay.

@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -70,16 +71,20 @@ func (t *term) wanted() gtid.Set {
 
 // continuesWith reports whether a view is of the same primary with the same history.
 func (t *term) continuesWith(v View) bool {
-	return v.Generation == t.index().Writer.Generation &&
-		(v.Server == nil || v.Server.UUID == t.server.UUID && v.Server.Executed.Contains(t.server.Executed))
+	x := t.index()
+	if v.Generation != x.Writer.Generation || v.Server == nil {
+		return v.Generation == x.Writer.Generation
+	}
+	return v.Server.UUID == t.server.UUID && len(x.Timeline.Extend(v.Server.timeline())) == len(x.Timeline) &&
+		v.Server.namedBy(x.Timeline).Executed.Contains(t.server.Executed)
 }
 
 func (t *term) state() *protocol.ArchiveState {
 	if t.summary == nil {
 		x := t.index()
 		s := &protocol.ArchiveState{
-			Generation: x.Writer.Generation, Term: x.Writer.Term, Covered: t.covered, Disowned: x.Disowned,
-			Forked: t.catalog.Forked(), Missing: x.Missing, Bases: int32(t.bases),
+			Generation: x.Writer.Generation, Term: x.Writer.Term, Covered: branch.Plain(t.covered), Disowned: branch.Plain(x.Disowned),
+			Forked: t.catalog.Forked(), Missing: branch.Plain(x.Missing), Oldest: t.catalog.Oldest(), Bases: int32(t.bases),
 		}
 		s.Windows, s.Recoverable = t.catalog.Windows()
 		if n := len(t.catalog.Bases); n > 0 {
@@ -110,7 +115,8 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	if err != nil || v.Server == nil {
 		return err
 	}
-	x := catalog.Takeover(v.Generation, v.Server.Executed, v.Server.UUID)
+	catalog = catalog.Following(v.Server.timeline())
+	x := catalog.Takeover(v.Generation, v.Server.namedBy(catalog.Timeline()).Executed, v.Server.UUID)
 	if err := r.Init(ctx); err != nil {
 		return fmt.Errorf("creating the archive: %w", err)
 	}
@@ -126,9 +132,9 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	}
 	now := time.Now()
 	catalog.Index = &x
-	a.view, a.term = v, &term{next: x.Next, server: *v.Server, refreshed: revision, refreshedAt: now}
+	a.view, a.term = v, &term{next: x.Next, server: v.Server.namedBy(x.Timeline), refreshed: revision, refreshedAt: now}
 	a.term.adopt(catalog)
-	a.o.Log.Info("took over the archive", "term", x.Writer.Term, "generation", v.Generation, "disowned", x.Disowned.String())
+	a.o.Log.Info("took over the archive", "term", x.Writer.Term, "generation", v.Generation, "disowned", branch.Text(x.Disowned))
 	return nil
 }
 
@@ -168,7 +174,7 @@ func (a *Archiver) judge(ctx context.Context) error {
 	x := *t.index()
 	x.Drop(catalog.Expired)
 	catalog.Index = &x
-	x.Disowned = catalog.Disown(v.Server.Executed, v.Server.UUID)
+	x.Disowned = catalog.Disown(t.server.Executed, t.server.UUID)
 	t.adopt(catalog)
 	t.dirty = true
 	return nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -41,7 +42,7 @@ func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 		if w.damage != nil {
 			return time.Time{}, w.damage
 		}
-		return time.Time{}, protocol.Failf(protocol.CauseBinlogUnreadable, "transactions %s are executed but not in the binary log", left)
+		return time.Time{}, protocol.Failf(protocol.CauseBinlogUnreadable, "transactions %s are executed but not in the binary log", branch.Text(left))
 	}
 	if !t.covered.Union(t.index().Missing).Contains(server.Executed) {
 		return time.Time{}, nil

@@ -27,6 +27,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/internal/store"
 	"cnmsql.co/operator/instance/internal/store/storetest"
@@ -293,7 +294,7 @@ func (n *node) write(b []byte) {
 
 // purgeTo deletes the files before one.
 func (n *node) purgeTo(file string) {
-	previous, err := (&Log{Dir: n.dir}).previous(file)
+	previous, err := (&Log{Dir: n.dir}).previous(file, branch.Line{})
 	check(n.w.t, err)
 	for n.files[0] != file {
 		check(n.w.t, os.Remove(n.path(n.files[0])))

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/internal/pack"
+	"cnmsql.co/operator/instance/internal/physical"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/internal/restore"
 	"cnmsql.co/operator/instance/internal/transfer"
@@ -41,7 +42,13 @@ func Take(ctx context.Context, repo *repository.Repository, scratch isolated.Scr
 	b.manifest = archive.Manifest{
 		ID: job.ID, Name: job.Name, Instance: job.Donor.Instance, Method: archive.MethodClone, Server: w.Server, StartedAt: time.Now().UTC(),
 	}
-	for _, step := range []func(context.Context) error{b.clone, b.inspect, b.upload, b.commit} {
+	copyDonor, describe := b.clone, b.describe
+	if w.Dialect.DataTools() != nil {
+		b.tools = physical.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: scratch.Program, Log: w.Log}
+		copyDonor, describe = b.stream, b.adoptPosition
+	}
+	inspect := func(ctx context.Context) error { return b.inspect(ctx, describe) }
+	for _, step := range []func(context.Context) error{copyDonor, inspect, b.upload, b.commit} {
 		if err := step(ctx); err != nil {
 			return protocol.BackupResult{}, err
 		}
@@ -56,6 +63,7 @@ type taker struct {
 	progress transfer.Report
 	work     isolated.Workspace
 	copyDir  string
+	tools    physical.Tools
 
 	manifest  archive.Manifest
 	checksums restore.Checksums
@@ -63,7 +71,7 @@ type taker struct {
 }
 
 // inspect starts the copy, which proves that it recovers, and reads what it holds.
-func (b *taker) inspect(ctx context.Context) error {
+func (b *taker) inspect(ctx context.Context, describe func(context.Context, *isolated.Server) error) error {
 	b.progress.Start(protocol.StepRestarting, 0)
 	if err := os.RemoveAll(b.work.DataDir); err != nil {
 		return fmt.Errorf("removing the empty server: %w", err)
@@ -73,14 +81,14 @@ func (b *taker) inspect(ctx context.Context) error {
 		return fmt.Errorf("the clone of %s: %w", b.job.Donor.Instance, err)
 	}
 	defer s.Kill()
+	if err := describe(ctx, s); err != nil {
+		return err
+	}
 	if b.manifest.GTIDs, err = s.Executed(ctx); err != nil {
 		return err
 	}
-	if err := b.describe(ctx, s); err != nil {
-		return err
-	}
 	// A replica's copy has its channel, with the source's address and password.
-	if err := s.Exec(ctx, "RESET REPLICA ALL"); err != nil {
+	if err := s.Exec(ctx, s.SQL.ForgetSource); err != nil {
 		return fmt.Errorf("removing the donor's replication settings: %w", err)
 	}
 	if b.job.Checksums {
@@ -121,6 +129,9 @@ func (b *taker) describe(ctx context.Context, s *isolated.Server) error {
 func regenerated(name string) bool {
 	for _, pattern := range []string{
 		"auto.cnf", "mysqld-auto.cnf", "*.pem", "ibtmp1", "*.dblwr", "#clone", "#innodb_temp", "#innodb_redo/*_tmp",
+		// mariadb-backup describes its copy in these. A later copy of the restored server must not find them.
+		"mariadb_backup_*_info", "mariadb_backup_info", "mariadb_backup_checkpoints", "xtrabackup_*_info", "xtrabackup_info",
+		"xtrabackup_checkpoints", "xtrabackup_binlog_pos_innodb", "backup-my.cnf", "cnmsql_position",
 	} {
 		if matches, _ := path.Match(pattern, name); matches {
 			return true

@@ -34,6 +34,7 @@ func workload(tags bool) []string {
 }
 
 func TestTransactionsBeginWhereTheServerSaysTheyDo(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "transaction_length") // Its files are in testdata, and package archiver reads a running one.
 	s := mysqltest.Start(t, "binlog", mysqltest.Options{})
 	version := s.Query(t, "SELECT VERSION()")
 	tags := !strings.HasPrefix(version, "8.0.")

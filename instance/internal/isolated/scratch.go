@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -20,15 +21,8 @@ import (
 
 // small keeps a Job's server within a fixed amount of memory and scratch space, whatever the Cluster's parameters say.
 var small = []string{
-	"--innodb-dedicated-server=OFF", "--innodb-buffer-pool-size=128M", "--innodb-buffer-pool-instances=1",
-	"--innodb-log-buffer-size=16M", "--loose-innodb-redo-log-capacity=96M", "--loose-innodb-log-file-size=48M",
+	"--innodb-buffer-pool-size=128M", "--innodb-log-buffer-size=16M", "--loose-innodb-log-file-size=48M",
 	"--key-buffer-size=1M", "--max-connections=20", "--table-open-cache=400", "--table-open-cache-instances=1",
-	"--performance-schema-error-size=0", "--performance-schema-digests-size=100", "--performance-schema-max-digest-length=0",
-	"--performance-schema-max-sql-text-length=0", "--performance-schema-max-memory-classes=0",
-	"--performance-schema-events-statements-history-long-size=10", "--performance-schema-events-waits-history-long-size=10",
-	"--performance-schema-events-stages-history-long-size=10", "--performance-schema-events-transactions-history-long-size=10",
-	// Nobody connects over the network, and generating keys takes time.
-	"--auto-generate-certs=OFF", "--loose-sha256-password-auto-generate-rsa-keys=OFF", "--caching-sha2-password-auto-generate-rsa-keys=OFF",
 }
 
 // Scratch is the container of a Job.
@@ -36,6 +30,8 @@ type Scratch struct {
 	Reaper *mysqld.Reaper
 	// Mysqld is the server's program with these arguments.
 	Mysqld func(args ...string) mysqld.Command
+	// Program is another program of the image. Nil looks it up in PATH.
+	Program func(name string, args ...string) mysqld.Command
 	// Dir is the scratch volume, RunDir takes the socket and the option file, TmpDir the server's temporary files
 	// (default: on the scratch volume, since replaying an ALTER TABLE may need as much space as the table).
 	Dir, RunDir, TmpDir string
@@ -84,8 +80,8 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	if err := os.WriteFile(cnf, []byte(text), 0o600); err != nil {
 		return Workspace{}, fmt.Errorf("writing the option file: %w", err)
 	}
-	w.Host = Host{Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Log: s.Log}
-	w.Command.Args = append(w.Command.Args, small...)
+	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Log: s.Log}
+	w.Command.Args = slices.Concat(w.Command.Args, small, w.Dialect.Recovery().Small)
 	w.Server = Describe(in)
 	return w, nil
 }

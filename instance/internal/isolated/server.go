@@ -25,22 +25,17 @@ import (
 
 // overrides follow the option file on the command line, so they win over it.
 var overrides = []string{
-	"--skip-networking", "--skip-log-bin", "--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF",
-	"--event-scheduler=DISABLED", "--super-read-only=OFF", "--read-only=OFF", "--offline-mode=OFF", "--autocommit=ON",
-	"--server-id=4294967295", "--general-log=OFF", "--slow-query-log=OFF", "--rpl-stop-replica-timeout=3600",
+	"--skip-networking", "--skip-log-bin", "--event-scheduler=DISABLED", "--read-only=OFF", "--autocommit=ON",
+	"--server-id=4294967295", "--general-log=OFF", "--slow-query-log=OFF",
 	"--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-fast-shutdown=1",
 	"--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",
-	// Replay must accept whatever the source did.
-	"--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
-	// The password policy of the data must not reject the temporary account or the passwords in the Secrets.
-	"--password-history=0", "--password-reuse-interval=0", "--loose-validate-password.policy=LOW",
-	"--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
-	"--loose-validate-password.mixed-case-count=0", "--loose-validate-password.special-char-count=0",
 }
 
 // Host is how to run the server.
 type Host struct {
-	Reaper *mysqld.Reaper
+	// Dialect is the default one if nil.
+	Dialect *flavor.Dialect
+	Reaper  *mysqld.Reaper
 	// Command is mysqld with the option file of an instance.
 	Command mysqld.Command
 	// RunDir takes the socket.
@@ -56,7 +51,10 @@ type Server struct {
 	Session *sql.Conn
 	// DB opens further sessions. They keep the server's sql_mode.
 	DB *sql.DB
+	// SQL has the statements of the server's flavor.
+	SQL *flavor.Recovery
 
+	dialect *flavor.Dialect
 	account string
 	process *mysqld.Process
 	lines   *mysqld.ServerLog
@@ -69,23 +67,23 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("removing a stale socket lock: %w", err)
 	}
+	d := h.Dialect.OrDefault()
 	config := driver.NewConfig()
 	config.Net, config.Addr, config.Logger = "unix", socket, &driver.NopLogger{}
 	config.User, config.Passwd = "cnmsql_tmp_"+rand.Text()[:16], rand.Text()+"a1-"
-	config.Params = map[string]string{"max_execution_time": "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"}
+	config.Params = map[string]string{d.Recovery().StatementTimeout: "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"}
 	connector, err := driver.NewConnector(config)
 	if err != nil {
 		return nil, fmt.Errorf("configuring the connection: %w", err)
 	}
-	s := &Server{account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLog(h.Log)}
-	script, err := file.InMemory("CREATE USER " + s.account + flavor.Identified(config.Passwd) +
-		" WITH MAX_USER_CONNECTIONS 100 PASSWORD EXPIRE NEVER;\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
+	s := &Server{SQL: d.Recovery(), dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
+	script, err := file.InMemory(s.SQL.Account(s.account, config.Passwd) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
 	if err != nil {
 		return nil, err
 	}
 	defer script.Close()
 	c := h.Command
-	c.Args = slices.Concat(c.Args, overrides, options, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
+	c.Args = slices.Concat(c.Args, overrides, s.SQL.Isolate, options, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
 	c.Files, c.Output = append(slices.Clone(c.Files), script), s.lines.Take
 	if s.process, err = h.Reaper.Start(c); err != nil {
 		return nil, fmt.Errorf("starting mysqld: %w", err)
@@ -186,15 +184,15 @@ func (s *Server) Rows(ctx context.Context, query string) ([]map[string]string, e
 	return out, s.Explain(ctx, rows.Err())
 }
 
-// Executed is gtid_executed without the heartbeat.
+// Executed is gtid_executed without the heartbeat. On MariaDB it is a position.
 func (s *Server) Executed(ctx context.Context) (gtid.Set, error) {
 	var text string
-	if err := s.Session.QueryRowContext(ctx, "SELECT @@global.gtid_executed").Scan(&text); err != nil {
-		return gtid.Set{}, fmt.Errorf("reading gtid_executed: %w", s.Explain(ctx, err))
+	if err := s.Session.QueryRowContext(ctx, s.SQL.Executed).Scan(&text); err != nil {
+		return gtid.Set{}, fmt.Errorf("reading the executed GTIDs: %w", s.Explain(ctx, err))
 	}
-	set, err := gtid.Parse(text)
+	set, err := s.dialect.ParseGTIDs(text)
 	if err != nil {
-		return gtid.Set{}, fmt.Errorf("reading gtid_executed: %w", err)
+		return gtid.Set{}, fmt.Errorf("reading the executed GTIDs: %w", err)
 	}
 	return set.WithoutSource(flavor.HeartbeatSource), nil
 }

@@ -65,7 +65,7 @@ func (r *Repository) Manifest(ctx context.Context, id string) (archive.Manifest,
 		return m, err
 	case m.ID != id:
 		return m, damaged(key, "it describes backup "+m.ID)
-	case m.Method != archive.MethodClone:
+	case m.Method != archive.MethodClone && m.Method != archive.MethodMariaDBBackup:
 		return m, protocol.Failf(protocol.CauseUnknownFormat, "%s was taken with method %q, which this version cannot restore: upgrade the operator", key, m.Method)
 	}
 	return m, nil

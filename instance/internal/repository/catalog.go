@@ -26,7 +26,7 @@ func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
 	if c.Index, err = r.index(ctx); c.Index != nil {
 		c.Index.Drop(c.Expired)
 	}
-	return c, err
+	return c.Named(), err
 }
 
 func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) {
@@ -110,6 +110,7 @@ func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed b
 	changed = !slices.EqualFunc(bases, c.Bases, func(a, b archive.Manifest) bool { return a.ID == b.ID }) ||
 		!expired.GTIDs.Equal(c.Expired.GTIDs) || !slices.Equal(expired.Spans, c.Expired.Spans)
 	c.Bases, c.Unreadable, c.Expired = bases, unreadable, expired
+	*c = c.Named()
 	return changed, nil
 }
 

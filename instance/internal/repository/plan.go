@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/store"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -124,7 +125,8 @@ func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID strin
 	if err != nil {
 		return archive.Plan{}, err
 	}
-	plan.Base, err = r.Manifest(ctx, plan.Base.ID)
+	stored, err := r.Manifest(ctx, plan.Base.ID)
+	plan.Base.Parts = stored.Parts
 	return plan, err
 }
 
@@ -138,11 +140,12 @@ func (r *Repository) transactions(ctx context.Context, c archive.Chunk) ([]archi
 		return nil, err
 	}
 	var list []archive.Transaction
+	line := branch.LineOf(c.GTIDs)
 	scanner, err := binlog.NewScanner(bytes.NewReader(e.Data), c.Description)
 	for err == nil {
 		var t binlog.Transaction
 		if t, err = scanner.Next(); err == nil {
-			list = append(list, archive.Transaction{GTID: t.GTID, Commit: t.Commit})
+			list = append(list, archive.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit})
 		}
 	}
 	if !errors.Is(err, io.EOF) {

@@ -29,6 +29,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	} else if listed != nil {
 		c.Index = new(*listed)
 		c.Index.Drop(c.Expired)
+		c = c.Named()
 	}
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)

@@ -14,7 +14,8 @@ import (
 
 // UserTables selects the tables that hold user data, with the columns db, name and engine.
 const UserTables = "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, ENGINE AS engine FROM information_schema.TABLES" +
-	" WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema', '" + flavor.HeartbeatDatabase + "')"
+	" WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')" +
+	" AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema', '" + flavor.HeartbeatDatabase + "')"
 
 // Checksums are the results of CHECKSUM TABLE by quoted table name. They are stored as JSON.
 type Checksums map[string]string

@@ -1,6 +1,6 @@
 // Package restore turns a recovery plan into a data directory, and verifies an archive by doing so.
 //
-// It unpacks the base backup, starts an isolated server, and feeds the archived transactions to the server's parallel
+// It unpacks the base backup, starts an isolated server, and feeds the archived transactions to the server's
 // applier as relay log files.
 //
 // Invariants:

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -27,9 +28,12 @@ const batchSize = 128 << 20
 // batch is one relay log file. Its transactions come from one source file in their order, so that their logical clock
 // only increases. A hole in the clock, where a heartbeat write was dropped, makes the applier wait for its workers once.
 type batch struct {
-	path     string
-	source   string
-	gtids    gtid.Set
+	path   string
+	source string
+	// gtids are named as in the archive, logged as the server knows them.
+	gtids, logged gtid.Set
+	// size is that of the transactions, end that of the file.
+	end      int64
 	size     int64
 	sequence int64
 	// first and last are commit times.
@@ -77,23 +81,27 @@ func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) err
 	if err != nil {
 		return err
 	}
+	line := branch.LineOf(c.GTIDs.Union(c.Partial))
 	for {
 		t, err := scanner.Next()
+		one := line.Last(t.GTID)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
-		case !b.left.Contains(t.GTID) || b.current.gtids.Contains(t.GTID):
+		case !b.left.Contains(one) || b.current.gtids.Contains(one):
 			continue
 		}
 		if err := b.prepare(ctx, c, t); err != nil {
 			return err
 		}
-		if _, err := scanner.WriteTo(b.out); err != nil {
+		size, err := scanner.WriteTo(b.out)
+		if err != nil {
 			return err
 		}
-		b.current.gtids, b.current.size = b.current.gtids.Union(t.GTID), b.current.size+t.Length
+		b.current.gtids, b.current.logged = b.current.gtids.Union(one), b.current.logged.Union(t.GTID)
+		b.current.size, b.current.end = b.current.size+size, b.current.end+size
 		b.current.sequence, b.current.last = t.SequenceNumber, t.Commit
 	}
 }
@@ -112,7 +120,7 @@ func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transac
 		return err
 	}
 	b.count++
-	b.current = batch{path: filepath.Join(b.dir, fmt.Sprintf("batch.%d", b.count)), source: c.Source, first: t.Commit}
+	b.current = batch{path: filepath.Join(b.dir, fmt.Sprintf("batch.%d", b.count)), source: c.Source, first: t.Commit, end: int64(len(header))}
 	if b.file, err = os.OpenFile(b.current.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
 		return err
 	}
@@ -141,9 +149,12 @@ func (b *batcher) discard() {
 	b.file, b.current = nil, batch{}
 }
 
-// relayHeader begins a file as the source did. The server rejects a log with GTIDs but without a Previous_gtids event,
+// relayHeader begins a file as the source did. MySQL rejects a log with GTIDs but without a Previous_gtids event,
 // so it gets an empty one.
 func relayHeader(description []byte) ([]byte, error) {
+	if binlog.IsMariaDB(description) {
+		return slices.Concat([]byte(binlog.Magic), description), nil
+	}
 	checksummed, err := binlog.Checksummed(description)
 	if err != nil {
 		return nil, err

@@ -6,22 +6,23 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/internal/transfer"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 const (
-	// The server names a channel's files <relay_log>-<channel>.
-	relayName  = "relay"
-	channel    = "recovery"
-	forChannel = " FOR CHANNEL '" + channel + "'"
+	relayName    = "relay"
+	firstFile    = ".000001"
+	replayRemedy = "recover from a later backup, or to a point before this transaction"
 	// idlePolls is how many polls in a row, a second each, may find the applier idle before a batch counts as failed.
 	idlePolls = 120
 )
@@ -33,7 +34,7 @@ func (r Restore) Replay(ctx context.Context, s *isolated.Server, end gtid.Set) e
 	if err != nil {
 		return err
 	}
-	if want := end.Minus(executed); !want.IsEmpty() {
+	if want := end.Minus(branch.LineOf(end).Select(executed)); !want.IsEmpty() {
 		if err := r.replay(ctx, s, want); err != nil {
 			return fmt.Errorf("replaying the archive: %w", err)
 		}
@@ -83,19 +84,15 @@ type applier struct {
 
 // apply creates a channel whose only relay log is the batch, runs its applier, and removes the channel with its files.
 func (a *applier) apply(ctx context.Context, b batch) error {
-	base := filepath.Join(a.dir, relayName+"-"+channel)
-	file := base + ".000001"
+	base := filepath.Join(a.dir, relayName+"-"+flavor.RecoveryChannel)
+	file := base + firstFile
 	if err := os.Rename(b.path, file); err != nil {
 		return err
 	}
 	if err := os.WriteFile(base+".index", []byte(file+"\n"), 0o640); err != nil {
 		return err
 	}
-	// The channel needs a host. Its receiver is never started.
-	err := a.server.Exec(ctx,
-		"CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'recovery.invalid', RELAY_LOG_FILE = "+flavor.Quote(file)+", RELAY_LOG_POS = 4"+forChannel,
-		"START REPLICA SQL_THREAD"+forChannel)
-	if err != nil {
+	if err := a.server.Exec(ctx, a.server.SQL.Apply(file)...); err != nil {
 		return fmt.Errorf("starting the applier: %w", err)
 	}
 	if err := a.await(ctx, b); err != nil {
@@ -103,16 +100,16 @@ func (a *applier) apply(ctx context.Context, b batch) error {
 	}
 	a.report(b, b.gtids.Count())
 	a.done, a.size = a.done+b.gtids.Count(), a.size+b.size
-	if err := a.server.Exec(ctx, "STOP REPLICA"+forChannel, "RESET REPLICA ALL"+forChannel); err != nil {
+	if err := a.server.Exec(ctx, a.server.SQL.Reset...); err != nil {
 		return fmt.Errorf("stopping the applier: %w", err)
 	}
 	return nil
 }
 
 func (a *applier) await(ctx context.Context, b batch) error {
-	left := b.gtids
+	left, line := b.gtids, branch.LineOf(b.gtids)
 	for idle := 0; idle < idlePolls; idle++ {
-		if err := a.server.Exec(ctx, "DO WAIT_FOR_EXECUTED_GTID_SET("+flavor.Quote(left.String())+", 1)"); err != nil {
+		if err := a.server.Exec(ctx, a.server.SQL.Wait(b.logged.String())); err != nil {
 			return fmt.Errorf("waiting for the applier: %w", err)
 		}
 		executed, err := a.server.Executed(ctx)
@@ -120,11 +117,11 @@ func (a *applier) await(ctx context.Context, b batch) error {
 			return err
 		}
 		before := left
-		if left = left.Minus(executed); left.IsEmpty() {
+		if left = left.Minus(line.Select(executed)); left.IsEmpty() {
 			return nil
 		}
 		a.report(b, b.gtids.Count()-left.Count())
-		busy, err := a.busy(ctx)
+		busy, err := a.busy(ctx, b)
 		if err != nil {
 			return err
 		}
@@ -132,30 +129,39 @@ func (a *applier) await(ctx context.Context, b batch) error {
 			idle = 0
 		}
 	}
-	return protocol.Failf(protocol.CauseReplayFailed, "the applier is idle and has not applied %.300s", left)
+	return protocol.Failf(protocol.CauseReplayFailed, "the applier is idle and has not applied %.300s", branch.Text(left))
 }
 
-// busy reports whether a worker applies a transaction. An applier that has stopped is an error.
-func (a *applier) busy(ctx context.Context) (bool, error) {
-	status, err := a.server.Rows(ctx, flavor.ShowReplicaStatus+forChannel)
+// busy reports whether a transaction is being applied. An applier that has stopped is an error.
+func (a *applier) busy(ctx context.Context, b batch) (bool, error) {
+	status, err := a.server.Rows(ctx, a.server.SQL.Status)
 	if err != nil || len(status) != 1 {
 		return false, fmt.Errorf("reading the applier's status: %w", cmp.Or(err, os.ErrNotExist))
 	}
-	workers, err := a.server.Rows(ctx, "SELECT APPLYING_TRANSACTION, LAST_ERROR_NUMBER, LAST_ERROR_MESSAGE"+
-		" FROM performance_schema.replication_applier_status_by_worker WHERE CHANNEL_NAME = '"+channel+"'")
+	s := status[0]
+	at, _ := strconv.ParseInt(s["Relay_Log_Pos"], 10, 64)
+	busy := at < b.end && filepath.Ext(s["Relay_Log_File"]) == firstFile
+	if a.server.SQL.Workers != "" {
+		if busy, err = a.workersBusy(ctx); err != nil {
+			return false, err
+		}
+	}
+	if s[a.server.SQL.Running] != "Yes" {
+		return false, protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %s: %s; %s", s["Last_SQL_Errno"], s["Last_SQL_Error"], replayRemedy)
+	}
+	return busy, nil
+}
+
+func (a *applier) workersBusy(ctx context.Context) (busy bool, err error) {
+	workers, err := a.server.Rows(ctx, a.server.SQL.Workers)
 	if err != nil {
 		return false, fmt.Errorf("reading the applier's status: %w", err)
 	}
-	busy := false
 	for _, w := range workers {
 		if w["LAST_ERROR_NUMBER"] != "0" {
-			return false, protocol.Failf(protocol.CauseReplayFailed, "error %s: %s; recover from a later backup, or to a point before this transaction",
-				w["LAST_ERROR_NUMBER"], w["LAST_ERROR_MESSAGE"])
+			return false, protocol.Failf(protocol.CauseReplayFailed, "error %s: %s; %s", w["LAST_ERROR_NUMBER"], w["LAST_ERROR_MESSAGE"], replayRemedy)
 		}
 		busy = busy || w["APPLYING_TRANSACTION"] != ""
-	}
-	if s := status[0]; s["Replica_SQL_Running"] != "Yes" {
-		return false, protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %s: %s", s["Last_SQL_Errno"], s["Last_SQL_Error"])
 	}
 	return busy, nil
 }

@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"strconv"
+	"strings"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
+	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/internal/pack"
 	"cnmsql.co/operator/instance/internal/repository"
@@ -69,8 +71,8 @@ func (r Restore) Start(ctx context.Context) (*isolated.Server, error) {
 	}
 	relay := filepath.Join(r.relayDir(), relayName)
 	workers := min(max(2*runtime.GOMAXPROCS(0), 4), 16)
-	s, err := r.Host.Start(ctx, "--relay-log="+relay, "--relay-log-index="+relay+".index", "--sync-relay-log=0",
-		"--replica-parallel-workers="+strconv.Itoa(workers), "--replica-transaction-retries=1000")
+	options := []string{"--relay-log=" + relay, "--relay-log-index=" + relay + ".index", "--sync-relay-log=0"}
+	s, err := r.Host.Start(ctx, append(options, r.Host.Dialect.Recovery().Applier(workers)...)...)
 	if err != nil {
 		return nil, fmt.Errorf("backup %s: %w", r.Plan.Base.ID, err)
 	}
@@ -83,6 +85,10 @@ func (r Restore) Start(ctx context.Context) (*isolated.Server, error) {
 
 // Finish shuts the server down cleanly and removes what only replay needed. It does not sync.
 func (r Restore) Finish(ctx context.Context, s *isolated.Server) error {
+	position, err := s.Executed(ctx)
+	if err != nil {
+		return err
+	}
 	if err := s.Shutdown(ctx); err != nil {
 		return err
 	}
@@ -92,6 +98,19 @@ func (r Restore) Finish(ctx context.Context, s *isolated.Server) error {
 			return fmt.Errorf("cleaning up after replay: %w", err)
 		}
 	}
+	return r.writeState(s.SQL.StateFile, position)
+}
+
+// writeState makes the first binary log name the position before it. The server then refuses a replica that needs
+// earlier transactions, and the archiver does not look for them.
+func (r Restore) writeState(name string, position gtid.Set) error {
+	if name == "" || position.IsEmpty() {
+		return nil
+	}
+	text := strings.ReplaceAll(position.String(), ",", "\n") + "\n"
+	if err := file.Replace(filepath.Join(r.LogDir, name), []byte(text), 0o640); err != nil {
+		return fmt.Errorf("recording the recovered position: %w", err)
+	}
 	return nil
 }
 
@@ -99,8 +118,11 @@ func (r Restore) relayDir() string { return filepath.Join(r.LogDir, "#replay") }
 
 func requireExecuted(ctx context.Context, s *isolated.Server, want gtid.Set, cause protocol.Cause) error {
 	got, err := s.Executed(ctx)
-	if err != nil || got.Equal(want) {
+	if err != nil || branch.Numbers(got).Equal(branch.Numbers(want)) {
 		return err
 	}
-	return protocol.Failf(cause, "gtid_executed lacks %.300q and has %.300q in excess", want.Minus(got), got.Minus(want))
+	if branch.IsPosition(got) {
+		return protocol.Failf(cause, "the position is %s, expected %s", got, branch.Text(want))
+	}
+	return protocol.Failf(cause, "gtid_executed lacks %.300q and has %.300q in excess", branch.Text(want.Minus(got)), got.Minus(want))
 }

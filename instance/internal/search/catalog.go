@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -23,7 +24,7 @@ func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
 	}
 	a.Windows, _ = c.Windows()
 	if c.Index != nil {
-		a.Disowned, a.Missing = c.Index.Disowned, c.Index.Missing
+		a.Disowned, a.Missing = branch.Plain(c.Index.Disowned), branch.Plain(c.Index.Missing)
 	}
 	return a
 }
@@ -31,7 +32,7 @@ func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
 // Plan describes a recovery.
 func Plan(p archive.Plan) *protocol.PlanAnswer {
 	a := &protocol.PlanAnswer{
-		ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), Transactions: p.End.Minus(p.Base.GTIDs).Count(), End: p.End, EndTime: p.EndTime,
+		ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), Transactions: p.End.Minus(p.Base.GTIDs).Count(), End: branch.Plain(p.End), EndTime: p.EndTime,
 	}
 	for _, s := range p.Spans {
 		a.BinlogBytes += s.DataSize
@@ -41,6 +42,6 @@ func Plan(p archive.Plan) *protocol.PlanAnswer {
 
 func storedBackup(m archive.Manifest) protocol.StoredBackup {
 	return protocol.StoredBackup{
-		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.GTIDs, Size: m.Size, DataSize: m.DataSize,
+		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.Plain(), Size: m.Size, DataSize: m.DataSize,
 	}
 }

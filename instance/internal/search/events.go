@@ -1,6 +1,8 @@
 package search
 
 import (
+	"bytes"
+	"compress/zlib"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -28,6 +30,10 @@ const (
 var rowOperations = map[binlog.EventType]string{
 	binlog.WriteRowsEvent: "INSERT INTO", binlog.UpdateRowsEvent: "UPDATE", binlog.PartialUpdateRowsEvent: "UPDATE",
 	binlog.DeleteRowsEvent: "DELETE FROM",
+	// MariaDB compresses only what follows the table ID.
+	binlog.WriteRowsV1Event: "INSERT INTO", binlog.UpdateRowsV1Event: "UPDATE", binlog.DeleteRowsV1Event: "DELETE FROM",
+	binlog.WriteRowsCompressedV1Event: "INSERT INTO", binlog.UpdateRowsCompressedV1Event: "UPDATE",
+	binlog.DeleteRowsCompressedV1Event: "DELETE FROM",
 }
 
 // eventReader applies a filter to one transaction at a time.
@@ -123,6 +129,10 @@ func (r *eventReader) event(kind binlog.EventType, body *io.LimitedReader) error
 		size, decode = tableIDSize, func(id []byte) error { return r.rows(operation, id) }
 	case kind == binlog.RowsQueryEvent:
 		decode = r.rowsQueryEvent
+	case kind == binlog.AnnotateRowsEvent:
+		decode = r.annotation
+	case kind == binlog.QueryCompressedEvent:
+		decode = r.compressedQuery
 	case kind == binlog.TableMapEvent:
 		size, decode = 1024, r.tableMap
 	case kind != binlog.QueryEvent:
@@ -136,31 +146,46 @@ func (r *eventReader) event(kind binlog.EventType, body *io.LimitedReader) error
 	return decode(r.scratch)
 }
 
-// query decodes: thread (4), seconds (4), length of the database (1), error (2), length of the status (2), status,
-// database, NUL, statement.
 func (r *eventReader) query(b []byte) error {
-	const fixed = 13
-	if len(b) < fixed {
+	database, text, ok := binlog.SplitQuery(b)
+	if !ok {
 		return errShort
 	}
-	start := fixed + int(binary.LittleEndian.Uint16(b[11:]))
-	end := start + int(b[8])
-	if len(b) <= end {
+	r.statement(string(database), string(text))
+	return nil
+}
+
+// compressedQuery decodes MariaDB's Query event whose statement is a length, with its size in the first byte, and zlib data.
+func (r *eventReader) compressedQuery(b []byte) error {
+	const lengthSizeMask = 7
+	database, packed, ok := binlog.SplitQuery(b)
+	if !ok || len(packed) == 0 || len(packed) <= int(packed[0]&lengthSizeMask) {
 		return errShort
 	}
-	text := string(b[end+1:])
+	in, err := zlib.NewReader(bytes.NewReader(packed[1+packed[0]&lengthSizeMask:]))
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(io.LimitReader(in, maxStatement))
+	if err != nil && len(b) < maxStatement { // A longer event was cut short on purpose.
+		return err
+	}
+	r.statement(string(database), string(text))
+	return nil
+}
+
+func (r *eventReader) statement(database, text string) {
 	r.rowsQuery, r.rowsQueryMatches = "", false
 	if text == "BEGIN" || text == "COMMIT" || strings.HasPrefix(text, "XA START ") || strings.HasPrefix(text, "XA END ") {
-		return nil
+		return
 	}
-	tables := tablesOf(text, string(b[start:end]))
+	tables := tablesOf(text, database)
 	for _, t := range tables {
 		r.note(t)
 	}
 	if !r.matched && r.filter.hasTable(tables...) && r.filter.hasText(text) {
 		r.found, r.matched = text, true
 	}
-	return nil
 }
 
 // rowsQueryEvent decodes a length byte, which is too short to be of use, and the statement.
@@ -168,8 +193,13 @@ func (r *eventReader) rowsQueryEvent(b []byte) error {
 	if len(b) == 0 {
 		return errShort
 	}
+	return r.annotation(b[1:])
+}
+
+// annotation takes the statement of the row events that follow.
+func (r *eventReader) annotation(b []byte) error {
 	if !r.matched {
-		r.rowsQuery = string(b[1:])
+		r.rowsQuery = string(b)
 		r.rowsQueryMatches = r.filter.hasText(r.rowsQuery)
 	}
 	return nil

@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -35,8 +37,9 @@ func Find(ctx context.Context, r *repository.Repository, q protocol.FindQuery) (
 	}
 	f := &finder{query: q, reader: eventReader{filter: newFilter(q)}}
 	defer f.reader.close()
-	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: c.Index.Missing}
+	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(c.Index.Missing)}
 	spans := slices.Clone(c.Index.Spans)
+	slices.Reverse(spans) // Of two with the same time, the later one was written last.
 	slices.SortStableFunc(spans, func(a, b archive.Span) int { return b.LastCommit.Compare(a.LastCommit) })
 	skip := c.Index.Disowned
 	for _, s := range spans {
@@ -47,10 +50,13 @@ func Find(ctx context.Context, r *repository.Repository, q protocol.FindQuery) (
 			continue
 		}
 		want := s.GTIDs.Minus(skip)
+		// MariaDB's commit times are whole seconds, so the order of the spans must break ties.
+		newer := f.answer.Matches
+		f.answer.Matches, f.line = []protocol.Match{}, branch.LineOf(s.GTIDs)
 		if err := f.span(r.Chunks(ctx, []archive.Span{s}, want), want); err != nil {
 			return nil, err
 		}
-		skip = skip.Union(s.GTIDs)
+		f.answer.Matches, skip = append(f.answer.Matches, newer...), skip.Union(s.GTIDs)
 		f.trim()
 	}
 	return &f.answer, nil
@@ -60,6 +66,8 @@ type finder struct {
 	query  protocol.FindQuery
 	reader eventReader
 	buffer bytes.Buffer
+	// line names the transactions of the current span.
+	line   branch.Line
 	answer protocol.FindAnswer
 }
 
@@ -107,10 +115,10 @@ func (f *finder) scan(events io.Reader, description []byte, want gtid.Set) error
 		if err != nil {
 			return err
 		}
-		if !want.Contains(t.GTID) || !f.overlaps(t.Commit, t.Commit) {
+		if !want.Contains(f.line.Last(t.GTID)) || !f.overlaps(t.Commit, t.Commit) {
 			continue
 		}
-		if err := f.inspect(scanner, t, checksummed); err != nil {
+		if err := f.inspect(scanner, checksummed); err != nil {
 			return fmt.Errorf("transaction %s: %w", t.GTID, err)
 		}
 		if m, ok := f.reader.match(); ok {
@@ -122,27 +130,47 @@ func (f *finder) scan(events io.Reader, description []byte, want gtid.Set) error
 	}
 }
 
-func (f *finder) inspect(scanner *binlog.Scanner, t binlog.Transaction, checksummed bool) error {
-	if t.Length <= buffered {
-		f.buffer.Reset()
-		if _, err := scanner.WriteTo(&f.buffer); err != nil {
-			return err
+func (f *finder) inspect(scanner *binlog.Scanner, checksummed bool) error {
+	f.buffer.Reset()
+	out := &inspection{buffer: &f.buffer, read: func(events io.Reader) error { return f.reader.transaction(events, checksummed) }}
+	_, err := scanner.WriteTo(out)
+	return out.finish(err)
+}
+
+// inspection passes a transaction to read: from the buffer, or through a pipe once it outgrows that.
+type inspection struct {
+	buffer *bytes.Buffer
+	read   func(io.Reader) error
+	pipe   *io.PipeWriter
+	done   chan error
+}
+
+func (n *inspection) Write(p []byte) (int, error) {
+	if n.pipe == nil {
+		if n.buffer.Len()+len(p) <= buffered {
+			return n.buffer.Write(p)
 		}
-		return f.reader.transaction(&f.buffer, checksummed)
+		r, w := io.Pipe()
+		n.pipe, n.done = w, make(chan error, 1)
+		go func() {
+			err := n.read(io.MultiReader(n.buffer, r))
+			r.CloseWithError(err)
+			n.done <- err
+		}()
 	}
-	r, w := io.Pipe()
-	done := make(chan error, 1)
-	go func() {
-		err := f.reader.transaction(r, checksummed)
-		r.CloseWithError(err)
-		done <- err
-	}()
-	_, err := scanner.WriteTo(w)
-	w.CloseWithError(err)
-	if readErr := <-done; err == nil {
-		return readErr
+	return n.pipe.Write(p)
+}
+
+// finish takes the result of writing the transaction.
+func (n *inspection) finish(err error) error {
+	switch {
+	case n.pipe != nil:
+		n.pipe.CloseWithError(err)
+		return cmp.Or(err, <-n.done)
+	case err != nil:
+		return err
 	}
-	return err
+	return n.read(n.buffer)
 }
 
 // chunkReader reads one chunk and, if its transaction continues, the following ones.

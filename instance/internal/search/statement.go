@@ -39,7 +39,7 @@ type lexer struct {
 func (l *lexer) object() []table {
 	for ; l.token != ""; l.advance() {
 		switch {
-		case l.take("TABLE", "TABLES", "VIEW"):
+		case l.take("TABLE", "TABLES", "VIEW", "SEQUENCE"):
 			l.skip("IF", "NOT", "EXISTS")
 			return l.names()
 		case l.take("INDEX", "TRIGGER"):
@@ -118,6 +118,8 @@ func (l *lexer) skipSpace() {
 		switch l.rest = strings.TrimLeft(l.rest, " \t\r\n"); {
 		case strings.HasPrefix(l.rest, "/*!"):
 			l.rest = strings.TrimLeft(l.rest[3:], "0123456789")
+		case strings.HasPrefix(l.rest, "/*M!"):
+			l.rest = strings.TrimLeft(l.rest[4:], "0123456789")
 		case strings.HasPrefix(l.rest, "*/"):
 			l.rest = l.rest[2:]
 		case strings.HasPrefix(l.rest, "/*"):

@@ -1,0 +1,105 @@
+package job_test
+
+import (
+	"context"
+	"crypto/tls"
+	"database/sql"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/physical"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func tools(t testing.TB) physical.Tools {
+	t.Helper()
+	return physical.Tools{Dialect: mysqltest.Dialect(t), Reaper: mysqltest.Reaper(), Program: mysqltest.Programs(t), Log: mysqltest.Log(t, "copy")}
+}
+
+func donorOf(t testing.TB, s *mysqltest.Server) *physical.Donor {
+	t.Helper()
+	programs, version := tools(t), mysqltest.Flavor(t).Version
+	login := physical.Login{Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: mysqltest.Accounts.Control.Password}
+	return &physical.Donor{
+		Version: func(context.Context) (flavor.Version, error) { return version, nil },
+		Stream:  func(ctx context.Context, out io.Writer) error { return programs.Stream(ctx, login, out) },
+		Size:    func() int64 { return physical.Size(s.Layout.Data) }, Waiting: func() bool { return false }, Log: programs.Log,
+	}
+}
+
+// serve runs a handler as the server's control API, and returns the port.
+func serve(t testing.TB, s *mysqltest.Server, h http.Handler) uint16 {
+	t.Helper()
+	pair, err := tls.LoadX509KeyPair(s.TLS.Cert, s.TLS.Key)
+	check(t, err)
+	api := httptest.NewUnstartedServer(h)
+	api.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS13}
+	api.StartTLS()
+	t.Cleanup(api.Close)
+	address, _ := api.Listener.Addr().(*net.TCPAddr)
+	return uint16(address.Port)
+}
+
+// serveCopies returns 0 on MySQL, which is cloned.
+func serveCopies(t testing.TB, s *mysqltest.Server) uint16 {
+	t.Helper()
+	if mysqltest.IsMySQL(t) {
+		return 0
+	}
+	return serve(t, s, donorOf(t, s))
+}
+
+func requireNewMariaDBPrimary(t *testing.T, g *target, db *sql.DB, end gtid.Set) {
+	t.Helper()
+	for query, want := range map[string]string{
+		"SELECT COUNT(*) FROM mysql.global_priv WHERE User LIKE 'cnmsql%'":                                                       "3",
+		"SELECT JSON_VALUE(Priv, '$.account_locked') IN ('1', 'true') FROM mysql.global_priv WHERE User = 'root' AND Host = '%'": "1",
+		"SELECT n > 0 FROM shop.total":                      "1",
+		"SELECT @@read_only AND @@max_user_connections < 0": "1",
+		"SELECT @@gtid_slave_pos":                           end.String(),
+	} {
+		if got := value(t, db, query); got != want {
+			t.Errorf("%s: got %s, want %s", query, got, want)
+		}
+	}
+	m, err := g.SQL.Read(t.Context())
+	check(t, err)
+	if !m.Executed.Equal(end) || !m.Purged.Equal(end) || m.Replication != nil || len(m.ReadOnlyBypassedBy) > 0 {
+		t.Errorf("recovered to %s, and the server reports %+v", end, m)
+	}
+	open(t, g.Server)
+}
+
+func TestABusyDonorAndABrokenStreamAreRetried(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "mariadb-backup")
+	mysqltest.Extended(t)
+	s := newSource(t, protocol.Store{Directory: t.TempDir()}, nil)
+	var requests atomic.Int32
+	donor := donorOf(t, s.Server)
+	stream := donor.Stream
+	donor.Stream = func(ctx context.Context, out io.Writer) error {
+		if err := stream(ctx, out); err != nil || requests.Load() > 2 {
+			return err
+		}
+		return errors.New("the donor stepped down")
+	}
+	j := s.backupJob(t, "retried")
+	j.Backup.Donor.ControlPort = serve(t, s.Server, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) == 1 {
+			w.WriteHeader(http.StatusTooManyRequests)
+			return
+		}
+		donor.ServeHTTP(w, r)
+	}))
+	if r := runJob(t.Context(), t, j); r.Failure != nil || requests.Load() != 3 {
+		t.Errorf("got %+v after %d requests", r.Failure, requests.Load())
+	}
+}
