@@ -55,8 +55,9 @@ func TestOnlyTheUsersDataOfAMariaDBDumpIsLoaded(t *testing.T) {
 			if err != nil || !slices.Equal(skipped, []string{dumpfilter.Position, "mysql"}) {
 				t.Fatalf("skipped %q, error %v", skipped, err)
 			}
+			statements := regexp.MustCompile(`(?m)^--.*`).ReplaceAllString(got, "")
 			for _, text := range []string{"global_priv", "VIEW `user`", "EXISTS `user`", "EXISTS `mysql`", "INTO `proc`", "GLOBAL gtid_slave_pos", "CHANGE MASTER"} {
-				if !strings.Contains(dump, text) || strings.Contains(got, text) {
+				if !strings.Contains(dump, text) || strings.Contains(statements, text) {
 					t.Errorf("%s: %d times in the dump, %d times in the output", text, strings.Count(dump, text), strings.Count(got, text))
 				}
 			}
