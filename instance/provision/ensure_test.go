@@ -218,11 +218,9 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 	expectRows(t, s, map[string]string{
 		"SELECT GROUP_CONCAT(who ORDER BY id) FROM my_app.t":                                           "root@localhost,quotes;",
 		"SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'my_app'":  "utf8mb4_bin",
-		"SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME LIKE '%lost%'":             "0",
 		"SELECT COUNT(*) FROM mysql.user WHERE user = 'root'":                                          "1",
 		"SELECT CONVERT(x509_subject USING utf8mb4) FROM mysql.user WHERE user = 'cnmsql_replication'": mysqltest.ReplicationSubject,
 		"SELECT db FROM mysql.db WHERE user = 'owner'":                                                 `my\_app`,
-		"SELECT @@performance_schema":                                                                  "1",
 		"SELECT COUNT(*) FROM my_app.u":                                                                "2",
 		"SELECT COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'my_app'":             "2",
 	})

@@ -27,7 +27,7 @@ type watch struct {
 	start  int
 	checks int
 	last   []finding
-	// hashes are the password hashes that the primary had when it was first checked, by user. A replica has none: the
+	// hashes are the password hashes that the primary had when it was first checked, by user. A replica has none if the
 	// primary's repair changes its hashes.
 	hashes map[string]string
 	// denials counts the checks in a row in which the manager was denied.
@@ -62,11 +62,11 @@ func (w *watch) check(ctx context.Context) {
 		return // the operator reports the Secret
 	}
 	w.checks++
-	primary := w.o.Primary()
-	if !primary {
+	repairsOnline := w.o.Primary() || w.o.Server.Dialect().Accounts.LocalRepair
+	if !repairsOnline {
 		w.hashes, w.unlogged = nil, nil
 	}
-	findings, err := w.look(ctx, all, primary)
+	findings, err := w.look(ctx, all, repairsOnline)
 	if err != nil {
 		w.o.Log.V(1).Info("cannot check the internal accounts", "error", err.Error())
 		w.last = nil
@@ -76,7 +76,7 @@ func (w *watch) check(ctx context.Context) {
 	settled := slices.Equal(findings, w.last)
 	w.last = findings
 	w.record(ctx, findings)
-	if (primary || w.o.Server.Dialect().Accounts.LocalRepair) && settled && w.checks >= w.retryAt {
+	if repairsOnline && settled && w.checks >= w.retryAt {
 		if err := w.maintain(ctx, all, findings); err != nil {
 			w.retryAt = w.checks + retryAfter
 			w.failed(err)
@@ -90,12 +90,12 @@ func (w *watch) check(ctx context.Context) {
 }
 
 // look inspects the accounts, and adds what the grant tables alone do not show.
-func (w *watch) look(ctx context.Context, all []Account, primary bool) ([]finding, error) {
+func (w *watch) look(ctx context.Context, all []Account, repairsOnline bool) ([]finding, error) {
 	findings, err := inspect(ctx, w.o.Server, all)
 	if err != nil {
 		return nil, err
 	}
-	if primary {
+	if repairsOnline {
 		w.compareHashes(findings)
 	}
 	control := &findings[0]
