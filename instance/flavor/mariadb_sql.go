@@ -79,7 +79,7 @@ var mariadbReplication = ReplicationSQL{
 	ShowReplicas: "SHOW SLAVE HOSTS",
 	// A semi-sync receiver that stops connects to its source once more, so every receiver is listed.
 	ConnectingThreads: `SELECT TID FROM information_schema.PROCESSLIST
- WHERE USER = 'system user' AND (COMMAND = 'Slave_IO' OR STATE = 'Connecting to master')`,
+ WHERE USER = 'system user' AND COMMAND IN ('Connect', 'Slave_IO')`,
 	Purge: mysqlReplication.Purge,
 	// Without LOCAL the statement is logged, and becomes an errant transaction on a replica.
 	ReloadTLS: "FLUSH LOCAL SSL",

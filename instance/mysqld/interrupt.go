@@ -32,20 +32,26 @@ func (s *Supervisor) Interrupt(thread int) error {
 	return nil
 }
 
-// wakeSignal chooses a signal by a thread's status file. MySQL and MariaDB 10.11 send SIGALRM to their own threads for
-// this purpose. MariaDB 11.8 has no handler for it, and would exit.
+// wakeSignal chooses a signal by a thread's status file. MySQL sends SIGALRM to its own threads for this purpose. MariaDB
+// 10.11 blocks it, and 11.8 has no handler for it and would exit.
 func wakeSignal(status string) (signal syscall.Signal, handled bool) {
-	_, rest, _ := strings.Cut(status, "\nSigCgt:")
-	mask, _, _ := strings.Cut(rest, "\n")
-	caught, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
-	if err != nil {
-		return 0, false
-	}
+	delivered := signalMask(status, "SigCgt") &^ signalMask(status, "SigBlk")
 	switch {
-	case caught&(1<<(syscall.SIGALRM-1)) != 0:
+	case delivered&(1<<(syscall.SIGALRM-1)) != 0:
 		return syscall.SIGALRM, true
-	case caught&(1<<(libcSignal-1)) != 0:
+	case delivered&(1<<(libcSignal-1)) != 0:
 		return libcSignal, true
 	}
 	return 0, false
+}
+
+// signalMask returns 0 if the status file has no such mask.
+func signalMask(status, name string) uint64 {
+	_, rest, _ := strings.Cut(status, "\n"+name+":")
+	text, _, _ := strings.Cut(rest, "\n")
+	mask, err := strconv.ParseUint(strings.TrimSpace(text), 16, 64)
+	if err != nil {
+		return 0
+	}
+	return mask
 }

@@ -6,14 +6,19 @@ import (
 )
 
 func TestAThreadIsInterruptedOnlyByASignalThatTheServerHandles(t *testing.T) {
-	for mask, want := range map[string]syscall.Signal{
-		"00000001000066e9": syscall.SIGALRM, // MariaDB 10.11
-		"00000001000044e9": libcSignal,      // MariaDB 11.8
-		"00000000000044e9": 0,
-		"":                 0,
+	for _, c := range []struct {
+		blocked, caught string
+		want            syscall.Signal
+	}{
+		{"0000000000085007", "00000001000066e9", syscall.SIGALRM},
+		{"0000000000087007", "00000001000066e9", libcSignal}, // MariaDB 10.11
+		{"0000000000085007", "00000001000044e9", libcSignal}, // MariaDB 11.8
+		{"0000000000085007", "00000000000044e9", 0},
+		{"", "", 0},
 	} {
-		if got, handled := wakeSignal("Name:\tmariadbd\nSigCgt:\t" + mask + "\nCapInh:\t0\n"); got != want || handled != (want != 0) {
-			t.Errorf("%q: signal %d, handled %t; want %d", mask, got, handled, want)
+		got, handled := wakeSignal("Name:\tmariadbd\nSigBlk:\t" + c.blocked + "\nSigCgt:\t" + c.caught + "\nCapInh:\t0\n")
+		if got != c.want || handled != (c.want != 0) {
+			t.Errorf("%+v: signal %d, handled %t", c, got, handled)
 		}
 	}
 }
