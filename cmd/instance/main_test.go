@@ -27,6 +27,14 @@ func TestTheEnvironmentOfThePodIsTheConfiguration(t *testing.T) {
 	if got := c.Mysqld("--x").Args; len(got) != 2 || got[0] != "mysqld" {
 		t.Errorf("command %v", got)
 	}
+	pod["CNMSQL_FLAVOR"] = "oracle"
+	if _, _, err := environment(func(k string) string { return pod[k] }); err == nil {
+		t.Error("an unknown flavor is accepted")
+	}
+	pod["CNMSQL_FLAVOR"] = "mariadb"
+	if c, _, err := environment(func(k string) string { return pod[k] }); err != nil || c.Dialect.Name != "MariaDB" || c.Mysqld().Args[0] != "mariadbd" {
+		t.Errorf("with flavor mariadb: %+v, %v", c, err)
+	}
 	delete(pod, "CNMSQL_MEMORY_LIMIT")
 	pod["CNMSQL_LOG_LEVEL"] = "loud"
 	if c, level, err := environment(func(k string) string { return pod[k] }); err != nil || c.MemoryLimit != 0 || level != zapcore.InfoLevel {
@@ -47,6 +55,8 @@ func TestWhatTheEnvironmentLacksIsNamed(t *testing.T) {
 				switch k {
 				case name:
 					return text
+				case "CNMSQL_FLAVOR":
+					return ""
 				case "CNMSQL_MEMORY_LIMIT", "CNMSQL_GRACE_SECONDS":
 					return ""
 				}

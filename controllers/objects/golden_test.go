@@ -112,6 +112,13 @@ func TestObjectsAreAsTheGoldenFilesSay(t *testing.T) {
 	}
 }
 
+func TestAMariaDBPodIsAsItsGoldenFileSays(t *testing.T) {
+	c := minimal()
+	c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, ""
+	c.Default()
+	golden(t, "mariadb_pod.yaml", []any{objects.Pod(c, "c1-2", options)})
+}
+
 func anys[T any](list []T) []any {
 	out := make([]any, 0, len(list))
 	for _, o := range list {

@@ -16,9 +16,12 @@ import (
 )
 
 func TestTheMySQLTableIsComplete(t *testing.T) {
+	onlyMariaDB := strings.Fields(`Facts.Positions RelayLog Sessions.Variables Sessions.BlockCommits Events.Identity Events.Writer
+		Events.StartScheduler Events.StopScheduler Metrics.Alias Metrics.Constants`)
 	var check func(name string, v reflect.Value)
 	check = func(name string, v reflect.Value) {
 		switch {
+		case slices.Contains(onlyMariaDB, strings.TrimPrefix(name, "Dialect.")):
 		case v.Kind() == reflect.Struct:
 			for field, value := range v.Fields() {
 				if field.IsExported() {
@@ -73,8 +76,11 @@ func flavorName(n ast.Node) string {
 
 func TestOnlyValidationNamesMariaDB(t *testing.T) {
 	inspect(t, []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"}, func(path string, n ast.Node) {
-		if flavorName(n) == "MariaDB" && !strings.HasPrefix(path, "webhooks/validate/") {
-			t.Errorf("%s names flavor.MariaDB: add a field to flavor.Dialect instead", path)
+		selector, _ := n.(*ast.SelectorExpr)
+		named := flavorName(n) == "MariaDB" || selector != nil && selector.Sel.Name == "FlavorMariaDB"
+		// The simulator is test code.
+		if named && !strings.HasPrefix(path, "webhooks/validate/") && !strings.HasPrefix(path, "controllers/topology/sim/") {
+			t.Errorf("%s names the MariaDB flavor: add a field to flavor.Dialect instead", path)
 		}
 	})
 }

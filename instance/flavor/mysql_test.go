@@ -9,6 +9,7 @@ import (
 )
 
 func TestARealServerUnderstandsTheStatementsAndKeepsItsHistory(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "the statements that are package constants")
 	s := mysqltest.Start(t, "flavor", mysqltest.Options{})
 	is, err := flavor.Detect(s.Query(t, "SELECT VERSION()"))
 	if err != nil {
@@ -59,18 +60,21 @@ func TestARealServerHasTheNamesOfItsVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := is.SemiSync
+	names, schema := is.SemiSync, "performance_schema"
+	if !mysqltest.IsMySQL(t) {
+		schema = "information_schema"
+	}
 	for _, name := range []string{names.SourceEnabled, names.SourceTimeout, names.WaitForReplicaCount, names.WaitNoReplica, names.WaitPoint, names.ReplicaEnabled} {
-		if got := s.Query(t, "SELECT COUNT(*) FROM performance_schema.global_variables WHERE variable_name = "+flavor.Quote(name)); got != "1" {
+		if got := s.Query(t, "SELECT COUNT(*) FROM "+schema+".global_variables WHERE variable_name = "+flavor.Quote(name)); got != "1" && name != "" {
 			t.Errorf("no variable %s", name)
 		}
 	}
 	for _, name := range []string{names.StatusClients, names.StatusSource, names.StatusReplica, names.StatusYes, names.StatusNo, names.StatusWaiting, names.StatusOff} {
-		if got := s.Query(t, "SELECT COUNT(*) FROM performance_schema.global_status WHERE variable_name = "+flavor.Quote(name)); got != "1" {
+		if got := s.Query(t, "SELECT COUNT(*) FROM "+schema+".global_status WHERE variable_name = "+flavor.Quote(name)); got != "1" {
 			t.Errorf("no status variable %s", name)
 		}
 	}
-	for name := range strings.FieldsSeq(s.Query(t, "SELECT GROUP_CONCAT(variable_name SEPARATOR ' ') FROM performance_schema.global_variables")) {
+	for name := range strings.FieldsSeq(s.Query(t, "SELECT GROUP_CONCAT(variable_name SEPARATOR ' ') FROM "+schema+".global_variables")) {
 		if r, lacks := is.Lacks(name); lacks {
 			t.Errorf("%s has %s, which should be gone: %+v", is.Version, name, r)
 		}

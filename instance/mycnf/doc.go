@@ -17,10 +17,12 @@
 //     transactions when the primary is lost for good while a replica that acknowledged them is back from a crash of its
 //     machine; and that replica's applier stops with an error at the torn relay log. The way out is RESET REPLICA, to be
 //     taken only while a source that holds everything is there.
-//   - What the file configures exists: no option carries the prefix loose-, so a server that does not know one of them
+//   - What the file configures exists: no managed option carries the prefix loose-, so a server that lacks one
 //     does not start, instead of running without it. mysqld --initialize, too, refuses what it does not know, and it
 //     loads no plugins: who initialises with the file makes options loose in a copy of it.
 //   - Managed settings come last in the file and so win over anything before them.
+//
+// These are MySQL's names. The options of each flavor are in [flavor.Options].
 //
 // # Refused settings
 //

@@ -18,6 +18,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
+	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/mycnf"
 )
 
@@ -34,6 +35,7 @@ func newRealServer(t *testing.T, changes ...func(*mycnf.Input)) *realServer {
 	if root == "" {
 		t.Skip("CNMSQL_MYSQL_ROOT does not name an unpacked MySQL root file system")
 	}
+	mysqltest.OnlyMySQL(t, "MySQL's options and relay log recovery")
 	dir, err := os.MkdirTemp("", "mycnf") // t.TempDir is too long for a socket
 	if err != nil {
 		t.Fatal(err)

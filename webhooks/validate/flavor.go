@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // dialect is that of the Cluster's flavor, or the default for a flavor that flavorAndMode refuses.
@@ -50,6 +52,17 @@ func mariadbCharacters(c *api.Cluster) field.ErrorList {
 			"version does not have: use one such as utf8mb4_uca1400_ai_ci, or remove it"))
 	}
 	return errs
+}
+
+// targetFlavor refuses a recovery target in the GTID format of the other flavor.
+func targetFlavor(c *api.Cluster, t protocol.Target) error {
+	switch {
+	case t.GTIDs.IsEmpty() || t.IsPosition() == isMariaDB(c):
+		return nil
+	case t.IsPosition():
+		return errors.New("has a MariaDB GTID, but spec.flavor is mysql: use a MySQL GTID (uuid:number), or set flavor to mariadb")
+	}
+	return errors.New("has a MySQL GTID, but spec.flavor is mariadb: use a MariaDB GTID (domain-server-sequence), such as 0-1-100")
 }
 
 func untestedSeries(c *api.Cluster) string {

@@ -34,7 +34,11 @@ func recovery(c *api.Cluster, r *api.RecoveryConfiguration) field.ErrorList {
 	}
 	if t := r.RecoveryTarget; t != nil {
 		text := protocol.TargetText{Time: t.TargetTime, GTID: t.TargetGTID, BeforeGTID: t.TargetBeforeGTID, Immediate: t.TargetImmediate}
-		if _, err := text.Parse(); err != nil {
+		target, err := text.Parse()
+		if err == nil {
+			err = targetFlavor(c, target)
+		}
+		if err != nil {
 			errs = append(errs, field.Invalid(recoveryPath.Child("recoveryTarget"), field.OmitValueType{}, err.Error()))
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 func watch(t *testing.T, s *mysqltest.Server) (*settings.Watcher, *WithT) {
 	t.Helper()
-	w := &settings.Watcher{Server: s.Supervisor.Watch, Read: s.SQL.Settings, OptionFile: s.Cnf, Interval: 50 * time.Millisecond, Log: mysqltest.Log(t, "settings")}
+	w := &settings.Watcher{Server: s.Supervisor.Watch, Read: s.SQL.Settings, OptionFile: s.Cnf, Dialect: mysqltest.Dialect(t), Interval: 50 * time.Millisecond, Log: mysqltest.Log(t, "settings")}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- w.Run(ctx) }()
@@ -29,6 +29,7 @@ func watch(t *testing.T, s *mysqltest.Server) (*settings.Watcher, *WithT) {
 }
 
 func TestSettingsThatAreNotInEffectOrWillNotLastAreReported(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "SET PERSIST")
 	s := mysqltest.Start(t, "a", mysqltest.Options{Parameters: map[string]string{
 		"slow_query_log": "ON", "slow_query_log_file": "/nonexistent/slow.log", "max_allowed_packet": "5000000", "loose_no_such_option": "1",
 		// These are in effect, though the server spells them differently.
@@ -70,8 +71,38 @@ func TestSettingsThatAreNotInEffectOrWillNotLastAreReported(t *testing.T) {
 	g.Eventually(w.Report).Should(HaveField("Deviations", atStart[:2]))
 }
 
+func TestSettingsOfMariaDBThatAreNotInEffectOrWillNotLastAreReported(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "settings without the account that changed them")
+	s := mysqltest.Start(t, "a", mysqltest.Options{Parameters: map[string]string{
+		"max_allowed_packet": "5000000", "loose_innodb_redo_log_capacity": "32M", "long-query-time": "0.5", "thread_cache_size": "8",
+		"gtid_strict_mode": "ON",
+	}})
+	w, g := watch(t, s)
+	deviations := func() []protocol.Deviation { return w.Report().Deviations }
+	atStart := []protocol.Deviation{
+		{Variable: "innodb_redo_log_capacity", Kind: protocol.DeviationIgnored},
+		{Variable: "max_allowed_packet", Kind: protocol.DeviationAdjusted, Expected: "5000000", Actual: "4999168"},
+	}
+	g.Expect(deviations()).To(Equal(atStart))
+	g.Expect(w.Report().Plugins).To(BeEmpty())
+
+	g.Expect(s.SQL.TuneSemiSync(t.Context(), time.Minute, true)).To(Succeed())
+	_, err := s.Control(t).ExecContext(t.Context(), "SET GLOBAL read_only = OFF, max_user_connections = 0, event_scheduler = ON")
+	g.Expect(err).NotTo(HaveOccurred())
+	s.Exec(t, "CREATE DATABASE d", "INSTALL SONAME 'auth_ed25519'", "SET GLOBAL thread_cache_size = 9", "SET GLOBAL gtid_strict_mode = OFF")
+	g.Eventually(deviations).Should(ConsistOf(append([]protocol.Deviation{
+		{Variable: "thread_cache_size", Kind: protocol.DeviationChanged, Expected: "8", Actual: "9"},
+		{Variable: "gtid_strict_mode", Kind: protocol.DeviationChanged, Expected: "ON", Actual: "OFF"},
+	}, atStart...)))
+	g.Eventually(w.Report).Should(HaveField("Plugins", ConsistOf("auth_ed25519")))
+
+	s.Exec(t, "SET GLOBAL thread_cache_size = 8, gtid_strict_mode = ON")
+	g.Eventually(deviations).Should(Equal(atStart))
+}
+
 func TestAPluginInstalledByHandIsReported(t *testing.T) {
 	mysqltest.Extended(t)
+	mysqltest.OnlyMySQL(t, "the auth_socket library")
 	s := mysqltest.Start(t, "a", mysqltest.Options{})
 	w, g := watch(t, s)
 	g.Expect(w.Report().Plugins).To(Equal([]string{"mysql_clone", "semisync_replica", "semisync_source"}))
