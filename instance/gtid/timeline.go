@@ -111,11 +111,16 @@ func (t Timeline) Resolve(s Set) Set {
 	return out
 }
 
-// resolveRange attributes a range to the origin of its last transaction.
+// resolveRange attributes a range from its last transaction backwards: a server can have consecutive entries.
 func (t Timeline) resolveRange(sp span, iv interval) []span {
-	origin := top(t.history(position{sp.domain, sp.server, iv.last}))
-	origin.ranged = sp.ranged
-	return origin.only(iv.first, iv.last)
+	var out []span
+	for iv.last >= iv.first {
+		origin := top(t.history(position{sp.domain, sp.server, iv.last}))
+		first := max(iv.first, origin.intervals[len(origin.intervals)-1].first)
+		origin.ranged = sp.ranged
+		out, iv.last = unionSpans(out, origin.only(first, iv.last)), first-1
+	}
+	return out
 }
 
 // history is all transactions of one domain up to a GTID.

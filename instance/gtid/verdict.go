@@ -64,9 +64,13 @@ func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
 	if len(t.entries) < 2 {
 		return t, false
 	}
-	first := len(t.entries) - 1
-	for _, s := range keep {
-		first = min(first, t.oldestNeeded(t.Resolve(s)))
+	first, resolved := len(t.entries)-1, make([]Set, len(keep))
+	for i, s := range keep {
+		resolved[i] = t.Resolve(s)
+		first = min(first, t.entered(resolved[i]))
+	}
+	for first > 0 && !t.canStartAt(first, resolved) {
+		first--
 	}
 	if least := len(t.entries) - MaxTimelineEntries; first < least {
 		first, truncated = least, true
@@ -77,18 +81,27 @@ func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
 	return NewTimeline(t.entries[first:]...), truncated
 }
 
-// oldestNeeded is the index of the newest entry that a resolved set has entered. It is 0 for a fork.
-func (t Timeline) oldestNeeded(s Set) int {
+// entered is the index of the newest entry of which a resolved set has a transaction. It is 0 for a fork.
+func (t Timeline) entered(s Set) int {
 	if !t.Forked(s).IsEmpty() {
 		return 0
 	}
-	entered := 0
+	newest := 0
 	for _, sp := range s.spans {
-		entered = max(entered, sp.origin-1)
+		newest = max(newest, sp.origin-1)
 	}
-	// Domains replicate independently, so another one may lag behind.
-	for entered > 0 && !containsSpans(s.spans, combineSpans(t.inherited[entered], t.inherited[len(t.entries)-1], intersectIntervals)) {
-		entered--
+	return newest
+}
+
+// canStartAt reports whether the entries before this one can be dropped. No later primary may have been promoted with a
+// fork of them, and no set may still be within them in any domain.
+func (t Timeline) canStartAt(entry int, keep []Set) bool {
+	base := t.inherited[entry]
+	for _, later := range t.inherited[entry+1:] {
+		if !containsSpans(base, selectSpans(later, func(sp span) bool { return sp.origin != offTimeline && sp.origin <= entry })) {
+			return false
+		}
 	}
-	return entered
+	shared := combineSpans(base, t.inherited[len(t.entries)-1], intersectIntervals)
+	return !slices.ContainsFunc(keep, func(s Set) bool { return !containsSpans(s.spans, shared) })
 }
