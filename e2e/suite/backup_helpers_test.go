@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -51,6 +52,14 @@ func startWriter(t *testing.T, e *framework.Environment, key client.ObjectKey, t
 func writeMore(t *testing.T, w *framework.Writer) {
 	t.Helper()
 	NewWithT(t).Eventually(w.Ledger.Count, "2m", "50ms").Should(BeNumerically(">=", w.Ledger.Count()+20), "acknowledged writes")
+}
+
+// targetNow is a time after every commit so far, as the binary log records it. The lab has this machine's clock.
+func targetNow(t *testing.T) api.RecoveryTarget {
+	t.Helper()
+	tick := expected().logResolution
+	NewWithT(t).Eventually(time.Now, "5s", "10ms").Should(BeTemporally(">", time.Now().Truncate(tick).Add(tick)))
+	return api.RecoveryTarget{TargetTime: time.Now().Format(time.RFC3339Nano)}
 }
 
 // becomesTrue waits for a condition of a Cluster.

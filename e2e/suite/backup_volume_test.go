@@ -3,7 +3,6 @@ package suite
 import (
 	"strings"
 	"testing"
-	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -39,7 +38,7 @@ func aVolumeStoreServesBackupsFromScheduleToDeletion(t *testing.T) {
 	becomesTrue(t, e, key, api.ConditionRecoverable)
 	writeMore(t, w)
 	w.Stop()
-	target := api.RecoveryTarget{TargetTime: time.Now().Format(time.RFC3339Nano)} // the lab has this machine's clock
+	target := targetNow(t)
 	must(t, e.SQL(ctx, named(key, key.Name+"-1"), key.Name, "DELETE FROM app.ledger; INSERT INTO app.ledger (id) VALUES (-1)"))
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -19,6 +20,8 @@ type behavior struct {
 	// unknownColumn and unknownOption begin the client's error output.
 	unknownColumn, unknownOption string
 	heartbeatTable               bool
+	// logResolution is that of the times in the binary log.
+	logResolution time.Duration
 	// damage is a shell command in the data directory, after which the server does not start and names ibdata1.
 	damage string
 	// failsAtStart passes the check of the configuration.
@@ -38,6 +41,7 @@ func expected() behavior {
 			unknownColumn:  "ERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in 'field list'\n",
 			unknownOption:  "mysql: [ERROR] unknown option '--nonsense'.\n",
 			heartbeatTable: true,
+			logResolution:  time.Microsecond,
 			damage:         "rm ibdata1",
 			failsAtStart:   badParameter{"authentication_policy", "nonsense,,", `MY-013797 Option --authentication-policy is set to an invalid value\..*; correct spec\.mysql\.parameters`},
 			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {
@@ -48,6 +52,7 @@ func expected() behavior {
 		api.FlavorMariaDB: {
 			unknownColumn: "--------------\nSELECT nonsense\n--------------\n\nERROR 1054 (42S22) at line 1: Unknown column 'nonsense' in ",
 			unknownOption: "mariadb: unknown option '--nonsense'\n",
+			logResolution: time.Second,
 			damage:        "rm ibdata1 && echo damaged >ibdata1",
 			failsAtStart:  badParameter{"innodb_temp_data_file_path", "/nonexistent/x:12M", `.*/nonexistent/x.*; see kubectl logs `},
 			writeOnReplica: func(ctx context.Context, e *framework.Environment, pod client.ObjectKey, cluster, statement string) error {

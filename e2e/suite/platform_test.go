@@ -60,7 +60,7 @@ func TestEverythingRunsWithAnAssignedUID(t *testing.T) {
 	becomesTrue(t, e, key, api.ConditionRecoverable)
 	writeMore(t, w)
 	w.Stop()
-	target := api.RecoveryTarget{TargetTime: time.Now().Format(time.RFC3339Nano)} // the lab has this machine's clock
+	target := targetNow(t)
 	must(t, e.SQL(ctx, named(key, status(t, e, key).Status.CurrentPrimary), key.Name, "DELETE FROM app.ledger"))
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
 	restored := withNewPassword(t, e, tested.RecoveredCluster(named(key, "assigned-copy"), key.Name, store, target))
