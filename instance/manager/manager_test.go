@@ -37,6 +37,14 @@ var small = map[string]string{
 	"performance_schema_events_stages_history_long_size": "10", "performance_schema_events_transactions_history_long_size": "10", "innodb_log_buffer_size": "1M",
 }
 
+func smallParameters(t *testing.T) map[string]string {
+	t.Helper()
+	if mysqltest.IsMySQL(t) {
+		return small
+	}
+	return mysqltest.Small(t)
+}
+
 // cluster is a Cluster of real instance managers with real servers, each on an address of its own. The test
 // is the operator.
 type cluster struct {
@@ -61,9 +69,9 @@ func newCluster(t *testing.T, semiSync bool) *cluster {
 	c.must(err)
 	c.dir = dir
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	spec := api.ClusterSpec{Instances: 3, MySQL: api.MySQLConfiguration{Parameters: small}}
+	spec := api.ClusterSpec{Instances: 3, MySQL: api.MySQLConfiguration{Parameters: smallParameters(t)}}
 	if !mysqltest.IsMySQL(t) {
-		spec.Flavor, spec.MySQL.Parameters = api.FlavorMariaDB, mysqltest.Small(t)
+		spec.Flavor = api.FlavorMariaDB
 	}
 	if semiSync {
 		enableSemiSync(&spec)
@@ -289,7 +297,11 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	restarts := m.supervisor.State().Restarts
 	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = map[string]string{"no_such_variable": "1"} })
 	refused := m.await("refused", 10*time.Second, func(r protocol.Report) bool { return r.Server.ConfigError != "" })
-	if want := "MY-000067 unknown variable 'no_such_variable=1'."; refused.Server.ConfigError != want || !writable(refused) || refused.Server.Restarts != restarts {
+	want := "MY-000067 unknown variable 'no_such_variable=1'."
+	if !mysqltest.IsMySQL(t) {
+		want = "unknown variable 'no_such_variable=1'" // after the program's path
+	}
+	if !strings.HasSuffix(refused.Server.ConfigError, want) || !writable(refused) || refused.Server.Restarts != restarts {
 		t.Errorf("want %q and a server that goes on: %+v", want, refused.Server)
 	}
 	// Nor does it keep a server that was killed from starting again, as it was.
@@ -315,7 +327,7 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	if r.Server.LastError == "" {
 		t.Errorf("the reason is not said: %+v", r.Server)
 	}
-	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = small })
+	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = smallParameters(t) })
 	m.await("writable again", 60*time.Second, writable)
 }
 
@@ -323,6 +335,9 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 func corrupted(c *cluster) {
 	c.t.Helper()
 	file := filepath.Join(c.dir, "c-1", "data", "data", "mysql.ibd")
+	if !mysqltest.IsMySQL(c.t) {
+		file = filepath.Join(filepath.Dir(file), "ibdata1")
+	}
 	whole, err := os.ReadFile(file)
 	c.must(err)
 	c.must(os.WriteFile(file, bytes.Repeat([]byte("?"), len(whole)), 0o640))

@@ -42,6 +42,7 @@ func (m *member) readSettings() *protocol.Settings {
 
 // The field report's mistake, and then the remedy that the condition ExtensionsReady gives.
 func TestDeclaredExtensionsReachEveryInstanceAndRepairReplication(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "components")
 	mysqltest.Extended(t)
 	t.Parallel()
 	c, g := newCluster(t, false), NewWithT(t)
