@@ -56,7 +56,7 @@ const (
 var mysqlRecovery = Recovery{
 	Isolate: []string{
 		"--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF", "--super-read-only=OFF", "--offline-mode=OFF",
-		"--rpl-stop-replica-timeout=3600", "--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
+		"--event-scheduler=DISABLED", "--rpl-stop-replica-timeout=3600", "--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
 		// The password policy of the data must not reject the temporary account or the passwords in the Secrets.
 		"--password-history=0", "--password-reuse-interval=0", "--loose-validate-password.policy=LOW",
 		"--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
@@ -100,6 +100,8 @@ var mariadbRecovery = Recovery{
 		"--log-slave-updates=OFF", "--max-user-connections=0", "--transaction-read-only=OFF", "--max-statement-time=0",
 		"--enforce-storage-engine=", "--innodb-force-primary-key=OFF", "--slave-max-allowed-packet=1G", "--strict-password-validation=OFF",
 		"--skip-ssl", "--require-secure-transport=OFF",
+		// With DISABLED, the applier fails on CREATE EVENT.
+		"--event-scheduler=OFF",
 	},
 	Small: []string{"--performance-schema=OFF", "--aria-pagecache-buffer-size=8M", "--loose-innodb-buffer-pool-size-max=128M"},
 	Account: func(account, password string) string {

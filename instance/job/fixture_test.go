@@ -196,7 +196,7 @@ func (s *source) backup(t testing.TB, id string) protocol.BackupResult {
 
 func (s *source) binlogs(t testing.TB) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(s.Layout.Binlog, "binlog.0*"))
+	files, err := filepath.Glob(filepath.Join(s.Layout.Binlog, "binlog.0*[0-9]"))
 	check(t, err)
 	return files
 }

@@ -106,7 +106,7 @@ func realBinlog(t *testing.T) []byte {
 		}
 		s.Exec(t, statements...)
 	}
-	files, err := filepath.Glob(s.Query(t, "SELECT @@log_bin_basename") + ".[0-9]*")
+	files, err := filepath.Glob(s.Query(t, "SELECT @@log_bin_basename") + ".*[0-9]")
 	must(t, err)
 	data, err := os.ReadFile(slices.Max(files))
 	must(t, err)

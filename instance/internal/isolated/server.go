@@ -25,7 +25,7 @@ import (
 
 // overrides follow the option file on the command line, so they win over it.
 var overrides = []string{
-	"--skip-networking", "--skip-log-bin", "--event-scheduler=DISABLED", "--read-only=OFF", "--autocommit=ON",
+	"--skip-networking", "--skip-log-bin", "--read-only=OFF", "--autocommit=ON",
 	"--server-id=4294967295", "--general-log=OFF", "--slow-query-log=OFF",
 	"--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-fast-shutdown=1",
 	"--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",

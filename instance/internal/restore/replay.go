@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -122,6 +123,9 @@ func (a *applier) await(ctx context.Context, b batch) error {
 		}
 		a.report(b, b.gtids.Count()-left.Count())
 		busy, err := a.busy(ctx, b)
+		if err != nil && branch.IsPosition(executed) {
+			err = fmt.Errorf("after %s: %w", executed, err) // MariaDB's error does not name the transaction.
+		}
 		if err != nil {
 			return err
 		}
@@ -147,7 +151,9 @@ func (a *applier) busy(ctx context.Context, b batch) (bool, error) {
 		}
 	}
 	if s[a.server.SQL.Running] != "Yes" {
-		return false, protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %s: %s; %s", s["Last_SQL_Errno"], s["Last_SQL_Error"], replayRemedy)
+		// The statement follows the error. MariaDB logs passwords in account statements as the client sent them.
+		reason, _, _ := strings.Cut(s["Last_SQL_Error"], " Query: ")
+		return false, protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %s: %s; %s", s["Last_SQL_Errno"], reason, replayRemedy)
 	}
 	return busy, nil
 }
