@@ -5,8 +5,8 @@ import "fmt"
 // RelayLogSQL is how to apply a relay log that the server would discard if its threads were simply started. It is empty
 // for a flavor with KeepsRelayLog.
 type RelayLogSQL struct {
-	// SourceFile exists in the data directory while the server is configured as a replica.
-	SourceFile string
+	// SourceFile and ApplierFile are in the data directory while the server is configured as a replica.
+	SourceFile, ApplierFile string
 	// Seek points the stopped applier at an offset in a relay log file, leaves GTID mode and keeps the files.
 	Seek func(file string, offset int64) string
 	// ApplyUntil starts the applier, which stops by itself at an offset in a relay log file.
@@ -21,7 +21,7 @@ type RelayLogSQL struct {
 }
 
 var mariadbRelayLog = RelayLogSQL{
-	SourceFile: "master.info",
+	SourceFile: "master.info", ApplierFile: "relay-log.info",
 	// A parallel applier crashes the server (SIGSEGV) if MASTER_LOG_FILE is empty, as it is after a restart. No source
 	// has a file of this name, so a receiver that a user starts fails instead of fetching old transactions.
 	Seek: func(file string, offset int64) string {

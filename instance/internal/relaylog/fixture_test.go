@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/disktest"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/relaylog"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -152,7 +153,7 @@ func (i *instance) applyAll(t *testing.T) {
 	t.Helper()
 	eventually(t, "the relay log is applied", func() bool {
 		m := i.read(t)
-		if r := m.Replication; r.SQLErrno != 0 {
+		if r := m.Replication; r != nil && r.SQLErrno != 0 {
 			t.Fatalf("the applier stopped: %s", r.SQLError)
 		}
 		if !m.Unapplied().IsEmpty() && !m.Replication.SQLRunning {
@@ -178,9 +179,14 @@ func (i *instance) catchUp(t *testing.T, source *instance) {
 	})
 }
 
+func (i *instance) source(t *testing.T, of *instance) mysql.Source {
+	t.Helper()
+	return of.Source(i.PKI.Issue(t, api.SubjectReplication))
+}
+
 func (i *instance) follow(t *testing.T, source *instance) {
 	t.Helper()
-	check(t, i.guard.Follow(t.Context(), source.Source(i.PKI.Issue(t, mysqltest.ReplicationSubject)), i.read(t).Held()))
+	check(t, i.guard.Follow(t.Context(), i.source(t, source), i.read(t).Held()))
 	i.catchUp(t, source)
 }
 
@@ -188,7 +194,9 @@ func (i *instance) follow(t *testing.T, source *instance) {
 func newPair(t *testing.T, onDisk string) (primary, replica *instance) {
 	t.Helper()
 	mysqltest.OnlyMariaDB(t, "relay log that a restart discards")
-	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{"slave_parallel_threads": "4", "max_relay_log_size": "64K"}}
+	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{
+		"slave_parallel_threads": "4", "max_relay_log_size": "64K", "enforce_storage_engine": "",
+	}}
 	primary, replica = newInstance(t, "primary", o, onDisk == "primary"), newInstance(t, "replica", o, onDisk == "replica")
 	check(t, primary.SQL.OpenWrites(t.Context()))
 	primary.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill LONGBLOB)")

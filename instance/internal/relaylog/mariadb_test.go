@@ -31,12 +31,12 @@ func TestAcknowledgedCommitsSurviveKillingBothServers(t *testing.T) {
 		t.Fatalf("holds %s (lost: %t), want %s", m.Held(), m.RelayLogLost, all)
 	}
 	replica.kill()
-	// As if the last transaction had been torn by the crash.
+	// A power loss can tear the last transaction and empty the applier's position.
 	check(t, os.Truncate(path, size-10))
+	check(t, os.Truncate(filepath.Join(replica.Layout.Data, "relay-log.info"), 0))
 	replica.start(t)
 	held := replica.read(t).Held()
-	source := primary.Source(primary.PKI.Issue(t, mysqltest.ReplicationSubject))
-	if err := replica.guard.Follow(t.Context(), source, held); !errors.Is(err, mysql.ErrReceivedMore) {
+	if err := replica.guard.Follow(t.Context(), replica.source(t, primary), held); !errors.Is(err, mysql.ErrReceivedMore) {
 		t.Fatalf("Follow with a backlog: %v", err)
 	}
 
@@ -112,6 +112,12 @@ func TestALossIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
 			}
 			replica.start(t)
 		},
+		"the configuration is lost": func(t *testing.T, replica *instance) {
+			t.Helper()
+			replica.kill()
+			check(t, os.Truncate(filepath.Join(replica.Layout.Data, "master.info"), 0))
+			replica.start(t)
+		},
 		"a file is damaged": func(t *testing.T, replica *instance) {
 			t.Helper()
 			replica.kill()
@@ -131,7 +137,7 @@ func TestALossIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
 			primary.kill()
 			lose(t, replica)
 			replica.applyAll(t)
-			check(t, replica.guard.StartReplica(t.Context()))
+			check(t, replica.guard.Follow(t.Context(), replica.source(t, primary), replica.read(t).Held()))
 			replica.kill()
 			replica.start(t)
 			if m := replica.read(t); !m.RelayLogLost || replica.rows(t) == "6" {

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -27,16 +26,11 @@ const (
 // BeforeStart returns the extra options for the next start of the server, which must not be running. It can wait for
 // role.SuccessorWait. cluster returns the Cluster as last seen, or nil.
 func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func() *api.Cluster) ([]string, error) {
-	crash := role.Crash{Instance: instance, Refused: g.truncating.Load()}
-	info, err := os.Stat(filepath.Join(g.o.DataDir, g.Dialect().RelayLog.SourceFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("checking for a replication configuration: %w", err)
+	replica, err := g.checkChannel()
+	if err != nil {
+		return nil, fmt.Errorf("checking the replication files: %w", err)
 	}
-	if crash.Replica = err == nil && info.Size() > 0; crash.Replica {
-		if err := g.checkFiles(); err != nil {
-			return nil, err
-		}
-	}
+	crash := role.Crash{Instance: instance, Replica: replica, Refused: g.truncating.Load()}
 	if crash.Unclean, err = unclean(g.o.LogDir); err != nil {
 		return nil, fmt.Errorf("checking whether the server crashed: %w", err)
 	}
@@ -60,18 +54,6 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 
 // Answered must be called when the server accepts connections. Until then, no further start truncates.
 func (g *Guard) Answered() { g.truncating.Store(false) }
-
-// checkFiles records missing files. The server would replace them with an empty relay log and report nothing.
-func (g *Guard) checkFiles() error {
-	_, versions, err := list(g.o.LogDir)
-	if err != nil {
-		return err
-	}
-	if len(versions) == 0 || slices.ContainsFunc(versions, func(v version) bool { return v.size < 0 }) {
-		g.lose(debt{Unknown: true}, "relay log files are missing")
-	}
-	return g.record.add(debt{})
-}
 
 // truncate first records the successor's handoff. The tail may be the second copy of a confirmed commit, so this
 // instance must not count in another failover until it has that again. Without the record it keeps the tail.

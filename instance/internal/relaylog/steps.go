@@ -56,7 +56,7 @@ func (g *Guard) step(ctx context.Context, run func(*protocol.MySQL, backlog) err
 	if err := g.record.add(debt{Position: m.Unapplied()}); err != nil {
 		return err
 	}
-	return run(m, b)
+	return errors.Join(run(m, b), g.syncChannel())
 }
 
 func (g *Guard) start(ctx context.Context, threads func(context.Context) error) error {
