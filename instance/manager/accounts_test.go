@@ -38,6 +38,7 @@ func (c *cluster) plainDump() []byte {
 }
 
 func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "repair by a restart") // see TestMariaDBInstancesRepairTheirOwnAccountsUnlogged
 	mysqltest.Extended(t)
 	inNamespaces(t)
 	t.Parallel()

@@ -12,6 +12,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -31,6 +32,7 @@ func (m *member) client() *sql.DB {
 // The only replica that acknowledges loses its data while an application writes. The commit that waits for it would keep it
 // from being cloned, until the server gives up on acknowledgements after spec.mysql.semiSync.timeoutMillis.
 func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "CLONE") // see TestACopyFinishesAlthoughCommitsWaitForTheJoiner
 	inNamespaces(t)
 	t.Parallel()
 	c := newCluster(t, true)
