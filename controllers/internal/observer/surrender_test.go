@@ -14,11 +14,13 @@ func TestAForceDeletedPrimaryCanStillSurrenderItsLease(t *testing.T) {
 	b := newBench(t, 2)
 	primary, replica := b.managers[0], b.managers[1]
 	primary.next(func(r *protocol.Report) { r.Lease.Held = true })
-	b.follow(primary, replica)
+	b.observer.o.Silence = patience
+	identity := issued(t, b.authority, "cnmsql-control") // another one would end the streams
+	b.followWith(identity, primary, replica)
 	b.heard(primary)
 	b.heard(replica)
 
-	b.follow()
+	b.followWith(identity)
 	b.Eventually(replica.streaming).WithTimeout(patience).Should(gomega.BeZero())
 	b.Expect(b.look(primary)).To(gomega.BeZero())
 	b.woken()
