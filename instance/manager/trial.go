@@ -86,8 +86,12 @@ func (c *configurer) try(ctx context.Context, text string) (refused string, err 
 		return "", nil
 	}
 	log, last := mysqld.NewServerLogFor(c.Dialect, logr.Discard()), ""
-	for _, last = range lines {
-		log.Take(last)
+	for _, line := range lines {
+		log.Take(line)
+		// The help text may follow a message that has no level, only the program's name.
+		if !programs.ValidateByHelp || strings.Contains(line, programs.Server+": ") {
+			last = line
+		}
 	}
 	if exit.Code == 0 {
 		return log.FirstError(), nil
