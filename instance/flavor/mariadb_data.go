@@ -14,6 +14,8 @@ type DataTools struct {
 	Backup, Extract, Upgrade string
 	// Upgrading are the options of the server that Upgrade connects to, after Programs.Repair.
 	Upgrading []string
+	// PauseWrites makes all writes wait until the session ends. It does not block Backup.
+	PauseWrites string
 	// PositionAt returns the GTID position at an offset of a binary log, or NULL.
 	PositionAt func(binlog string, offset uint64) string
 	// SetPosition deletes the binary logs and durably records which transactions the data holds.
@@ -42,10 +44,11 @@ var mariadbData = DataTools{
 		"share/m*/m*_system_tables.sql", "share/m*/m*_performance_tables.sql", "share/m*/m*_system_tables_data.sql",
 		"share/m*/fill_help_tables.sql", "share/m*/maria_add_gis_sp_bootstrap.sql", "share/m*/m*_sys_schema.sql",
 	},
-	Backup:    "mariadb-backup",
-	Extract:   "mbstream",
-	Upgrade:   "mariadb-upgrade",
-	Upgrading: []string{"--skip-grant-tables", "--transaction-read-only=OFF", "--max-statement-time=0", "--max-user-connections=0", "--init-connect="},
+	Backup:      "mariadb-backup",
+	Extract:     "mbstream",
+	Upgrade:     "mariadb-upgrade",
+	Upgrading:   []string{"--skip-grant-tables", "--transaction-read-only=OFF", "--max-statement-time=0", "--max-user-connections=0", "--init-connect="},
+	PauseWrites: "FLUSH LOCAL TABLES WITH READ LOCK",
 	PositionAt: func(binlog string, offset uint64) string {
 		return fmt.Sprintf("SELECT BINLOG_GTID_POS(%s, %d)", Quote(binlog), offset)
 	},

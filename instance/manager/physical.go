@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
@@ -18,6 +19,9 @@ import (
 	"cnmsql.co/operator/instance/provision"
 	"cnmsql.co/operator/instance/server"
 )
+
+// pauseTimeout bounds the wait for the lock that pauses writes. Nothing writes at that time.
+const pauseTimeout = 2 * time.Second
 
 // copies sends and receives physical copies, and upgrades the data, for a flavor whose server does not do that itself.
 // It is nil for other flavors.
@@ -59,18 +63,33 @@ func (c *copies) MayCopy(subject string) bool {
 	return cluster != nil && (subject == api.SubjectReplication || slices.Contains(cluster.Status.InstanceNames, subject))
 }
 
-// mayOpen is physical.Donor.MayOpen, unless a replica is connected that can acknowledge commits.
-func (c *copies) mayOpen() error {
-	if c == nil {
-		return nil
+// beforeOpen pauses writes for a blocked copy (see physical.Donor.Blocked). They could not commit in that time anyway.
+func (c *copies) beforeOpen() {
+	if c == nil || !c.Blocked() {
+		return
 	}
-	err := c.MayOpen()
+	since := time.Now()
+	needed := func() bool { return c.Blocked() && commitsWouldWait(c.m.reporter.Report().MySQL, time.Since(since)) }
+	ctx, cancel := context.WithTimeout(context.Background(), pauseTimeout)
+	defer cancel()
+	login, err := c.login()
+	if err == nil && needed() {
+		err = c.tools.PauseWrites(ctx, login, needed)
+	}
 	if err != nil {
-		if s := c.m.reporter.Report().MySQL; s != nil && s.SemiSync.Clients > 0 {
-			return nil
-		}
+		c.Log.Error(err, "the clone of a replica may stall again")
 	}
-	return err
+}
+
+// commitsWouldWait is false once a commit that began this long ago would have finished.
+func commitsWouldWait(m *protocol.MySQL, waited time.Duration) bool {
+	switch {
+	case m == nil:
+		return true
+	case !m.Writable():
+		return m.SemiSync.Clients == 0 // semi-sync may be about to be enabled
+	}
+	return !m.SemiSync.CanAcknowledge() && waited.Milliseconds() < m.SemiSync.TimeoutMillis
 }
 
 // version is that of the server in the image.
@@ -93,12 +112,17 @@ func (c *copies) runningVersion(ctx context.Context) (flavor.Version, error) {
 	return c.version(ctx)
 }
 
-func (c *copies) stream(ctx context.Context, out io.Writer) error {
+func (c *copies) login() (physical.Login, error) {
 	password, err := c.m.data.secrets.value("control", api.SecretKeyPassword)
+	return physical.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, err
+}
+
+func (c *copies) stream(ctx context.Context, out io.Writer) error {
+	login, err := c.login()
 	if err != nil {
 		return err
 	}
-	return c.tools.Stream(ctx, physical.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, out)
+	return c.tools.Stream(ctx, login, out)
 }
 
 // join is for provision.Plan.Copy.

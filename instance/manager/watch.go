@@ -23,11 +23,9 @@ func newWatchdog(c Config, reaper *mysqld.Reaper, log logr.Logger) (*watchdog.Gu
 
 // mayOpen says why the server must not be opened for writes now.
 func (m *manager) mayOpen() error {
+	m.copies.beforeOpen() // may take a moment, so the lease is checked afterwards
 	if m.holder.Remaining() <= 0 {
 		return errors.New("this instance does not hold a valid primary lease")
-	}
-	if err := m.copies.mayOpen(); err != nil {
-		return err
 	}
 	if m.watchdog != nil {
 		return m.watchdog.Ready(m.supervisor.State().Pid)

@@ -17,6 +17,9 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
+// unusualLayout cannot be prepared with the default options of mariadb-backup.
+var unusualLayout = map[string]string{"innodb_page_size": "8k", "innodb_data_file_path": "system:14M:autoextend", "innodb_undo_tablespaces": "0"}
+
 // cutWriter fails after a number of bytes.
 type cutWriter struct {
 	io.Writer
@@ -33,7 +36,7 @@ func (w *cutWriter) Write(p []byte) (int, error) {
 // joinFrom provisions a new server from a streamed copy of another. The first cuts streams break off.
 func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mysqltest.Server, *steps) {
 	t.Helper()
-	s, version := mysqltest.New(t, name, mysqltest.Options{PKI: from.PKI}), mysqltest.Flavor(t).Version
+	s, version := mysqltest.New(t, name, mysqltest.Options{PKI: from.PKI, Parameters: unusualLayout}), mysqltest.Flavor(t).Version
 	p, told := plan(t, s)
 	tools := physical.Tools{Dialect: p.Dialect, Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: p.Log}
 	control := mysqltest.Accounts.Control
@@ -68,7 +71,10 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "mariadb-backup")
 	g := gomega.NewWithT(t)
-	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{})
+	primary := mysqltest.New(t, "c1-1", mysqltest.Options{Parameters: unusualLayout})
+	p, _ := plan(t, primary)
+	p.Database = func(context.Context) (provision.Database, error) { return provision.Database{}, nil }
+	ensure(t, p)
 	source := primary.Source(primary.PKI.Issue(t, "cnmsql-replication"))
 	g.Expect(primary.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
 	// The last transaction has another server_id, which the position that mariadb-backup records omits.

@@ -31,9 +31,6 @@ const (
 	stallAfter = 5 * time.Second
 )
 
-// errBlockedBefore is why a primary stays read-only for a copy.
-var errBlockedBefore = errors.New("a replica is being cloned, and commits that wait for a semi-sync acknowledgement would block that again")
-
 // Donor serves protocol.PathCopy to one caller at a time. It does not authorize the caller.
 type Donor struct {
 	// Version returns the version of the local server, or why it cannot be copied now.
@@ -48,22 +45,20 @@ type Donor struct {
 	running sync.Mutex
 
 	mu sync.Mutex
-	// blockedUntil is how long MayOpen refuses.
+	// blockedUntil is how long Blocked is true.
 	blockedUntil time.Time
 }
 
-// MayOpen returns an error while the server should stay read-only for a copy.
+// Blocked reports whether waiting commits have stalled a copy, and no copy has finished since. It ends by itself when no
+// caller tries again.
 //
 // A copy cannot finish while commits wait for an acknowledgement, and the instance that could send one may be the
 // caller. The operator then has the primary step down (protocol.SemiSyncSettings.LetGo), which restarts the server and
-// so aborts the copy. If the server became writable at once, new commits would block every further attempt too.
-func (d *Donor) MayOpen() error {
+// so aborts the copy. New commits would stall every further attempt too, unless [Tools.PauseWrites] keeps them back.
+func (d *Donor) Blocked() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if time.Now().Before(d.blockedUntil) {
-		return errBlockedBefore
-	}
-	return nil
+	return time.Now().Before(d.blockedUntil)
 }
 
 func (d *Donor) blockUntil(t time.Time) {
@@ -104,7 +99,7 @@ func (d *Donor) send(ctx context.Context, w http.ResponseWriter) {
 	}
 	started, sum := time.Now(), sha256.New()
 	stop := every(watchEvery, func() {
-		if d.MayOpen() != nil || out.meter.idle() >= stallAfter && d.Waiting() {
+		if d.Blocked() || out.meter.idle() >= stallAfter && d.Waiting() {
 			d.blockUntil(time.Now().Add(retryWithin))
 		}
 	})

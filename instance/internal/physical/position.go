@@ -13,7 +13,6 @@ import (
 	"strconv"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/mysql"
 )
 
 // positionFile is a file that Stream adds to the copy, with the GTID position of the binary log at the copy's moment.
@@ -52,9 +51,7 @@ func (t Tools) appendPosition(ctx context.Context, login Login, summaryDir strin
 	if err != nil {
 		return err
 	}
-	server := mysql.Open(mysql.Options{
-		Dialect: t.Dialect, Socket: login.Socket, User: login.User, Password: func() (string, error) { return login.Password, nil },
-	})
+	server := t.connect(login)
 	defer server.Close()
 	var position sql.NullString
 	err = server.Ask(ctx, t.Dialect.DataTools().PositionAt(name, offset), func(_ []string, values []sql.RawBytes) {

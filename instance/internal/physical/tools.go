@@ -136,7 +136,8 @@ func (r *trackedReader) Read(p []byte) (int, error) {
 // Prepare turns an extracted copy into a data directory, and returns its Position. The caller syncs the volume.
 func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	name := t.Dialect.DataTools().Backup
-	if err := t.run(ctx, name, t.command(name, "--no-defaults", "--prepare", "--target-dir="+dir)); err != nil {
+	options := "--defaults-file=" + filepath.Join(dir, "backup-my.cnf") // the donor's page size and tablespace layout
+	if err := t.run(ctx, name, t.command(name, options, "--prepare", "--target-dir="+dir)); err != nil {
 		return gtid.Set{}, err
 	}
 	return Position(dir)
