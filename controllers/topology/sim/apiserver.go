@@ -18,6 +18,7 @@ type stored struct {
 	c       *api.Cluster
 	// promoted is status.promotionGTIDExecuted.
 	promoted *gtid.Set
+	timeline gtid.Timeline
 }
 
 // waits tells that commits are to wait for acknowledgements, and have begun to.
@@ -80,8 +81,11 @@ func (a *apiServer) init(w *World) {
 	}
 	st.LatestGeneratedNode = int32(w.cfg.Instances) // #nosec G115 -- at most five
 	st.CurrentPrimary, st.TargetPrimary, st.CurrentPrimaryGeneration = name(0), name(0), 1
-	st.CurrentPrimaryServerUUID = uuid[0]
+	st.CurrentPrimaryServerUUID = w.serverID(0)
 	start := w.sets.of(w.led.start()).String()
+	if w.cfg.MariaDB {
+		start = w.sets.at(positionOf(w.led.initial)).String()
+	}
 	st.PromotionGTIDExecuted = start
 	st.GTIDExecutedByInstance = map[string]string{}
 	for i := range w.cfg.Instances {
@@ -92,7 +96,7 @@ func (a *apiServer) init(w *World) {
 	if n := int32(w.cfg.SemiSync); n > 0 && !w.cfg.Unwaited { // #nosec G115 -- at most five
 		st.SemiSync = &api.SemiSyncStatus{Configured: n, Effective: n, Active: true, Ackers: names[1:w.cfg.Instances]}
 	}
-	a.cluster = &stored{c: c, promoted: parsed(c)}
+	a.cluster = w.newStored(0, c, nil)
 	a.lease = &leaseObject{}
 }
 
@@ -144,21 +148,10 @@ func (a *apiServer) annotate(change map[string]*string) {
 	a.store(&c)
 }
 
-func parsed(c *api.Cluster) *gtid.Set {
-	set, err := gtid.Parse(c.Status.PromotionGTIDExecuted)
-	if err != nil {
-		panic("what a primary wrote: " + err.Error())
-	}
-	return &set
-}
-
 // store makes this the present Cluster, and tells who watches.
 func (a *apiServer) store(c *api.Cluster) {
 	c.ResourceVersion = strconv.Itoa(a.version)
-	now := &stored{version: a.next(), c: c, promoted: a.cluster.promoted}
-	if c.Status.PromotionGTIDExecuted != a.cluster.c.Status.PromotionGTIDExecuted {
-		now.promoted = parsed(c)
-	}
+	now := a.w.newStored(a.next(), c, a.cluster)
 	a.cluster = now
 	for _, i := range a.w.all {
 		m := i.mgr

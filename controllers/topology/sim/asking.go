@@ -36,7 +36,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 	finish := func() {
 		m.peers = &role.Peers{Answers: answers, Silent: silent}
 		mo.facts.Peers = m.answers()
-		mo.facts.Lease = m.keeper.facts()
+		mo.facts.Lease = m.leaseFacts()
 		then()
 	}
 	if left == 0 {
@@ -51,7 +51,9 @@ func (m *manager) askPeers(mo *moment, then func()) {
 			return true
 		}, func(ok bool) {
 			if ok && answer.MySQL != nil {
-				p, _ := role.PeerOf(answer, marked(&mo.cluster.c.Status, answer.Instance))
+				t, resolved := mo.intent.Timeline, *answer
+				resolved.MySQL = answer.MySQL.Resolved(t)
+				p, _ := role.PeerOf(&resolved, t.Resolve(marked(&mo.cluster.c.Status, answer.Instance)))
 				answers = append(answers, p)
 			} else {
 				silent = append(silent, name(n))
@@ -67,11 +69,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 func marked(st *api.ClusterStatus, instance string) gtid.Set {
 	for _, d := range st.Divergence {
 		if d.Instance == instance {
-			set, err := gtid.Parse(d.GTIDSet)
-			if err != nil {
-				panic("a mark of the operator: " + err.Error())
-			}
-			return set
+			return unresolved(d.GTIDSet)
 		}
 	}
 	return gtid.Set{}

@@ -55,7 +55,7 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 		if i.Report == nil || i.Report.MySQL == nil || !slices.Contains(st.InstanceNames, i.Name) {
 			continue
 		}
-		if more := i.Report.MySQL.Held().Minus(marked(st, i.Name)).Minus(winner.MySQL.Held()); !more.IsEmpty() {
+		if more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(winner.MySQL.Held()); !more.IsEmpty() {
 			w.breach("C1", "%s is elected, and %s holds more: %s", t.To, i.Name, more)
 		}
 	}

@@ -115,6 +115,8 @@ func (w *World) strike(f Fault) (repair func()) {
 	switch f.Kind {
 	case KillServer:
 		i.serverDied(0)
+	case DamageRelayLog:
+		i.damageRelayLog()
 	case KillContainer:
 		if i.mgr.p.alive {
 			i.containerDied()

@@ -159,13 +159,21 @@ func (m *manager) restartServer() {
 }
 
 func (m *manager) startServer() {
-	if m.waiting || m.srv().lingers {
+	if m.waiting || m.recovering || m.srv().lingers {
 		return
 	}
 	if m.srv().blank {
 		m.clone()
 		return
 	}
+	if m.w.cfg.MariaDB {
+		m.recoverThen(0, m.bootServer)
+		return
+	}
+	m.bootServer()
+}
+
+func (m *manager) bootServer() {
 	m.say("starts mysqld")
 	m.srv().boot(func() {
 		m.w.after(m.p, m.w.hop(), func() { m.publish(m.decision); m.wake() })

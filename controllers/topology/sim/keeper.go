@@ -216,7 +216,7 @@ func (k *keeper) tryRelease(executed *gtid.Set, attempt string, done func(bool))
 	k.write(func(l *leaseObject) {
 		l.holder, l.kept = "", false
 		if executed != nil {
-			l.handoff, l.handoffAttempt = executed, attempt
+			l.handoff, l.handoffAttempt = new(unresolved(executed.String())), attempt
 		}
 	}, func(stored *leaseObject, conflict, _ bool) {
 		switch {

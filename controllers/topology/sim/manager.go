@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -78,6 +79,9 @@ type manager struct {
 	stalled, watching bool
 	noticing          bool
 	telling           bool
+	// timeline resolved the GTIDs in peers. recovering is set while a crashed MariaDB primary waits for a successor.
+	timeline   gtid.Timeline
+	recovering bool
 }
 
 // moment is what one decision is made from.
@@ -85,6 +89,8 @@ type moment struct {
 	cluster *stored
 	facts   role.Facts
 	intent  role.Intent
+	// reported is facts.MySQL before its GTIDs were resolved.
+	reported *protocol.MySQL
 }
 
 // boot begins a new life of the manager.
@@ -195,13 +201,15 @@ func (m *manager) read(timeout time.Duration, then func(*protocol.MySQL)) {
 }
 
 func (m *manager) moment(facts *protocol.MySQL) moment {
-	mo := moment{cluster: m.cluster, intent: m.intentOf(m.cluster)}
+	mo := moment{cluster: m.cluster, intent: m.intentOf(m.cluster), reported: facts}
 	now := m.now()
 	s := m.srv()
 	f := role.Facts{
 		Instance: m.me(), SemiSync: m.cluster != nil && m.cluster.c.SemiSyncEnabled(), ShuttingDown: m.stopping, StepDownDue: m.stepDownDue,
-		ServerGone: !s.p.alive && !s.lingers, ServerRunning: facts != nil, MySQL: facts, Lease: m.keeper.facts(),
+		ServerGone: !s.p.alive && !s.lingers, ServerRunning: facts != nil, PurgesRelayLog: m.w.cfg.MariaDB && !mariadbCapabilities.KeepsRelayLog,
 	}
+	m.resolve(&mo, &f)
+	f.Lease = m.leaseFacts()
 	switch {
 	case facts == nil || !facts.Replication.Broken():
 		m.retryAt = 0
@@ -282,7 +290,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	if t := s.PrimaryTransition; t != nil {
 		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved()}
 	}
-	i.PromotionExecuted = c.promoted
+	i.PromotionExecuted, i.Timeline = c.promoted, c.timeline
 	return i
 }
 
@@ -304,7 +312,8 @@ func (m *manager) decide(mo *moment, round int) {
 			}
 			mo.cluster, mo.intent = c, m.intentOf(c)
 			mo.intent.Live, mo.facts.SemiSync = true, c.c.SemiSyncEnabled()
-			mo.facts.Lease = m.keeper.facts()
+			m.resolve(mo, &mo.facts)
+			mo.facts.Lease = m.leaseFacts()
 			mo.facts.ShuttingDown, mo.facts.StepDownDue = m.stopping, m.stepDownDue
 			m.decide(mo, round+1)
 		})

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -42,7 +43,9 @@ func FindMutant(name string) (Mutant, bool) {
 }
 
 // Mutants is all of them.
-var Mutants = []Mutant{
+var Mutants = slices.Concat(sharedMutants, mariadbMutants)
+
+var sharedMutants = []Mutant{
 	{Name: "held is compared, not executed", change: executedOnly, scene: unapplied},
 	{Name: "the operator alone compares held", change: electByExecuted, scene: unapplied, contract: "C1"},
 	{Name: "the winner compares once more", change: neverCompare, scene: unapplied, contract: "C3"},

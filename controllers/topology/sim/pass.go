@@ -99,6 +99,7 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 	for i := range w.inst {
 		s.Instances = append(s.Instances, o.instance(i, asked, now))
 	}
+	s.Resolve(o.cluster.timeline)
 	return s
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
 )
 
 // lacks says what of progress is missing, after all faults have been repaired; empty when nothing is.
@@ -72,7 +71,7 @@ func (w *World) undrained(primary int) bool {
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
-		if (w.nodes[i].lost || w.unreadable(i)) && w.member(i) {
+		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost()) && w.member(i) {
 			n++
 		}
 	}
@@ -176,6 +175,7 @@ func (w *World) lacksLapse(s *server) bool {
 	if w.cfg.Preferred || !lapsed(st) {
 		return false
 	}
-	seen, err := gtid.Parse(st.SemiSync.Lapse.Executed)
-	return err != nil || st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || !w.sets.of(s.held()).Contains(seen)
+	t := w.api.cluster.timeline
+	seen := t.Resolve(unresolved(st.SemiSync.Lapse.Executed))
+	return st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || !t.Resolve(s.heldSet()).Contains(seen)
 }

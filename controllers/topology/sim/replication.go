@@ -61,6 +61,9 @@ func (s *server) retry() {
 // ahead tells that a replica holds transactions of the source's own that the source lacks: the only ones that
 // a source notices.
 func (s *server) ahead(source *server) bool {
+	if s.w.cfg.MariaDB {
+		return s.forkedFrom(source)
+	}
 	return s.held()[source.n] > source.numbers(source.log)[source.n]
 }
 
@@ -115,6 +118,9 @@ func (s *server) receive() {
 		source := s.upstream
 		have := s.held()
 		got := 0
+		if w.cfg.MariaDB {
+			got = s.queue(source)
+		}
 		for ; s.pos < len(source.log); s.pos++ {
 			e := source.log[s.pos]
 			if e.number > have[e.source] {
@@ -161,6 +167,10 @@ func (s *server) apply() {
 		if !s.sql || s.sourceOn || s.full {
 			return
 		}
+		if s.w.cfg.MariaDB {
+			s.applyStrictly()
+			return
+		}
 		have := s.numbers(s.log)
 		for _, e := range s.relay {
 			if e.number > have[e.source] {
@@ -174,6 +184,9 @@ func (s *server) apply() {
 
 // startReplica starts both threads, or the applier alone.
 func (s *server) startReplica(receiver bool) {
+	if s.w.cfg.MariaDB && s.keepsReceiverStopped() {
+		receiver = false
+	}
 	s.sql = true
 	if receiver && !s.io {
 		s.io, s.ioErrno, s.attached = true, 0, s.w.t
@@ -195,6 +208,13 @@ func (s *server) follow(source int, known numbers) bool {
 	s.stopReceiver()
 	if rest := !known.contains(s.held()); rest || !s.sql && len(s.relay) > 0 {
 		return false
+	}
+	if s.w.cfg.MariaDB {
+		// Changing the source purges the relay log, so the manager refuses while there is one.
+		if len(s.relay) > 0 {
+			return false
+		}
+		s.sql, s.met, s.ioErrno = false, false, 0
 	}
 	if !s.sql {
 		s.received = numbers{}

@@ -25,6 +25,7 @@ type outline struct {
 	refusedResume, refusedTo      string
 	attempt                       string
 	leaseHeld, vouching, full     bool
+	relayLogLost, forked          bool
 }
 
 // What a report says of a volume. It is never changed.
@@ -116,7 +117,7 @@ func outlineOf(r *protocol.Report) outline {
 		o.read, o.readOnly, o.offline = true, m.Closed(), m.Offline
 		o.sourceOn, o.replicaOn, o.waiting, o.clients = m.SemiSync.SourceEnabled, m.SemiSync.ReplicaEnabled, m.SemiSync.Waiting > 0, m.SemiSync.Clients
 		o.active, o.stalled, o.acknowledges, o.waitFor = m.SemiSync.SourceActive, m.SemiSync.Stalled, m.SemiSync.ReplicaActive, m.SemiSync.WaitFor
-		o.outsiders = len(m.SemiSync.Outsiders)
+		o.outsiders, o.relayLogLost, o.forked = len(m.SemiSync.Outsiders), m.RelayLogLost, m.Replication.Forked()
 		if p := m.Replication; p != nil {
 			o.io, o.sql, o.connected, o.source = p.IORunning, p.SQLRunning, p.Connected, p.SourceHost
 		}

@@ -7,6 +7,7 @@ import (
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -19,6 +20,9 @@ type Rules struct {
 	Acks  func(semisync.Facts) semisync.Decision
 	Role  func(role.Facts, role.Intent) role.Decision
 	Times lease.Times
+	// Timeline interprets MariaDB positions, and Recovery decides whether a crashed MariaDB server truncates its binary log.
+	Timeline func(*api.ClusterStatus) gtid.Timeline
+	Recovery func(role.Crash) role.Recovery
 
 	// Vouch makes holders ask their peers when they cannot renew.
 	Vouch bool
@@ -47,11 +51,16 @@ type Rules struct {
 	CountFromAnswer bool
 	// Impatient takes every lease as expired.
 	Impatient bool
+	// HideRelayLogLoss does not report a damaged relay log. KillWaiters kills sessions while commits wait on MariaDB.
+	HideRelayLogLoss, KillWaiters bool
 }
 
 // Shipped are the rules of the product.
 func Shipped() *Rules {
-	return &Rules{Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true}
+	return &Rules{
+		Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
+		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery,
+	}
 }
 
 // expired is an instance's judgement of another's lease.

@@ -71,6 +71,7 @@ func (m *manager) clone() {
 // copy fills an empty volume with what is committed on another.
 func (s *server) copy(donor *server) {
 	s.blank, s.log = false, slices.Clone(donor.log[:len(donor.log)-donor.waiting])
+	s.applied = positionOf(s.log)
 	for _, e := range s.log {
 		s.ever.add(e.id)
 	}

@@ -20,6 +20,9 @@ const storyBegins = "what happens:"
 
 func (c Config) String() string {
 	text := fmt.Sprintf("%d instances, semi-sync %d", c.Instances, c.SemiSync)
+	if c.MariaDB {
+		text += ", MariaDB"
+	}
 	if c.Preferred {
 		text += ", durability preferred"
 	}
@@ -119,6 +122,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 	}
 	for part := range strings.SplitSeq(config, ", ") {
 		c.Preferred = c.Preferred || part == "durability preferred"
+		c.MariaDB = c.MariaDB || part == "MariaDB"
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
 		c.Archiving = c.Archiving || part == "archiving"
 		c.Kept = c.Kept || part == "lease not renewed"
@@ -155,7 +159,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if f.Kind != TearDisk && !slices.Contains(Kinds, f.Kind) {
+	if f.Kind != TearDisk && f.Kind != DamageRelayLog && !slices.Contains(Kinds, f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

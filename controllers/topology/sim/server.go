@@ -35,6 +35,7 @@ type volume struct {
 	hangs bool
 	// ever is all content that was in this log at any time.
 	ever content
+	mariadbVolume
 }
 
 // server is an instance's mysqld with its volume.
@@ -90,6 +91,9 @@ type server struct {
 	stuck bool
 	// lateApply and lateReceive are how late an applier and a receiver may be that are slow.
 	lateApply, lateReceive time.Duration
+	// On MariaDB: replaying is set while the applier runs alone on the relay log, and wrote counts this run's commits.
+	replaying       bool
+	sqlErrno, wrote int
 }
 
 // established is a server as an orderly start leaves it.
@@ -109,6 +113,7 @@ func (s *server) established() {
 	}
 	s.readOnly = true
 	s.replicaOn = waits
+	s.applied, s.queued = positionOf(s.log), positionOf(s.log)
 	s.configured, s.source, s.io, s.sql = true, 0, true, true
 	s.connect()
 }
@@ -166,6 +171,7 @@ func (s *server) write() {
 		return
 	}
 	s.append(entry{id: id, source: uint8(source), number: next}) // #nosec G115 -- at most six
+	s.wrote++
 	s.w.say(name(s.n), "a client writes transaction %d", id)
 	if s.sourceOn && !s.lapsed {
 		s.await()
@@ -209,11 +215,15 @@ func (s *server) crash(lost int) {
 		return
 	}
 	s.w.noteFlows()
+	if s.w.cfg.MariaDB {
+		s.crashed()
+	}
 	s.p.kill()
 	s.ready, s.closing, s.applying, s.stuck = false, false, false, false
 	s.waiting, s.clients, s.connected = 0, 0, 0
 	s.log = s.log[:len(s.log)-min(lost, len(s.log))]
-	if lost > 0 || s.w.rules.LoseRelayLog {
+	s.tail = max(s.tail-lost, 0)
+	if lost > 0 && !s.w.cfg.MariaDB || s.w.rules.LoseRelayLog {
 		// What was received last was written last.
 		s.relay, s.received = nil, numbers{}
 	}
@@ -225,7 +235,8 @@ func (s *server) boot(ready func()) {
 	s.w.begun(s)
 	s.p.start()
 	s.readOnly, s.offline = true, true
-	s.io, s.sql, s.sourceOn, s.replicaOn = false, false, false, false
+	s.io, s.sql, s.sourceOn, s.replicaOn = false, false, false, s.w.cfg.MariaDB
+	s.replaying, s.sqlErrno, s.wrote = false, 0, 0
 	s.waitFor, s.timeout, s.lapsed = 1, time.Duration(api.DefaultSemiSyncTimeout)*time.Millisecond, false
 	s.bare = s.w.nodes[s.n].unplugged
 	s.ioErrno, s.heard = 0, -1
@@ -256,6 +267,10 @@ func (s *server) facts() *protocol.MySQL {
 	}
 	if s.configured {
 		m.Replication = s.replication()
+	}
+	if w.cfg.MariaDB {
+		s.catchUp()
+		s.mariadbFacts(m)
 	}
 	return m
 }

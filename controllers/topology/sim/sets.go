@@ -86,7 +86,10 @@ var uuid = [MaxInstances + 1]string{
 
 // Sets makes GTID sets of numbers. It remembers them, since a set never changes; one is not for use by two
 // goroutines at once.
-type Sets struct{ known map[numbers]gtid.Set }
+type Sets struct {
+	known     map[numbers]gtid.Set
+	positions map[position]gtid.Set
+}
 
 func (s *Sets) of(n numbers) gtid.Set {
 	if set, ok := s.known[n]; ok {

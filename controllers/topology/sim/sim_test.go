@@ -21,6 +21,9 @@ func TestRandomSchedulesViolateNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules) {
 				p := plan(seed, nil)
+				if seed%3 == 2 {
+					p = p.OnMariaDB()
+				}
 				if r := Run(p, sets, nil); r.Violation != nil {
 					story, _ := Tell(Shrink(p))
 					t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
@@ -54,7 +57,9 @@ func TestEverySingleFaultAtEveryMomentViolatesNothing(t *testing.T) {
 				for _, length := range []time.Duration{time.Second, 25 * time.Second} {
 					for at := 500 * time.Millisecond; at <= 5500*time.Millisecond; at += step {
 						p := Plan{Config: cfg, Seed: 1, Faults: []Fault{{Kind: kind, A: a, B: a + 1, At: at, For: length}}}
-						n++
+						if n++; n%3 == 0 {
+							p = p.OnMariaDB()
+						}
 						if r := Run(p, sets, nil); r.Violation != nil {
 							story, _ := Tell(p)
 							t.Fatalf("%s: %s\n%s", p.Faults[0], r.Violation, story)
@@ -78,7 +83,9 @@ func TestPairsOfFaultsViolateNothing(t *testing.T) {
 		if n++; n%pairsEvery != 0 {
 			continue
 		}
-		ran++
+		if ran++; ran%3 == 0 {
+			p = p.OnMariaDB()
+		}
 		if r := Run(p, sets, nil); r.Violation != nil {
 			story, _ := Tell(p)
 			t.Fatalf("%s and %s: %s\n%s", p.Faults[0], p.Faults[1], r.Violation, story)

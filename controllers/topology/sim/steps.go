@@ -137,7 +137,7 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 	m.statement(pace.StepTimeout, func() bool {
 		held := s.held()
 		s.stopReceiver()
-		fits := known.Contains(m.w.sets.of(held))
+		fits := known.Position().Contains(s.heldSet())
 		moved = fits && s.follow(source, held)
 		return true
 	}, func(ok bool) {
@@ -157,6 +157,10 @@ func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
 	}
 	m.statement(timeout, func() bool {
 		s.closing = true
+		if s.waiting > 0 && m.w.cfg.MariaDB {
+			m.w.after(s.p, drain, m.endWaitingSessions)
+			return true
+		}
 		if s.waiting > 0 {
 			m.w.after(s.p, drain, s.closed)
 			return true
@@ -167,6 +171,9 @@ func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
 		if !ok {
 			done(false)
 			return
+		}
+		if m.w.cfg.MariaDB {
+			drain += time.Second
 		}
 		m.confirmReadOnly(drain+time.Second, done)
 	})

@@ -14,6 +14,8 @@ import (
 type Config struct {
 	// Instances is how many there are, up to MaxInstances. Random schedules have two or more: of one there is little to decide.
 	Instances int
+	// MariaDB runs MariaDB servers, which wait for one acknowledgement at most.
+	MariaDB bool
 	// Kept has the primary lease not renewed, which is for one instance.
 	Kept bool
 	// SemiSync makes commits wait for that many acknowledgements; 0 is asynchronous replication.
@@ -123,6 +125,9 @@ func (w *World) date(p *proc) time.Time {
 
 // newWorld is a Cluster that was established a while ago: the first instance is the primary in generation 1.
 func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, string, string)) *World {
+	if cfg.MariaDB {
+		cfg.SemiSync = min(cfg.SemiSync, 1)
+	}
 	w := &World{cfg: cfg, rules: cfg.Rules, rng: rng, sets: sets, tell: tell}
 	if w.rules == nil {
 		w.rules = Shipped()
@@ -219,6 +224,9 @@ func specOf(cfg Config) *api.Cluster {
 		if cfg.Preferred {
 			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred
 		}
+	}
+	if cfg.MariaDB {
+		c.Spec.Flavor = api.FlavorMariaDB
 	}
 	c.Spec.FailoverPolicy = policyOf(cfg)
 	c.Default()

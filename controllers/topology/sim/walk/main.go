@@ -27,6 +27,7 @@ func main() {
 	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
 	file := flag.String("file", "", "tell the story of the schedule in this file, or of the first of its seeds that shows a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
+	flavor := flag.String("flavor", "mysql", "the server to model: mysql or mariadb")
 	flag.Parse()
 	debug.SetGCPercent(1600) // what is alive is small
 	var rules *sim.Rules
@@ -58,6 +59,7 @@ func main() {
 		plan = func(seed uint64) sim.Plan { return sim.Raising(seed, rules) }
 		again += " RAISING=1"
 	}
+	plan, again = onFlavor(*flavor, plan, again)
 	if *file != "" {
 		os.Exit(kept(os.Stdout, *file, rules))
 	}
@@ -66,6 +68,19 @@ func main() {
 	}
 	w := &walk{plan: plan, next: *seed, last: *seed + uint64(max(*schedules, 0)), until: time.Now().Add(*duration), stop: *stop, again: again} // #nosec G115 -- not negative
 	os.Exit(w.run(os.Stdout, *workers))
+}
+
+// onFlavor returns the plans, and the command that replays one, for a flavor.
+func onFlavor(flavor string, plan func(uint64) sim.Plan, again string) (func(uint64) sim.Plan, string) {
+	switch flavor {
+	case "mysql":
+	case "mariadb":
+		return func(seed uint64) sim.Plan { return plan(seed).OnMariaDB() }, again + " FLAVOR=mariadb"
+	default:
+		_, _ = fmt.Fprintf(os.Stderr, "unknown flavor %q: use mysql or mariadb\n", flavor)
+		os.Exit(2)
+	}
+	return plan, again
 }
 
 // tell replays a plan, then what is left of it when needless faults are taken away.
