@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,6 +43,8 @@ type fakeInstance struct {
 	broken  error
 	// matches is how many more than one there are.
 	matches int
+	// found replaces badGTID.
+	found string
 }
 
 func (f *fakeInstance) exec(_ context.Context, in io.Reader, args ...string) ([]byte, error) {
@@ -49,7 +52,7 @@ func (f *fakeInstance) exec(_ context.Context, in io.Reader, args ...string) ([]
 	if err := errors.Join(json.NewDecoder(in).Decode(&f.query), f.broken); err != nil {
 		return nil, err
 	}
-	set, _ := gtid.Parse(badGTID)
+	set, _ := gtid.ParseAny(cmp.Or(f.found, badGTID))
 	base := protocol.StoredBackup{ID: "base-1", Name: "nightly", ConsistentAt: noon.Add(-time.Hour), Size: 3 << 20}
 	var a protocol.Answer
 	switch {

@@ -65,7 +65,7 @@ func clusterCreateCommand(o Options) *cobra.Command {
 type scaffold struct {
 	instances, sync                                     int32
 	image, storage, class, database, owner, cpu, memory string
-	flavor string
+	flavor                                              string
 	required                                            bool
 }
 

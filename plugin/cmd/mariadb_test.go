@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestTheLoginRunsMariaDBsClient(t *testing.T) {
@@ -64,4 +67,47 @@ func TestReinitReadsPositionsThroughTheTimeline(t *testing.T) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
+}
+
+// The primary c1-1 has failed at 0-1-100, in its second generation. c1-2 is still in the history of the first.
+func TestAcceptLossAndExplainCountMariaDBTransactions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLive(t)
+		l.silence("c1-1")
+		l.change(func(c *api.Cluster) {
+			c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, api.DefaultMariaDBImageName
+			c.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(0))}
+			st := &c.Status
+			st.CurrentPrimaryServerUUID, st.CurrentPrimaryGeneration, st.PromotionGTIDExecuted = "1", 2, "0-3-92"
+			st.MariaDBTimeline = []api.TimelineEntry{{Generation: 1, Instance: "c1-3", ServerID: 3}}
+			st.GTIDExecutedByInstance = map[string]string{"c1-1": "0-1-100"}
+		})
+		for name, executed := range map[string]string{"c1-2": "0-3-90", "c1-3": "0-1-95"} {
+			position, err := gtid.ParseMariaDB(executed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := l.reports[name]
+			r.Role.Generation, r.MySQL.ServerUUID, r.MySQL.Executed = 2, strings.TrimPrefix(name, "c1-"), position
+		}
+		if out := l.must("explain"); !strings.Contains(out, "missing 5 of") {
+			t.Error(out)
+		}
+		out, err := l.accept(agree, "2")
+		wantAll(t, out, err, "Promoting c1-2 loses 10 transactions", "c1-3 will be marked as diverged and keep its data, including 5 transactions")
+		c := l.stored()
+		lost, err := protocol.TimelineOf(&c.Status).Parse(strings.TrimPrefix(c.Annotations[api.AnnotationAcceptLoss], "c1-2="))
+		if err != nil || lost.Count() != 10 {
+			t.Errorf("annotation %q: %v", c.Annotations[api.AnnotationAcceptLoss], err)
+		}
+	})
+}
+
+func TestBackupFindPrintsAMariaDBManifest(t *testing.T) {
+	c := storedCluster()
+	c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, api.DefaultMariaDBImageName
+	w := newBackupWorld(t, c)
+	w.instance.found = "0-2-57"
+	out, err := w.line("backup find --table shop.orders")
+	wantAll(t, out, err, "0-2-57  2026-04-01T12:00:00Z", "targetBeforeGTID: 0-2-57", "flavor: mariadb")
 }

@@ -76,11 +76,11 @@ func TestOnlyTheUsersDataOfAMariaDBDumpIsLoaded(t *testing.T) {
 func TestWhatIsSkippedOnMariaDB(t *testing.T) {
 	const sandbox = "/*M!999999\\- enable the sandbox mode */ \n"
 	for script, want := range map[string]string{
-		sandbox + "DROP TABLE mysql.global_priv;\n":               sandbox + "\n",
-		"CREATE OR REPLACE TABLE mysql.roles_mapping (a INT);\n":  "\n",
-		"/*M!100001 SET GLOBAL gtid_slave_pos = '0-1-5' */;\n":    "\n",
-		"DROP TABLE heartbeat.disabled_events;\n":                 "\n",
-		"DROP TABLE heartbeat.heartbeat;\n":                       "DROP TABLE heartbeat.heartbeat;\n",
+		sandbox + "DROP TABLE mysql.global_priv;\n":                sandbox + "\n",
+		"CREATE OR REPLACE TABLE mysql.roles_mapping (a INT);\n":   "\n",
+		"/*M!100001 SET GLOBAL gtid_slave_pos = '0-1-5' */;\n":     "\n",
+		"DROP TABLE heartbeat.disabled_events;\n":                  "\n",
+		"DROP TABLE heartbeat.heartbeat;\n":                        "DROP TABLE heartbeat.heartbeat;\n",
 		"GRANT ALL ON app.* TO a; GRANT SELECT ON *.* TO `all`;\n": "GRANT ALL ON app.* TO a; GRANT SELECT ON *.* TO `all`;\n",
 	} {
 		if got, _, err := filterMariaDB(t, script); err != nil || got != want {
@@ -91,16 +91,16 @@ func TestWhatIsSkippedOnMariaDB(t *testing.T) {
 
 func TestWhatIsRefusedOnMariaDB(t *testing.T) {
 	for statement, want := range map[string]string{
-		"GRANT ALL PRIVILEGES ON *.* TO `adm`@`%`":                    "READ_ONLY ADMIN",
-		"GRANT SELECT, READ_ONLY ADMIN ON *.* TO a":                   "READ_ONLY ADMIN",
-		"/*M!100005 grant read only admin on *.* to a */":             "READ_ONLY ADMIN",
+		"GRANT ALL PRIVILEGES ON *.* TO `adm`@`%`":                       "READ_ONLY ADMIN",
+		"GRANT SELECT, READ_ONLY ADMIN ON *.* TO a":                      "READ_ONLY ADMIN",
+		"/*M!100005 grant read only admin on *.* to a */":                "READ_ONLY ADMIN",
 		"CREATE /*M!100103 OR REPLACE */ USER `mariadb.sys`@`localhost`": "mariadb.sys",
-		"CREATE OR REPLACE USER cnmsql_control@localhost":             "cnmsql_control,",
-		"DROP USER cnmsql_control_writer@localhost":                   "cnmsql_control_writer",
-		"/*M!100101 SET @@session.sql_log_bin = 0 */":                 "sql_log_bin",
-		"SET STATEMENT sql_log_bin = 0 FOR DELETE FROM t":             "sql_log_bin",
-		"/*M!100001 SET @@session.gtid_seq_no=7*/":                    "gtid_seq_no",
-		"SET GLOBAL gtid_binlog_state = '0-1-5'":                      "gtid_binlog_state",
+		"CREATE OR REPLACE USER cnmsql_control@localhost":                "cnmsql_control,",
+		"DROP USER cnmsql_control_writer@localhost":                      "cnmsql_control_writer",
+		"/*M!100101 SET @@session.sql_log_bin = 0 */":                    "sql_log_bin",
+		"SET STATEMENT sql_log_bin = 0 FOR DELETE FROM t":                "sql_log_bin",
+		"/*M!100001 SET @@session.gtid_seq_no=7*/":                       "gtid_seq_no",
+		"SET GLOBAL gtid_binlog_state = '0-1-5'":                         "gtid_binlog_state",
 	} {
 		const before = "/*!999999\\- enable the sandbox mode */\n"
 		got, _, err := filterMariaDB(t, before+statement+";\nSELECT 2;\n")
