@@ -31,7 +31,7 @@ var mariadbRelayLog = RelayLogSQL{
 	ApplyUntil: func(file string, offset int64) string {
 		return fmt.Sprintf("START SLAVE SQL_THREAD UNTIL RELAY_LOG_FILE = %s, RELAY_LOG_POS = %d", Quote(file), offset)
 	},
-	UseGTIDs: "CHANGE MASTER TO MASTER_USE_GTID = slave_pos, MASTER_DEMOTE_TO_SLAVE = 1",
+	UseGTIDs: "CHANGE MASTER TO MASTER_USE_GTID = slave_pos",
 	Reset:    "RESET SLAVE",
 	// EE_FILENOTFOUND, ER_MASTER_INFO, ER_RELAY_LOG_FAIL, ER_RELAY_LOG_INIT, ER_SLAVE_RELAY_LOG_READ_FAILURE
 	Unusable:       []uint16{29, 1201, 1371, 1380, 1594},
