@@ -33,7 +33,7 @@ var pure = []string{
 	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
-	"controllers/topology/internal/decide",
+	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

@@ -47,7 +47,7 @@ func (s Set) Minus(other Set) Set {
 	return Set{
 		sequences: combine(s.sequences, other.sequences, minusIntervals),
 		positions: minusPositions(s.positions, other.positions),
-		spans:     combineSpans(s.spans, other.spans, minusIntervals),
+		spans:     minusSpans(s.spans, other.spans),
 	}
 }
 

@@ -2,6 +2,7 @@ package gtid
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 )
 
@@ -76,6 +77,13 @@ func unionSpans(a, b []span) []span {
 	return combineSpans(a, b, unionIntervals)
 }
 
+func minusSpans(a, b []span) []span {
+	if containsSpans(b, a) {
+		return nil
+	}
+	return combineSpans(a, b, minusIntervals)
+}
+
 // combineSpans keeps what op leaves of each origin.
 func combineSpans(a, b []span, op func(a, b []interval) []interval) []span {
 	var out []span
@@ -122,8 +130,16 @@ func selectSpans(list []span, keep func(span) bool) []span {
 	return out
 }
 
+// inDomain returns a part of the list, which append does not overwrite.
 func inDomain(list []span, domain uint32) []span {
-	return selectSpans(list, func(s span) bool { return s.domain == domain })
+	for len(list) > 0 && list[0].domain < domain {
+		list = list[1:]
+	}
+	n := 0
+	for n < len(list) && list[n].domain == domain {
+		n++
+	}
+	return list[:n:n]
 }
 
 // upTo keeps the numbers that are not above a limit.
@@ -138,16 +154,16 @@ func upTo(list []span, limit uint64) []span {
 }
 
 // byDomain splits a list into one for each domain.
-func byDomain(list []span) [][]span {
-	var out [][]span
-	for len(list) > 0 {
-		n := 1
-		for n < len(list) && list[n].domain == list[0].domain {
-			n++
+func byDomain(list []span) iter.Seq[[]span] {
+	return func(yield func([]span) bool) {
+		for rest := list; len(rest) > 0; {
+			next := inDomain(rest, rest[0].domain)
+			if !yield(next) {
+				return
+			}
+			rest = rest[len(next):]
 		}
-		out, list = append(out, list[:n]), list[n:]
 	}
-	return out
 }
 
 // top is the span with the highest number; the zero span if there is none.
@@ -185,7 +201,7 @@ func (s Set) Position() Set {
 // Tips returns only the last transaction of each domain of a resolved MariaDB set. It is empty for other sets.
 func (s Set) Tips() Set {
 	var out Set
-	for _, list := range byDomain(s.spans) {
+	for list := range byDomain(s.spans) {
 		end := top(list)
 		out.spans = append(out.spans, end.only(end.last(), end.last())...)
 	}

@@ -48,7 +48,7 @@ func (s Set) appendText(b []byte) []byte {
 	for _, p := range s.positions {
 		b = appendPosition(b, p)
 	}
-	for _, list := range byDomain(s.spans) {
+	for list := range byDomain(s.spans) {
 		b = appendDomain(b, list)
 	}
 	return b

@@ -173,9 +173,9 @@ func (t Timeline) ResolveReplica(server string, executed, applied, received Set)
 		return all
 	}
 	out := Set{sequences: all.sequences}
-	for _, list := range byDomain(all.spans) {
+	for list := range byDomain(all.spans) {
 		switch end := top(list); {
-		case end.origin == beforeTimeline || containsSpans(t.inherited[len(t.entries)-1], list):
+		case end.origin == beforeTimeline || end.origin == len(t.entries) || containsSpans(t.inherited[len(t.entries)-1], list):
 		case end.server == id:
 			list = writtenAfter(list, inDomain(t.Resolve(applied).spans, end.domain))
 		case end.origin == offTimeline:

@@ -8,7 +8,7 @@ const MaxTimelineEntries = 256
 // beyond is what a set has outside the history of an entry's server.
 func (t Timeline) beyond(entry int, s Set) []span {
 	var out []span
-	for _, list := range byDomain(s.spans) {
+	for list := range byDomain(s.spans) {
 		out = append(out, combineSpans(list, t.line(entry, list[0].domain, maxNumber), minusIntervals)...)
 	}
 	return out

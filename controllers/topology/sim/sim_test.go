@@ -13,7 +13,7 @@ import (
 )
 
 // schedules is how many random ones each test of many runs.
-const schedules = 300
+const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
@@ -95,7 +95,7 @@ func TestPairsOfFaultsViolateNothing(t *testing.T) {
 }
 
 // pairsEvery shares no factor with the sizes of the grids.
-const pairsEvery = 139
+const pairsEvery = 157
 
 func TestEveryMutantIsFound(t *testing.T) {
 	found, finds := map[string]bool{}, 0

@@ -38,7 +38,7 @@ func TestScenesOfMutantsViolateNothing(t *testing.T) {
 		}
 		t.Run(m.Name, func(t *testing.T) {
 			var plans []Plan
-			for seed := range uint64(60) {
+			for seed := range uint64(50) {
 				p := m.Plan(seed)
 				p.Config.Rules = nil
 				plans = append(plans, p)

@@ -22,7 +22,7 @@ func explainBypassedReadOnly(p *plan.Plan) {
 	}
 	slices.Sort(accounts)
 	text := "read_only does not stop " + strings.Join(slices.Compact(accounts), ", ") + " from writing on " + strings.Join(instances, ", ") +
-		"; run REVOKE READ_ONLY ADMIN ON *.* for each account on the primary"
+		"; on the primary, revoke READ_ONLY ADMIN from these accounts or drop them"
 	if p.Outcome.Phase == api.PhaseReady {
 		p.Outcome.Phase, p.Outcome.Reason = api.PhaseDegraded, api.ReasonReadOnlyBypassed
 	}

@@ -18,6 +18,9 @@ func Record(p *plan.Plan) {
 		return
 	}
 	entries := protocol.TimelineEntries(p.Status)
+	if p.Status.MariaDBTimeline = entries; len(entries) < 2 {
+		return
+	}
 	pruned, truncated := p.Snapshot.Timeline.Prune(needed(p.View)...)
 	if kept := pruned.Entries(); len(kept) > 0 {
 		entries = slices.DeleteFunc(slices.Clone(entries), func(e api.TimelineEntry) bool { return e.Generation < kept[0].Generation })
