@@ -21,6 +21,10 @@ func Disowned(view *plan.View) gtid.Set {
 	if err != nil {
 		return gtid.Set{} // The comparison with the primary's history still applies.
 	}
+	if t := view.Snapshot.Timeline; !t.IsZero() {
+		// A MariaDB primary reuses the GTIDs of its own earlier dead branch. Its new transactions are not disowned.
+		set = set.Minus(t.BySource(set, view.Status.CurrentPrimaryServerUUID))
+	}
 	known, _ := PrimaryHistory(view)
 	set = set.Minus(known).Minus(view.LastSeen()).Minus(SentByPrimary(view))
 	if t := view.Pending(); t != nil && t.Cause == api.CauseAcceptedLoss {
