@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
@@ -56,6 +57,9 @@ func (c *cluster) setArchiving(a api.ContinuousArchiving) {
 func (m *member) commit(statements ...string) gtid.Set {
 	m.c.t.Helper()
 	for _, q := range statements {
+		if !mysqltest.IsMySQL(m.c.t) && !strings.HasPrefix(q, "FLUSH") {
+			q = "SET STATEMENT sql_log_bin = 1 FOR " + q // The control account's sessions do not log.
+		}
 		m.c.must(m.server.Execute(m.c.t.Context(), q))
 	}
 	facts, err := m.server.Read(m.c.t.Context())
@@ -85,7 +89,7 @@ func (c *cluster) expectRecovery(r *repository.Repository, want gtid.Set) {
 	catalog, err := r.Catalog(c.t.Context())
 	c.must(err)
 	plan, err := r.Plan(c.t.Context(), catalog, "", protocol.Target{Kind: protocol.TargetLatest})
-	if err != nil || !plan.End.Equal(want) {
+	if err != nil || !branch.Plain(plan.End).Equal(want) {
 		c.t.Fatalf("a recovery ends at %s (%v), want %s", plan.End, err, want)
 	}
 }
@@ -132,7 +136,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 		usage, err := volumeUsage(m.archiving.binlogDir())
 		c.must(err)
 		c.must(m.purger.purge(t.Context(), m.watcher.Cluster(), usage))
-		return r.MySQL != nil && executed.Minus(r.MySQL.Purged).Count() == 1
+		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1
 	})
 
 	c.setArchiving(api.ContinuousArchiving{})
@@ -185,7 +189,7 @@ func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
 		c.must(second.purger.purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
 		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
 	})
-	if !report.Archive.PurgedUncovered.Equal(unarchived) {
+	if !branch.Numbers(report.Archive.PurgedUncovered).Equal(branch.Numbers(unarchived).Minus(branch.Numbers(executed))) {
 		t.Errorf("purged %s, reported %s", unarchived, report.Archive.PurgedUncovered)
 	}
 	c.archiveTo()

@@ -60,7 +60,11 @@ func (c Catalog) Oldest() gtid.Set {
 	if len(c.index().Timeline) == 0 {
 		return oldest
 	}
-	if steps := c.history().steps; len(steps) > 0 {
+	h := c.history()
+	if len(h.bases) > 0 {
+		oldest = h.bases[0].GTIDs
+	}
+	if steps := h.steps; len(steps) > 0 {
 		oldest = steps[0].from
 		if oldest.IsEmpty() {
 			// The archive begins with the first transaction of all, which is the lowest position that can be stated.
