@@ -124,6 +124,7 @@ var (
 //
 //	2026-01-02  3:04:05 0 [ERROR] InnoDB: Unable to lock ./ibdata1 error: 11
 func parseMariaDBLogLine(line string) LogLine {
+	line = WithoutPasswords(line)
 	if m := mariadbStatementError.FindStringSubmatch(line); m != nil {
 		return LogLine{Level: "Error", Code: m[1], Subsystem: "Server", Message: m[2]}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -179,6 +180,7 @@ func (r *eventReader) statement(database, text string) {
 	if text == "BEGIN" || text == "COMMIT" || strings.HasPrefix(text, "XA START ") || strings.HasPrefix(text, "XA END ") {
 		return
 	}
+	text = flavor.WithoutPasswords(text)
 	tables := tablesOf(text, database)
 	for _, t := range tables {
 		r.note(t)

@@ -24,7 +24,7 @@ func channelState(columns flavor.ReplicaColumns, show map[string]string) (*proto
 		SourceHost: show[columns.SourceHost],
 		SourceUUID: show[columns.SourceUUID],
 		IOError:    show[columns.IOError],
-		SQLError:   show[columns.SQLError],
+		SQLError:   flavor.WithoutPasswords(show[columns.SQLError]),
 	}
 	var err error
 	if r.IORunning, err = Runs(show[columns.IORunning]); err != nil {
