@@ -33,6 +33,12 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	if err != nil {
 		return command, err
 	}
+	if m.relayLog != nil {
+		// An upgrade or an account repair runs a server, which would replace missing files with empty ones.
+		if err := m.relayLog.RecordMissingFiles(); err != nil {
+			return command, err
+		}
+	}
 	if err := m.copies.upgrade(ctx, command); err != nil {
 		return command, err
 	}

@@ -25,6 +25,14 @@ func (g *Guard) syncChannel() error {
 	return nil
 }
 
+// RecordMissingFiles records a loss if replication files are missing. The server must not be running.
+func (g *Guard) RecordMissingFiles() error {
+	if _, err := g.checkChannel(); err != nil {
+		return fmt.Errorf("checking the replication files: %w", err)
+	}
+	return nil
+}
+
 // checkChannel reports whether the stopped server was a replica, and records missing files: the server would start
 // with an empty relay log, or without replication, and report nothing.
 func (g *Guard) checkChannel() (replica bool, err error) {
