@@ -32,6 +32,7 @@ var pure = []string{
 	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
 	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
+	"controllers/topology/internal/timeline",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
 	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",

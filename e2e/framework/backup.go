@@ -19,6 +19,11 @@ func Archiving(store api.Store) *api.BackupConfiguration {
 	return &api.BackupConfiguration{Store: store, ContinuousArchiving: &api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1}}
 }
 
+// RecoveredCluster is [Flavor.RecoveredCluster] for MySQL.
+func RecoveredCluster(key client.ObjectKey, source string, store api.Store, target api.RecoveryTarget) *api.Cluster {
+	return MySQL().RecoveredCluster(key, source, store, target)
+}
+
 // RecoveredCluster is a small Cluster of one instance that recovers the Cluster named source from a store.
 func (f Flavor) RecoveredCluster(key client.ObjectKey, source string, store api.Store, target api.RecoveryTarget) *api.Cluster {
 	c := f.SmallCluster(key, 1)

@@ -3,7 +3,6 @@ package flavor
 import (
 	_ "embed"
 	"strings"
-	"sync"
 )
 
 // OptionCatalog has the option names of a flavor whose server has no synonyms with the words source and replica.
@@ -21,7 +20,7 @@ func (d *Dialect) OptionCatalog() *OptionCatalog {
 	if d.Flavor != MariaDB {
 		return nil
 	}
-	return mariadbCatalog()
+	return mariadbCatalog
 }
 
 // mariadbOptionNames has every option in the help text of MariaDB 10.11 or 11.8. A test in package mycnf checks it.
@@ -29,7 +28,9 @@ func (d *Dialect) OptionCatalog() *OptionCatalog {
 //go:embed mariadb_options.txt
 var mariadbOptionNames string
 
-var mariadbCatalog = sync.OnceValue(func() *OptionCatalog {
+var mariadbCatalog = newMariaDBCatalog()
+
+func newMariaDBCatalog() *OptionCatalog {
 	c := &OptionCatalog{Product: "MariaDB " + mariadbLatest.String(), Names: map[string]bool{}, Equivalents: map[string]string{
 		"innodb_redo_log_capacity": "innodb_log_file_size",
 		"max_execution_time":       "max_statement_time",
@@ -41,4 +42,4 @@ var mariadbCatalog = sync.OnceValue(func() *OptionCatalog {
 		c.Names[name] = true
 	}
 	return c
-})
+}

@@ -9,7 +9,7 @@ type Copies interface {
 	MayCopy(subject string) bool
 }
 
-// copy answers with user data, so it does not serve the operator, nor an instance that has left the Cluster.
+// copy answers with user data, so it serves only the callers that MayCopy names, and not the operator.
 func (c *Control) copy(w http.ResponseWriter, r *http.Request) {
 	if name := subject(r); name == "" || !c.Copies.MayCopy(name) {
 		problem(w, http.StatusForbidden, "only the instances in status.instanceNames of this Cluster and its backup Jobs may copy its data")
