@@ -111,6 +111,18 @@ type HeartbeatSQL struct {
 	// transaction under the GTID; Rollback releases it. They require Capabilities.Stamps.
 	Number                      func(number uint64) string
 	Automatic, Commit, Rollback string
+	// AckRequest is nil for a flavor with Capabilities.Stamps, whose heartbeat has the same effect.
+	AckRequest *AckRequestSQL
+}
+
+// AckRequestSQL commits a transaction only so that a replica acknowledges it, and with it all earlier ones.
+type AckRequestSQL struct {
+	// NoWait makes the session fail instead of waiting for a lock.
+	NoWait string
+	// Write changes one row of the table that CreateTable creates.
+	Write, CreateTable string
+	// Connects is the status variable that counts the connections of replicas since the server started.
+	Connects string
 }
 
 // EventsSQL keeps scheduled events running across a change of primary. See the functions and constants in events.go.

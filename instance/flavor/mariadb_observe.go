@@ -6,11 +6,19 @@ import "strings"
 // password and, unlike that account, cannot write while the server is read-only.
 func WriterUser(control string) string { return control + "_writer" }
 
-// MariaDB has no heartbeat table (ADR 18). The database holds only the record of disabled events.
+// MariaDB has no heartbeat table (ADR 18). The database holds the record of disabled events and the last
+// acknowledgement request.
 var mariadbHeartbeat = HeartbeatSQL{
 	CreateDatabase: CreateHeartbeatDatabase,
 	// WriterUser's sessions are logged, and it may not set the variable.
 	Session: map[string]string{"sql_log_bin": ""},
+	AckRequest: &AckRequestSQL{
+		NoWait: "SET SESSION lock_wait_timeout = 0, innodb_lock_wait_timeout = 0",
+		// Crash recovery can truncate an unacknowledged InnoDB transaction from the binary log, but not DDL.
+		Write:       "REPLACE INTO heartbeat.ack_request VALUES (1, UTC_TIMESTAMP(6))",
+		CreateTable: "CREATE TABLE IF NOT EXISTS heartbeat.ack_request (id TINYINT PRIMARY KEY, ts DATETIME(6) NOT NULL) ENGINE = InnoDB",
+		Connects:    "Slave_connections",
+	},
 }
 
 // mariadbProcess identifies the running server by its server_id and start time. The server_id alone would not do: a

@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/ackrequest"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
@@ -25,6 +26,7 @@ type async struct {
 	holder    *holder.Holder
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
+	acks      *ackrequest.Requester
 	loop      *agent.Loop
 	shutdown  *agent.Shutdown
 	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
@@ -59,6 +61,15 @@ func (m *manager) withAsyncState(o report.Options) report.Options {
 // assembleRole creates the heartbeat, the role loop and the shutdown. They need the watcher and the reporter.
 func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 	m.heartbeat = m.newLagMeter(others)
+	m.acks = ackrequest.New(ackrequest.Options{
+		Server: m.server, Report: m.reporter.Report, Kill: func() { m.supervisor.Kill() }, Log: m.log.WithName("semi-sync"),
+		Peers: func(ctx context.Context) []protocol.Report {
+			if c := m.watcher.Cluster(); c != nil {
+				return others.Ask(ctx, c.Status.InstanceNames)
+			}
+			return nil
+		},
+	})
 	m.loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: m.guarded(), Watcher: m.watcher, Keeper: m.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, Publish: m.publish,
@@ -74,7 +85,7 @@ func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 
 // asyncParts returns the parts that run until the manager exits.
 func (m *manager) asyncParts() []func(context.Context) error {
-	return []func(context.Context) error{m.watch, m.holder.Run, m.loop.Run, m.runRelayLog, m.heartbeat.Run}
+	return []func(context.Context) error{m.watch, m.holder.Run, m.loop.Run, m.runRelayLog, m.heartbeat.Run, m.acks.Run}
 }
 
 // publish passes a decision of the role loop to the parts that depend on the role.

@@ -1,0 +1,14 @@
+// Package ackrequest resolves semi-sync commits that no replica will acknowledge, on a flavor without a heartbeat.
+//
+// A replica acknowledges only what the primary sends it. If it already has a waiting commit when it connects, that
+// commit waits until a later one is acknowledged. The primary then commits a transaction of its own.
+//
+// Invariants:
+//
+//   - Only a replica's acknowledgement or the semi-sync timeout ends a wait. No session is killed.
+//   - At most one request is outstanding, and none is written unless a commit already waits.
+//   - The request is written by an account that read_only binds.
+//
+// A request cannot help if the replica already has two waiting commit groups: the second holds the binary log's lock.
+// The server is then killed, which fails those commits instead of leaving them to wait.
+package ackrequest

@@ -1,0 +1,31 @@
+package mysql
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// RequestAck commits a transaction that changes no user data, and returns once it is acknowledged. It creates its table
+// if that is missing. It waits for no lock, so it never queues behind a step-down. Canceling ctx only closes the
+// connection: the commit keeps waiting in the server.
+func RequestAck(ctx context.Context, s *Server) error {
+	request := s.d.Heartbeat.AckRequest
+	if request == nil {
+		return fmt.Errorf("requesting an acknowledgement on %s: %w", s.d.Name, errors.ErrUnsupported)
+	}
+	err := s.write(ctx, func(conn *sql.Conn) error {
+		err := run(ctx, conn, request.NoWait, request.Write)
+		if n := number(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+			return run(ctx, conn, s.d.Heartbeat.CreateDatabase, request.CreateTable)
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("requesting an acknowledgement: %w", err)
+	}
+	return nil
+}
