@@ -11,10 +11,31 @@ import (
 
 func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {
 	mysqltest.OnlyMySQL(t, "statement history by default")
-	g, ctx := gomega.NewWithT(t), t.Context()
 	p.a.Exec(t, "CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
 	p.caughtUp(t, p.a, p.b)
-	must(t, p.b.SQL.AdmitClients(ctx))
+	killRefusedWriters(t, p.b)
+}
+
+func TestMariaDBFindsRefusedWritersOnceStatementHistoryIsOn(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "statement history that is off by default")
+	mysqltest.Extended(t)
+	t.Parallel()
+	s := mysqltest.Start(t, "history", mysqltest.Options{Parameters: map[string]string{
+		"performance_schema": "ON",
+		"performance_schema_consumer_events_statements_current": "ON", "performance_schema_consumer_events_statements_history": "ON",
+	}})
+	must(t, s.SQL.OpenWrites(t.Context()))
+	s.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)",
+		"CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
+	must(t, s.SQL.SetReadOnly(t.Context()))
+	killRefusedWriters(t, s)
+}
+
+// killRefusedWriters needs a read-only server with the account misled and the table app.t.
+func killRefusedWriters(t *testing.T, s *mysqltest.Server) {
+	t.Helper()
+	g, ctx := gomega.NewWithT(t), t.Context()
+	must(t, s.SQL.AdmitClients(ctx))
 	// failing is a session with a statement that has failed, and is not its last.
 	failing := func(db *sql.DB, statement string, args ...any) *sql.Conn {
 		c, err := db.Conn(ctx)
@@ -24,13 +45,13 @@ func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {
 		g.Expect(c.ExecContext(ctx, "ROLLBACK")).Error().NotTo(gomega.HaveOccurred())
 		return c
 	}
-	app := p.b.Client(t, "misled", "x")
-	reader, local := failing(app, "SELECT * FROM app.nothing"), failing(p.b.DB(t), "INSERT INTO app.t (v) VALUES (1)")
-	g.Expect(p.b.SQL.RefusedWriters(ctx)).To(gomega.BeEmpty())
+	app := s.Client(t, "misled", "x")
+	reader, local := failing(app, "SELECT * FROM app.nothing"), failing(s.DB(t), "INSERT INTO app.t (v) VALUES (1)")
+	g.Expect(s.SQL.RefusedWriters(ctx)).To(gomega.BeEmpty())
 
 	plain, prepared := failing(app, "INSERT INTO app.t (v) VALUES (1)"), failing(app, "INSERT INTO app.t (v) VALUES (?)", 1)
-	g.Expect(p.b.SQL.RefusedWriters(ctx)).To(gomega.HaveLen(2))
-	must(t, p.b.SQL.KillRefusedWriters(ctx))
+	g.Expect(s.SQL.RefusedWriters(ctx)).To(gomega.HaveLen(2))
+	must(t, s.SQL.KillRefusedWriters(ctx))
 	for _, c := range []*sql.Conn{plain, prepared} {
 		g.Expect(c.PingContext(ctx)).NotTo(gomega.Succeed())
 	}
