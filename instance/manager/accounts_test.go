@@ -38,7 +38,7 @@ func (c *cluster) plainDump() []byte {
 }
 
 func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
-	mysqltest.OnlyMySQL(t, "repair by a restart") // see TestMariaDBInstancesRepairTheirOwnAccountsUnlogged
+	mysqltest.OnlyMySQL(t, "repair by a restart") // see TestAMariaDBClusterSurvivesADumpOfAllDatabases
 	mysqltest.Extended(t)
 	inNamespaces(t)
 	t.Parallel()
