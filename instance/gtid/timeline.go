@@ -25,16 +25,34 @@ type TimelineEntry struct {
 // the entries form a tree, and a position is a path in it. The current history is the path through the newest entry.
 // Sets are comparable only if the same timeline resolved them.
 type Timeline struct {
-	positional bool
-	entries    []TimelineEntry
+	// A pointer keeps structs that hold a Timeline comparable. It is nil for MySQL.
+	primaries *primaries
+}
+
+type primaries struct {
+	entries []TimelineEntry
 	// inherited is the resolved handoff of each entry.
 	inherited [][]span
+}
+
+func (t Timeline) entries() []TimelineEntry {
+	if t.IsZero() {
+		return nil
+	}
+	return t.primaries.entries
+}
+
+func (t Timeline) inherited() [][]span {
+	if t.IsZero() {
+		return nil
+	}
+	return t.primaries.inherited
 }
 
 // NewTimeline returns the timeline of a MariaDB cluster. Without entries nothing is known about its history, so two
 // positions are comparable only in the domains where they name the same server.
 func NewTimeline(entries ...TimelineEntry) Timeline {
-	t := Timeline{positional: true}
+	t := Timeline{&primaries{}}
 	for _, e := range entries {
 		t = t.Append(e)
 	}
@@ -42,19 +60,19 @@ func NewTimeline(entries ...TimelineEntry) Timeline {
 }
 
 // IsZero reports whether this is the timeline of a MySQL cluster.
-func (t Timeline) IsZero() bool { return !t.positional }
+func (t Timeline) IsZero() bool { return t.primaries == nil }
 
 // Entries returns the entries, oldest first.
-func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.entries) }
+func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.entries()) }
 
 // Extends reports whether sets that an earlier timeline resolved are comparable with those of this one: entries were
 // only appended, and not to an empty timeline.
 func (t Timeline) Extends(earlier Timeline) bool {
-	n := len(earlier.entries)
-	if n == 0 || n > len(t.entries) {
-		return n == len(t.entries)
+	n := len(earlier.entries())
+	if n == 0 || n > len(t.entries()) {
+		return n == len(t.entries())
 	}
-	return slices.EqualFunc(t.entries[:n], earlier.entries, func(a, b TimelineEntry) bool {
+	return slices.EqualFunc(t.entries()[:n], earlier.entries(), func(a, b TimelineEntry) bool {
 		return a.Generation == b.Generation && a.ServerID == b.ServerID && a.Handoff.Equal(b.Handoff)
 	})
 }
@@ -62,11 +80,11 @@ func (t Timeline) Extends(earlier Timeline) bool {
 // Append returns the timeline with a new primary. What earlier primaries wrote beyond its handoff is no longer part of
 // the current history. It replaces entries of the same or a later generation.
 func (t Timeline) Append(e TimelineEntry) Timeline {
-	n := len(t.entries)
-	for n > 0 && t.entries[n-1].Generation >= e.Generation {
+	n := len(t.entries())
+	for n > 0 && t.entries()[n-1].Generation >= e.Generation {
 		n--
 	}
-	t = Timeline{true, t.entries[:n:n], t.inherited[:n:n]}
+	t = Timeline{&primaries{t.entries()[:n:n], t.inherited()[:n:n]}}
 	inherited := t.Resolve(e.Handoff).spans
 	if n == 0 {
 		inherited = nil
@@ -74,12 +92,12 @@ func (t Timeline) Append(e TimelineEntry) Timeline {
 			inherited = unionSpans(inherited, span{domain: p.domain, origin: beforeTimeline, server: p.server}.only(1, min(p.number, maxNumber)))
 		}
 	}
-	return Timeline{true, append(t.entries, e), append(t.inherited, inherited)}
+	return Timeline{&primaries{append(t.entries(), e), append(t.inherited(), inherited)}}
 }
 
 // Parse reads GTID text from a Cluster's status, a lease or an annotation, and resolves it.
 func (t Timeline) Parse(text string) (Set, error) {
-	if !t.positional {
+	if t.IsZero() {
 		return Parse(text)
 	}
 	s, err := ParseAny(text)
@@ -93,7 +111,7 @@ func (t Timeline) Parse(text string) (Set, error) {
 // compared by number alone. Any other GTID is off the timeline. A position does not show where it forked, so its server
 // counts as the author of all numbers since the preceding handoff.
 func (t Timeline) Resolve(s Set) Set {
-	if !t.positional || len(s.positions) == 0 && len(s.spans) == 0 {
+	if t.IsZero() || len(s.positions) == 0 && len(s.spans) == 0 {
 		return s
 	}
 	out := Set{sequences: s.sequences, spans: selectSpans(s.spans, func(sp span) bool { return sp.origin != offTimeline })}
@@ -129,8 +147,8 @@ func (t Timeline) history(p position) []span {
 	if p.number == 0 {
 		return nil
 	}
-	for i, e := range slices.Backward(t.entries) {
-		inherited := inDomain(t.inherited[i], p.domain)
+	for i, e := range slices.Backward(t.entries()) {
+		inherited := inDomain(t.inherited()[i], p.domain)
 		end := top(inherited)
 		switch {
 		case e.ServerID == p.server && end.last() < p.number:
@@ -147,8 +165,8 @@ func (t Timeline) history(p position) []span {
 // offTimeline is the history of a GTID that no entry wrote.
 func (t Timeline) offTimeline(p position) []span {
 	var before []span
-	for i := range slices.Backward(t.entries) {
-		before = inDomain(t.inherited[i], p.domain)
+	for i := range slices.Backward(t.entries()) {
+		before = inDomain(t.inherited()[i], p.domain)
 		if top(before).last() < p.number {
 			break
 		}
@@ -159,8 +177,8 @@ func (t Timeline) offTimeline(p position) []span {
 
 // line is the history of an entry's server in one domain, up to a number.
 func (t Timeline) line(entry int, domain uint32, limit uint64) []span {
-	inherited := inDomain(t.inherited[entry], domain)
-	own := span{domain: domain, origin: entry + 1, server: t.entries[entry].ServerID}
+	inherited := inDomain(t.inherited()[entry], domain)
+	own := span{domain: domain, origin: entry + 1, server: t.entries()[entry].ServerID}
 	return append(upTo(inherited, limit), own.only(top(inherited).last()+1, limit)...)
 }
 
@@ -169,13 +187,13 @@ func (t Timeline) line(entry int, domain uint32, limit uint64) []span {
 func (t Timeline) ResolveReplica(server string, executed, applied, received Set) Set {
 	all := t.Resolve(executed)
 	id, ok := ParseServerID(server)
-	if !ok || len(t.entries) == 0 || len(executed.positions) == 0 {
+	if !ok || len(t.entries()) == 0 || len(executed.positions) == 0 {
 		return all
 	}
 	out := Set{sequences: all.sequences}
 	for list := range byDomain(all.spans) {
 		switch end := top(list); {
-		case end.origin == beforeTimeline || end.origin == len(t.entries) || containsSpans(t.inherited[len(t.entries)-1], list):
+		case end.origin == beforeTimeline || end.origin == len(t.entries()) || containsSpans(t.inherited()[len(t.entries())-1], list):
 		case end.server == id:
 			list = writtenAfter(list, inDomain(t.Resolve(applied).spans, end.domain))
 		case end.origin == offTimeline:
@@ -219,7 +237,7 @@ func (t Timeline) BySource(s Set, server string) Set {
 
 // newestOf is the index of a server's newest entry; -1 if it has none.
 func (t Timeline) newestOf(server uint32) int {
-	for i, e := range slices.Backward(t.entries) {
+	for i, e := range slices.Backward(t.entries()) {
 		if e.ServerID == server {
 			return i
 		}

@@ -17,20 +17,20 @@ func (t Timeline) beyond(entry int, s Set) []span {
 // Forked returns the transactions of a resolved set that are not part of the current history. It is empty for MySQL
 // and while there is no entry.
 func (t Timeline) Forked(s Set) Set {
-	if len(t.entries) == 0 {
+	if len(t.entries()) == 0 {
 		return Set{}
 	}
-	return Set{spans: t.beyond(len(t.entries)-1, s)}
+	return Set{spans: t.beyond(len(t.entries())-1, s)}
 }
 
 // Proves reports whether a resolved MariaDB set is known to be part of the current history. A position before the
 // oldest entry is not: it may be a fork with lower numbers.
 func (t Timeline) Proves(s Set) bool {
-	if len(t.entries) == 0 || !t.Forked(s).IsEmpty() {
+	if len(t.entries()) == 0 || !t.Forked(s).IsEmpty() {
 		return false
 	}
 	return !slices.ContainsFunc(s.Tips().spans, func(end span) bool {
-		return end.origin == beforeTimeline && end.tip() != top(inDomain(t.inherited[0], end.domain)).tip()
+		return end.origin == beforeTimeline && end.tip() != top(inDomain(t.inherited()[0], end.domain)).tip()
 	})
 }
 
@@ -38,11 +38,11 @@ func (t Timeline) Proves(s Set) bool {
 // stricter than Proves: a server that lost transactions and was promoted again assigns their GTIDs a second time, so a
 // GTID that two entries could have written is no evidence.
 func (t Timeline) Inherited(s Set) bool {
-	if !t.Proves(s) || !containsSpans(t.inherited[len(t.entries)-1], s.spans) {
+	if !t.Proves(s) || !containsSpans(t.inherited()[len(t.entries())-1], s.spans) {
 		return false
 	}
 	return !slices.ContainsFunc(s.Tips().spans, func(end span) bool {
-		return end.origin > 0 && slices.ContainsFunc(t.entries[:end.origin-1], func(e TimelineEntry) bool { return e.ServerID == end.server })
+		return end.origin > 0 && slices.ContainsFunc(t.entries()[:end.origin-1], func(e TimelineEntry) bool { return e.ServerID == end.server })
 	})
 }
 
@@ -61,10 +61,10 @@ func (t Timeline) CouldSend(server string, s Set) bool {
 // and has passed the next entry's handoff. Beyond MaxTimelineEntries it drops needed entries too, and reports that as
 // truncated. The sets may be unresolved, or resolved by t.
 func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
-	if len(t.entries) < 2 {
+	if len(t.entries()) < 2 {
 		return t, false
 	}
-	first, resolved := len(t.entries)-1, make([]Set, len(keep))
+	first, resolved := len(t.entries())-1, make([]Set, len(keep))
 	for i, s := range keep {
 		resolved[i] = t.Resolve(s)
 		first = min(first, t.entered(resolved[i]))
@@ -72,13 +72,13 @@ func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
 	for first > 0 && !t.canStartAt(first, resolved) {
 		first--
 	}
-	if least := len(t.entries) - MaxTimelineEntries; first < least {
+	if least := len(t.entries()) - MaxTimelineEntries; first < least {
 		first, truncated = least, true
 	}
 	if first == 0 {
 		return t, false
 	}
-	return NewTimeline(t.entries[first:]...), truncated
+	return NewTimeline(t.entries()[first:]...), truncated
 }
 
 // entered is the index of the newest entry of which a resolved set has a transaction. It is 0 for a fork.
@@ -96,12 +96,12 @@ func (t Timeline) entered(s Set) int {
 // canStartAt reports whether the entries before this one can be dropped. No later primary may have been promoted with a
 // fork of them, and no set may still be within them in any domain.
 func (t Timeline) canStartAt(entry int, keep []Set) bool {
-	base := t.inherited[entry]
-	for _, later := range t.inherited[entry+1:] {
+	base := t.inherited()[entry]
+	for _, later := range t.inherited()[entry+1:] {
 		if !containsSpans(base, selectSpans(later, func(sp span) bool { return sp.origin != offTimeline && sp.origin <= entry })) {
 			return false
 		}
 	}
-	shared := combineSpans(base, t.inherited[len(t.entries)-1], intersectIntervals)
+	shared := combineSpans(base, t.inherited()[len(t.entries())-1], intersectIntervals)
 	return !slices.ContainsFunc(keep, func(s Set) bool { return !containsSpans(s.spans, shared) })
 }
