@@ -12,6 +12,9 @@ import (
 // lacksRight is how the API server says that somebody has no right to something. It forbids for other reasons, too.
 const lacksRight = "forbidden: User "
 
+// suiteStart separates the suite's log lines from those that earlier runs left on the same lab.
+var suiteStart = time.Now()
+
 // Nobody lacked a right: what the suite did, it did with the shipped Roles. The file's name makes it the last one. It reads
 // the logs of every operator and of every instance that there was, those that were killed and deleted included. The Roles of
 // a Cluster that is deleted go while its instances end, and those of an operator that is uninstalled while that does.
@@ -33,7 +36,7 @@ func TestNothingWasForbidden(t *testing.T) {
 			without, _ = gone.([]time.Time)
 		}
 		ended := slices.ContainsFunc(without, func(then time.Time) bool { return begin[pod].Before(then) && at.After(then) })
-		if strings.Contains(line, lacksRight) && !ended {
+		if strings.Contains(line, lacksRight) && !ended && at.After(suiteStart) {
 			t.Errorf("%s: %s", pod, line)
 		}
 	}))
