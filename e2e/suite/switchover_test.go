@@ -27,7 +27,6 @@ func TestSwitchoverToNobodyIsRefused(t *testing.T) {
 
 // A node whose routes lag leads a client to the former primary when that lets readers in again. Here the client goes there by name.
 func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.Environment, key client.ObjectKey) {
-	onlyMySQL(t, "finding stale client sessions needs performance_schema, which is off by default")
 	g, ctx := NewWithT(t), t.Context()
 	former := status(t, e, key).Status.CurrentPrimary
 	whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })

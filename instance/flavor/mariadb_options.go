@@ -36,6 +36,10 @@ var mariadbOptions = Options{
 		{"strict_password_validation", "OFF"},
 		// The instance manager scans the relay log files after a restart.
 		{"max_relay_log_size", "64M"},
+		// Statement history is how the instance manager finds stale client sessions that write to a replica.
+		{"performance_schema", "ON"},
+		{"performance_schema_consumer_events_statements_current", "ON"},
+		{"performance_schema_consumer_events_statements_history", "ON"},
 		// From 11.4 on, binary logs would otherwise never expire on a server without replicas.
 		{"loose_slave_connections_needed_for_purge", "0"},
 	},
@@ -43,8 +47,8 @@ var mariadbOptions = Options{
 	OwnValues:     mariadbOwnValues,
 	RoleVariables: []string{"read_only", "max_user_connections", "event_scheduler"},
 	Sections:      []string{"mysqld", "mysqld-*", "server", "mariadb", "mariadb-1*", "mariadbd", "mariadbd-1*", "client-server", "galera"},
-	// About 100 MiB for the server, and the rest for its Aria cache and for mariadb-backup.
-	BaseMemory: 256 << 20,
+	// About 200 MiB for the server with performance_schema, and the rest for its Aria cache and for mariadb-backup.
+	BaseMemory: 384 << 20,
 }
 
 const (

@@ -10,20 +10,16 @@ import (
 )
 
 func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {
-	mysqltest.OnlyMySQL(t, "statement history by default")
 	p.a.Exec(t, "CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
 	p.caughtUp(t, p.a, p.b)
 	killRefusedWriters(t, p.b)
 }
 
-func TestMariaDBFindsRefusedWritersOnceStatementHistoryIsOn(t *testing.T) {
-	mysqltest.OnlyMariaDB(t, "statement history that is off by default")
+func TestMariaDBFindsRefusedWriters(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "MariaDB's statement history")
 	mysqltest.Extended(t)
 	t.Parallel()
-	s := mysqltest.Start(t, "history", mysqltest.Options{Parameters: map[string]string{
-		"performance_schema": "ON",
-		"performance_schema_consumer_events_statements_current": "ON", "performance_schema_consumer_events_statements_history": "ON",
-	}})
+	s := mysqltest.Start(t, "history", mysqltest.Options{})
 	must(t, s.SQL.OpenWrites(t.Context()))
 	s.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)",
 		"CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
