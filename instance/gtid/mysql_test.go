@@ -67,6 +67,7 @@ func ask(t *testing.T, db *sql.DB, pairs [][2]string) []algebra {
 }
 
 func TestSetsAgreeWithARealServer(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "GTID set functions")
 	db := mysqltest.Start(t, "gtid", mysqltest.Options{}).DB(t)
 	r, hasTags := rand.New(rand.NewPCG(1, 2)), mysqltest.Flavor(t).TaggedGTIDs
 	const statements, each = 50, 200
@@ -103,6 +104,7 @@ func TestMalformedTextIsMalformedToARealServer(t *testing.T) {
 	if v := mysqltest.Flavor(t).Version; !v.AtLeast(9, 7, 0) {
 		t.Skipf("the grammar is that of 9.7: %s differs in texts that no server prints, such as 1- and +1", v)
 	}
+	mysqltest.OnlyMySQL(t, "GTID set functions")
 	db := mysqltest.Start(t, "gtid", mysqltest.Options{}).DB(t)
 	for _, c := range []struct {
 		text     string
