@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/onsi/gomega"
+
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/mysqltest"
@@ -70,11 +72,10 @@ func requireNewMariaDBPrimary(t *testing.T, g *target, db *sql.DB, end gtid.Set)
 			t.Errorf("%s: got %s, want %s", query, got, want)
 		}
 	}
-	m, err := g.SQL.Read(t.Context())
-	check(t, err)
-	if !m.Executed.Equal(end) || !m.Purged.Equal(end) || m.Replication != nil || len(m.ReadOnlyBypassedBy) > 0 {
-		t.Errorf("recovered to %s, and the server reports %+v", end, m)
-	}
+	// Read does not wait for a slow listing of the binary logs, so Purged can be late.
+	gomega.NewWithT(t).Eventually(g.SQL.Read, "1m", "50ms").WithContext(t.Context()).Should(gomega.Satisfy(func(m *protocol.MySQL) bool {
+		return m.Executed.Equal(end) && m.Purged.Equal(end) && m.Replication == nil && len(m.ReadOnlyBypassedBy) == 0
+	}), "recovered to %s", end)
 	open(t, g.Server)
 }
 
