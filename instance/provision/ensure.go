@@ -274,7 +274,7 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 	}
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
-	if err := m.p.initialise(ctx, c, accounts); err != nil {
+	if err := m.p.Initialise(ctx, c, accounts); err != nil {
 		return err
 	}
 	m.p.Log.Info("initialized the data directory", "took", time.Since(started).Round(time.Millisecond).String())

@@ -19,15 +19,12 @@ import (
 // which must be empty, and returns when it is on the disk. When ctx ends first, the server is killed and
 // what it made is worthless. The server is of the default flavor.
 func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
-	return InitialiseFor(ctx, flavor.Default(), reaper, c, dataDir, a, log)
+	return Plan{Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.Initialise(ctx, c, a)
 }
 
-// InitialiseFor is Initialise for a server with this dialect.
-func InitialiseFor(ctx context.Context, d *flavor.Dialect, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
-	return Plan{Dialect: d, Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.initialise(ctx, c, a)
-}
-
-func (p Plan) initialise(ctx context.Context, c mysqld.Command, a Accounts) error {
+// Initialise is the function [Initialise] with the plan's Dialect, Reaper, Layout and Log.
+func (p Plan) Initialise(ctx context.Context, c mysqld.Command, a Accounts) error {
+	p.Dialect = p.Dialect.OrDefault()
 	if err := a.validate(); err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func (w *World) strike(f Fault) (repair func()) {
 	defer w.brokenFlows()
 	switch f.Kind {
 	case KillServer:
-		i.serverDied(0)
+		i.serverDied()
 	case DamageRelayLog:
 		i.damageRelayLog()
 	case KillContainer:

@@ -125,14 +125,14 @@ func (m *manager) startHeld() {
 }
 
 // killServer ends the server's process; the manager sees it and starts it again after a pause.
-func (m *manager) killServer() { m.pod.serverDied(0) }
+func (m *manager) killServer() { m.pod.serverDied() }
 
 // serverDied is the end of the server's process, however it came about.
-func (i *instance) serverDied(lost int) {
+func (i *instance) serverDied() {
 	if !i.srv.p.alive {
 		return
 	}
-	i.srv.kill(lost)
+	i.srv.kill(0)
 	i.serverEnded()
 }
 

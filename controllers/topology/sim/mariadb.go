@@ -204,7 +204,7 @@ func (i *instance) damageRelayLog() {
 	if !s.w.cfg.MariaDB || !s.configured {
 		return
 	}
-	i.serverDied(0)
+	i.serverDied()
 	s.relay, s.queued = nil, s.applied
 	s.owesUnknown, s.goalOf = !s.w.rules.HideRelayLogLoss, nil
 }

@@ -64,7 +64,7 @@ func (w *World) losePlugins(n int) func() {
 	}
 	turn := func(off bool) {
 		node.unplugged = off
-		w.inst[n].serverDied(0)
+		w.inst[n].serverDied()
 	}
 	turn(true)
 	return func() { turn(false) }

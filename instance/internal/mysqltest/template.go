@@ -50,7 +50,8 @@ func (s *Server) template(t testing.TB) string {
 	check(t, os.MkdirAll(s.Layout.Data, 0o750))
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	check(t, provision.InitialiseFor(ctx, Dialect(t), s.Reaper, s.Command(), s.Layout.Data, Accounts, Log(t, "template")))
+	plan := provision.Plan{Dialect: Dialect(t), Reaper: s.Reaper, Layout: s.Layout, Log: Log(t, "template")}
+	check(t, plan.Initialise(ctx, s.Command(), Accounts))
 	check(t, os.RemoveAll(done+".new"))
 	check(t, copyDir(s.Layout.Data, done+".new"))
 	check(t, os.Rename(done+".new", done))

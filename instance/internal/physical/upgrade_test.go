@@ -55,7 +55,8 @@ func TestAnUpgradeIsUnloggedAndGrantsNoReadOnlyAdmin(t *testing.T) {
 		g.Expect(os.MkdirAll(dir, 0o750)).To(gomega.Succeed())
 	}
 	log := mysqltest.Log(t, "upgrade")
-	g.Expect(provision.InitialiseFor(t.Context(), mysqltest.Dialect(t), s.Reaper, s.Command(), s.Layout.Data, mysqltest.Accounts, log)).To(gomega.Succeed())
+	plan := provision.Plan{Dialect: mysqltest.Dialect(t), Reaper: s.Reaper, Layout: s.Layout, Log: log}
+	g.Expect(plan.Initialise(t.Context(), s.Command(), mysqltest.Accounts)).To(gomega.Succeed())
 	s.Run(t)
 	g.Expect(s.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
 	s.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT PRIMARY KEY)", "INSERT INTO app.t VALUES (7)", "CREATE VIEW app.v AS SELECT * FROM app.t",
