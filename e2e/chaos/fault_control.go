@@ -19,9 +19,9 @@ import (
 // controlPlane is where the lab's API server runs.
 const controlPlane = "cp"
 
-// signalAPI finds the API server by its second argument.
+// signalAPI finds the API server by its process name, in the lab's PID namespace.
 const signalAPI = `for d in /proc/[0-9]*; do
-  if [ "$(tr '\0' '\n' <"$d/cmdline" 2>/dev/null | sed -n 2p)" = kube-apiserver ]; then kill "-$1" "${d#/proc/}" && echo "process ${d#/proc/}"; fi
+  if [ "$(cat "$d/comm" 2>/dev/null)" = kube-apiserver ]; then kill "-$1" "${d#/proc/}" && echo "process ${d#/proc/}"; fi
 done | grep .`
 
 // hangAPI stops the API server: connections stay open and are not answered.
