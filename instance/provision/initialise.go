@@ -10,7 +10,6 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysqld"
 )

@@ -63,7 +63,7 @@ func TestWhatIsNotOnTheCurrentBranch(t *testing.T) {
 }
 
 func TestAHandoffWithALocalWriteKeepsTheSharedHistory(t *testing.T) {
-	timeline := []gtid.TimelineEntry{forked(t)[0], {Generation: 2, ServerID: 2, Handoff: parse(t, "0-1-1..100,0-2-101..101")}}
+	timeline := branch.Timeline{forked(t)[0], {Generation: 2, ServerID: 2, Handoff: parse(t, "0-1-1..100,0-2-101..101")}}
 	if got := branch.Text(timeline[:1].History(parse(t, "0-1-105")).Minus(timeline.Primary(parse(t, "0-2-110")))); got != "0-1-101..105" {
 		t.Errorf("got %s", got)
 	}
