@@ -2,7 +2,8 @@ package mycnf_test
 
 import (
 	"maps"
-	"os/exec"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -68,8 +69,15 @@ func TestRefusedOptionsOfMariaDB(t *testing.T) {
 func TestARealMariaDBHasNoOptionOrSectionThatIsNotJudged(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "its option names")
 	g := NewWithT(t)
-	args := mysqltest.Command(mysqltest.Root(t), "usr/sbin/mysqld", "--no-defaults", "--datadir="+t.TempDir(), "--help", "--verbose").Args
-	help, err := exec.CommandContext(t.Context(), args[0], args[1:]...).Output()
+	out, err := os.Create(filepath.Join(t.TempDir(), "help"))
+	g.Expect(err).NotTo(HaveOccurred())
+	defer out.Close()
+	command := mysqltest.Command(mysqltest.Root(t), "usr/sbin/mysqld", "--no-defaults", "--datadir="+t.TempDir(), "--help", "--verbose")
+	command.Stdout = out
+	process, err := mysqltest.Reaper().Start(command)
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(process.Wait(t.Context())).To(HaveField("Code", 0))
+	help, err := os.ReadFile(out.Name())
 	g.Expect(err).NotTo(HaveOccurred())
 	options := regexp.MustCompile(`(?m)^  (?:-., )?--([\w-]+)`).FindAllStringSubmatch(string(help), -1)
 	g.Expect(len(options)).To(BeNumerically(">", 500))

@@ -45,7 +45,7 @@ func New(t *testing.T, content, mount string) *Disk {
 		t.Fatal(err)
 	}
 	Shell(t, "mkfs.ext4 -q -F -E lazy_itable_init=0,lazy_journal_init=0 -d "+content+" "+d.image)
-	if out, err := exec.CommandContext(t.Context(), "mount", "-o", "loop", d.image, d.mount).CombinedOutput(); err != nil {
+	if out, ok := run(t.Context(), "mount", "-o", "loop", d.image, d.mount); !ok {
 		t.Skipf("cutting the power of a disk needs a loop device: %s", out)
 	}
 	Shell(t, "umount "+d.mount)
@@ -98,8 +98,13 @@ func (d *Disk) Remove() {
 // Shell runs one command, whose words have no blanks in them.
 func Shell(t *testing.T, command string) {
 	t.Helper()
-	words := strings.Fields(command)
-	if out, err := exec.CommandContext(t.Context(), words[0], words[1:]...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", command, err, out)
+	if out, ok := run(t.Context(), strings.Fields(command)...); !ok {
+		t.Fatalf("%s: %s", command, out)
 	}
+}
+
+// run reads the exit status from the output, because a mysqld.Reaper in the same process can collect the child first.
+func run(ctx context.Context, words ...string) (output string, ok bool) {
+	out, _ := exec.CommandContext(ctx, "sh", append([]string{"-c", `"$@"; echo " exit status $?"`, "sh"}, words...)...).CombinedOutput()
+	return string(out), strings.HasSuffix(string(out), " exit status 0\n")
 }

@@ -16,10 +16,12 @@ func Dialect(t testing.TB) *flavor.Dialect {
 	return Flavor(t).Dialect()
 }
 
-// IsMySQL reports whether the server in Root is MySQL and not MariaDB.
+// IsMySQL reports whether the server in Root is MySQL and not MariaDB. It starts no process, so a test that uses
+// os/exec may call it.
 func IsMySQL(t testing.TB) bool {
 	t.Helper()
-	return Flavor(t).Flavor == flavor.MySQL
+	_, err := os.Lstat(filepath.Join(Root(t), "usr/sbin/mariadbd"))
+	return err != nil
 }
 
 // OnlyMySQL skips the test on MariaDB, which lacks the subject, for example "CLONE".
