@@ -18,10 +18,11 @@ func (c *cluster) client(program, socket, user, password string, input []byte, a
 	c.t.Helper()
 	argv := mysqltest.Command(c.root, "usr/bin/"+program, append([]string{"--no-defaults", "--socket=" + socket, "--user=" + user}, args...)...).Args
 	var errs bytes.Buffer
-	command := exec.CommandContext(c.t.Context(), argv[0], argv[1:]...)
+	// The exit status is read from standard error, because the reaper of this process can collect the child first.
+	command := exec.CommandContext(c.t.Context(), "sh", append([]string{"-c", `"$@"; echo " exit status $?" >&2`, "sh"}, argv...)...)
 	command.Env, command.Stdin, command.Stderr = []string{"MYSQL_PWD=" + password}, bytes.NewReader(input), &errs
 	out, err := command.Output()
-	if err != nil {
+	if !bytes.HasSuffix(errs.Bytes(), []byte(" exit status 0\n")) {
 		c.t.Fatalf("%s: %v: %s", program, err, &errs)
 	}
 	return out
