@@ -68,7 +68,7 @@ var mysqlRecovery = Recovery{
 		"--performance-schema-max-sql-text-length=0", "--performance-schema-max-memory-classes=0",
 		"--performance-schema-events-statements-history-long-size=10", "--performance-schema-events-waits-history-long-size=10",
 		"--performance-schema-events-stages-history-long-size=10", "--performance-schema-events-transactions-history-long-size=10",
-		// Nobody connects over the network, and generating keys takes time.
+		// No client connects over the network, and generating keys takes time.
 		"--auto-generate-certs=OFF", "--loose-sha256-password-auto-generate-rsa-keys=OFF", "--caching-sha2-password-auto-generate-rsa-keys=OFF",
 	},
 	Account: func(account, password string) string {

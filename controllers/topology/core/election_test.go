@@ -56,7 +56,7 @@ func TestElection(t *testing.T) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
 		}, "c1-3", "holds all known transactions"},
 		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds all known transactions"},
-		{"nobody answers", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 is unreachable; c1-3 is unreachable"},
+		{"all replicas are unreachable", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 is unreachable; c1-3 is unreachable"},
 		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", "promotionGTIDExecuted cannot be read"},
 		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not set"},
 	} {
