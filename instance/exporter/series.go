@@ -87,10 +87,10 @@ var semiSync = []byte("rpl_semi_sync_")
 
 // alias returns MySQL's name for what this flavor calls otherwise, or "".
 func (s *sink) alias(called string) string {
-	if s.dialect.Metrics.Alias == nil {
+	if s.dialect.MetricNames.Alias == nil {
 		return ""
 	}
-	return s.dialect.Metrics.Alias(metricName(called))
+	return s.dialect.MetricNames.Alias(metricName(called))
 }
 
 // collector is one statement and what becomes of its rows.

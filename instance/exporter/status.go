@@ -74,7 +74,7 @@ func readVariables(s *sink) reading {
 			}
 		},
 		end: func() {
-			for name, v := range s.dialect.Metrics.Constants {
+			for name, v := range s.dialect.MetricNames.Constants {
 				s.put([]byte(name), v, variableSeries)
 			}
 			s.take(prometheus.MustNewConstMetric(versionInfo, prometheus.GaugeValue, 1, texts["innodb_version"], texts["version"], texts["version_comment"]))

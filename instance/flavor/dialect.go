@@ -37,6 +37,7 @@ type Dialect struct {
 	Clone       CloneSQL
 	Accounts    AccountsSQL
 	Metrics     MetricsSQL
+	MetricNames MetricNames
 
 	versions versionRules
 	// server describes a supported version.

@@ -209,6 +209,10 @@ type MetricsSQL struct {
 	InnoDB, Heartbeat string
 	// Isolation is the name of the variable with the transaction isolation level.
 	Isolation string
+}
+
+// MetricNames export a flavor's metrics under MySQL's names.
+type MetricNames struct {
 	// Alias returns MySQL's name for a variable or replica status column, in lower case, or "" if it is the same. The
 	// value is exported under both names. It may be nil.
 	Alias func(name string) string

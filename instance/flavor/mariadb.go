@@ -30,6 +30,7 @@ var mariadbDialect = Dialect{
 	Events:       mariadbEvents,
 	Accounts:     mariadbAccounts,
 	Metrics:      mariadbMetrics,
+	MetricNames:  mariadbMetricNames,
 	versions:     mariadbVersions,
 	server:       mariadbServer,
 }

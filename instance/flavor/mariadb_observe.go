@@ -61,6 +61,9 @@ var mariadbMetrics = MetricsSQL{
 	Binlogs:   "SHOW BINARY LOGS",
 	InnoDB:    "SELECT name, subsystem, type, count FROM information_schema.innodb_metrics WHERE enabled",
 	Isolation: "tx_isolation", // 10.11 has no other name for it
+}
+
+var mariadbMetricNames = MetricNames{
 	Alias:     mariadbMetricAlias,
 	Constants: map[string]float64{"rpl_semi_sync_source_wait_for_replica_count": 1},
 }

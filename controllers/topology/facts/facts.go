@@ -12,6 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -32,6 +33,10 @@ type Facts struct {
 	// Cordoned are those of Nodes that take no more Pods.
 	Cordoned map[string]bool
 	Lease    snapshot.Lease
+	// Timeline is ignored.
+	//
+	// Deprecated: Snapshot reads the timeline from the Cluster's status.
+	Timeline gtid.Timeline
 	// Fresh tells that every instance was asked anew after the Lease was looked at.
 	Fresh bool
 	// Deaf tells that there is no usable certificate by which instances could be asked.

@@ -41,6 +41,10 @@ type Options struct {
 	Attached func(ctx context.Context) ([]string, error)
 	// Switch receives the deadline by which the server must be read-only. It may be nil.
 	Switch Switch
+	// Timeline is ignored.
+	//
+	// Deprecated: the role loop resolves a handoff with the timeline in the status.
+	Timeline gtid.Timeline
 	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
 	Stopping func() bool
 	// Changed is called after each state change, with no lock held.
