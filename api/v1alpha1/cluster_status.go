@@ -213,10 +213,27 @@ type ClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
+	// Rollout is the progress of applying a changed spec to the instances.
+	// +optional
+	Rollout *RolloutStatus `json:"rollout,omitempty"`
+	// Catalog is what spec.imageCatalogRef last resolved to.
+	// +optional
+	Catalog *CatalogStatus `json:"catalog,omitempty"`
+	// ResizingPVC lists the PVCs that are being expanded.
+	// +optional
+	ResizingPVC []string `json:"resizingPVC,omitempty"`
+	// AdoptedFrom is the UID of the deleted Cluster whose volumes this Cluster adopted.
+	// +optional
+	AdoptedFrom string `json:"adoptedFrom,omitempty"`
+	// ManagedRolesStatus is the state of spec.managed.roles.
+	// +optional
+	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`
+
 	// Phase summarizes the state. Ready: the primary is writable and all instances are Ready. Provisioning: instances
 	// are being created, or a healthy Cluster is scaling up or down. Degraded: an instance is missing or unhealthy.
 	// Switchover and FailingOver: the primary is changing. Blocked: the operator needs your decision, or is waiting for
 	// what phaseReason names. Hibernated: all instances are stopped on request. Deleting: the Cluster is being deleted.
+	// Upgrading: a rollout is updating instances. WaitingForUser: a supervised rollout is waiting to update the primary.
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
 	// PhaseReason explains the phase: what is wrong, or what the operator is waiting for.
@@ -473,4 +490,7 @@ const (
 	PhaseBlocked      Phase = "Blocked"
 	PhaseHibernated   Phase = "Hibernated"
 	PhaseDeleting     Phase = "Deleting"
+
+	PhaseUpgrading      Phase = "Upgrading"
+	PhaseWaitingForUser Phase = "WaitingForUser"
 )

@@ -91,6 +91,30 @@ type ClusterSpec struct {
 	// +optional
 	ImageName string `json:"imageName,omitempty"`
 
+	// ImageCatalogRef selects the server image from a catalog. It excludes imageName.
+	// +optional
+	ImageCatalogRef *ImageCatalogRef `json:"imageCatalogRef,omitempty"`
+
+	// Upgrade configures changes of the server's series.
+	// +optional
+	Upgrade *UpgradeConfiguration `json:"upgrade,omitempty"`
+
+	// PrimaryUpdateStrategy is how a changed spec reaches the instances. unsupervised updates the replicas one at a
+	// time, then the primary. supervised waits before the primary until you promote a replica or restart it. manual
+	// restarts nothing. Default: unsupervised for a new Cluster; an existing Cluster without this field is manual.
+	// +optional
+	PrimaryUpdateStrategy PrimaryUpdateStrategy `json:"primaryUpdateStrategy,omitempty"`
+
+	// PrimaryUpdateMethod is how a rollout updates the primary: switchover, or restart, which stops writes until the
+	// primary is back. A change of series always uses a switchover. Default: switchover.
+	// +optional
+	PrimaryUpdateMethod PrimaryUpdateMethod `json:"primaryUpdateMethod,omitempty"`
+
+	// MinReadySeconds is how long an updated instance must be healthy before a rollout continues. Default: 30.
+	// +kubebuilder:validation:Minimum=0
+	// +optional
+	MinReadySeconds *int32 `json:"minReadySeconds,omitempty"`
+
 	// ImagePullPolicy applies to the server's image. Default: IfNotPresent.
 	// +kubebuilder:validation:Enum=Always;IfNotPresent;Never
 	// +optional
@@ -135,6 +159,11 @@ type ClusterSpec struct {
 	// +optional
 	BinlogStorage *StorageConfiguration `json:"binlogStorage,omitempty"`
 
+	// VolumeRetention is what happens to the PVCs and the generated password Secrets when the Cluster is deleted: delete
+	// or retain. With retain, a new Cluster of the same name adopts them. Default: delete.
+	// +optional
+	VolumeRetention VolumeRetention `json:"volumeRetention,omitempty"`
+
 	// Bootstrap is how the first instance gets its data. It is used once, and is immutable after the first primary is
 	// promoted.
 	// +optional
@@ -162,6 +191,18 @@ type ClusterSpec struct {
 	// Default: false, root can log in only from inside the Pod.
 	// +optional
 	EnableSuperuserAccess bool `json:"enableSuperuserAccess,omitempty"`
+
+	// PasswordGracePeriod is how long the previous password of an account stays valid after its Secret changes, such as
+	// 10m. Default: 0s.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
+	// +kubebuilder:validation:MaxLength=16
+	// +optional
+	PasswordGracePeriod *metav1.Duration `json:"passwordGracePeriod,omitempty"`
+
+	// Monitoring configures the instances' metrics.
+	// +optional
+	Monitoring *MonitoringConfiguration `json:"monitoring,omitempty"`
 
 	// Certificates configures TLS certificates and CAs.
 	// +optional
@@ -198,6 +239,26 @@ type ClusterSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(e, has(e.configMapRef) != has(e.secretRef))",message="envFrom: each entry must set either configMapRef or secretRef"
 	// +optional
 	EnvFrom []corev1.EnvFromSource `json:"envFrom,omitempty"`
+
+	// Sidecars are additional containers in each instance's Pod, such as log shippers. They cannot use the names or
+	// ports of the operator's containers.
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	Sidecars []corev1.Container `json:"sidecars,omitempty"`
+
+	// Volumes are additional volumes of each instance's Pod. They cannot use the names of the operator's volumes.
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	Volumes []corev1.Volume `json:"volumes,omitempty"`
+
+	// VolumeMounts mount spec.volumes in the server's container. They cannot cover the operator's paths.
+	// +kubebuilder:validation:MaxItems=32
+	// +optional
+	VolumeMounts []corev1.VolumeMount `json:"volumeMounts,omitempty"`
 
 	// PodSecurityContext replaces the Pods' security context. Default: non-root (uid and gid 999), RuntimeDefault seccomp.
 	// +optional

@@ -262,3 +262,7 @@ const (
 	// EventWaking: the Pods are being recreated after hibernation.
 	EventWaking = "Waking"
 )
+
+// ReasonManagerOutdated means that a feature is waiting for an instance whose manager is too old to support it.
+// kubectl cnmsql restart updates the managers.
+const ReasonManagerOutdated = "ManagerOutdated"

@@ -17,6 +17,16 @@ type StorageConfiguration struct {
 	// +optional
 	StorageClass *string `json:"storageClass,omitempty"`
 
+	// MaxSize enables automatic growth: when a volume is more than 80% full, this volume of every instance grows by a
+	// quarter, up to maxSize. Default: no automatic growth.
+	// +optional
+	MaxSize *resource.Quantity `json:"maxSize,omitempty"`
+
+	// ResizeInUseVolumes expands volumes while their Pods run. Set it to false if the storage driver can only expand
+	// volumes that are not in use: instances are then stopped one at a time. Default: true.
+	// +optional
+	ResizeInUseVolumes *bool `json:"resizeInUseVolumes,omitempty"`
+
 	// PVCTemplate is the rest of the PVC spec; size and storageClass override it. A change applies only to new PVCs.
 	// Default access mode: ReadWriteOnce.
 	// +kubebuilder:validation:XValidation:rule="self.?volumeMode.orValue('Filesystem') == 'Filesystem'",fieldPath=".volumeMode",message="volumeMode must be Filesystem: remove it"

@@ -12,6 +12,12 @@ type ManagedConfiguration struct {
 	// Services configures the Services that applications connect to.
 	// +optional
 	Services *ManagedServices `json:"services,omitempty"`
+
+	// Roles are accounts that the operator creates and keeps as declared. Removing an entry leaves its account in the
+	// server; ensure: absent drops it.
+	// +kubebuilder:validation:MaxItems=100
+	// +optional
+	Roles *[]ManagedRole `json:"roles,omitempty"` // a pointer keeps this struct comparable
 }
 
 // ManagedServices customizes the Services <cluster>-rw, -ro and -r, and adds others. The operator sets the selectors

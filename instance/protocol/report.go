@@ -68,6 +68,8 @@ type Report struct {
 	ReadAt time.Time `json:"readAt"`
 	// ManagerVersion is the version of the instance manager.
 	ManagerVersion string `json:"managerVersion"`
+	// Capabilities are the optional features of this manager.
+	Capabilities []Capability `json:"capabilities,omitempty"`
 	// Stopping reports whether the manager was told to end. The API server may learn only afterwards that its machine shuts down.
 	Stopping bool `json:"stopping,omitempty"`
 

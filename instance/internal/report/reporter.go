@@ -263,9 +263,10 @@ func (r *Reporter) Report() protocol.Report {
 	out := protocol.Report{
 		Instance: r.o.Instance, PodUID: r.o.PodUID, ClusterUID: r.o.ClusterUID,
 		Boot: r.o.Boot, Sequence: r.sequence, ReadAt: r.readWall, ManagerVersion: r.o.Version, Stopping: stopping,
-		Server:    serverOf(st, r.version),
-		Volumes:   r.measured(),
-		Provision: provisioning,
+		Capabilities: protocol.Capabilities(),
+		Server:       serverOf(st, r.version),
+		Volumes:      r.measured(),
+		Provision:    provisioning,
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
 			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,

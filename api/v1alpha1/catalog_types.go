@@ -1,0 +1,129 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// ImageCatalog maps server series to images for the Clusters of one namespace.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:printcolumn:name="Flavor",type=string,JSONPath=`.spec.flavor`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+type ImageCatalog struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	// Spec lists the images.
+	Spec ImageCatalogSpec `json:"spec"`
+}
+
+// ImageCatalogList is a list of ImageCatalogs.
+//
+// +kubebuilder:object:root=true
+type ImageCatalogList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []ImageCatalog `json:"items"`
+}
+
+// ClusterImageCatalog maps server series to images for the Clusters of all namespaces.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:scope=Cluster
+// +kubebuilder:printcolumn:name="Flavor",type=string,JSONPath=`.spec.flavor`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+type ClusterImageCatalog struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	// Spec lists the images.
+	Spec ImageCatalogSpec `json:"spec"`
+}
+
+// ClusterImageCatalogList is a list of ClusterImageCatalogs.
+//
+// +kubebuilder:object:root=true
+type ClusterImageCatalogList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []ClusterImageCatalog `json:"items"`
+}
+
+// ImageCatalogSpec is the content of a catalog.
+type ImageCatalogSpec struct {
+	// Images has one image for each series. Changing an image updates every Cluster that uses it.
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=series
+	Images []CatalogImage `json:"images"`
+
+	// Flavor is the kind of server in the images. It is informational.
+	// +kubebuilder:validation:Enum=mysql;mariadb
+	// +optional
+	Flavor Flavor `json:"flavor,omitempty"`
+}
+
+// CatalogImage is the image of one series.
+type CatalogImage struct {
+	// Series is the major and minor version as a string, such as "8.4".
+	// +kubebuilder:validation:Pattern=`^[0-9]{1,2}\.[0-9]{1,2}$`
+	Series string `json:"series"`
+	// Image is the server image.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=1024
+	Image string `json:"image"`
+}
+
+// CatalogKind is the kind of an image catalog.
+// +kubebuilder:validation:Enum=ImageCatalog;ClusterImageCatalog
+type CatalogKind string
+
+// The kinds of image catalogs.
+const (
+	KindImageCatalog        CatalogKind = "ImageCatalog"
+	KindClusterImageCatalog CatalogKind = "ClusterImageCatalog"
+)
+
+// ImageCatalogRef selects a series in a catalog.
+type ImageCatalogRef struct {
+	// APIGroup of the catalog. Default: mysql.cnmsql.co.
+	// +kubebuilder:validation:Enum=mysql.cnmsql.co
+	// +optional
+	APIGroup string `json:"apiGroup,omitempty"`
+	// Kind is ImageCatalog (in the Cluster's namespace) or ClusterImageCatalog.
+	Kind CatalogKind `json:"kind"`
+	// Name of the catalog.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	Name string `json:"name"`
+	// Series is the major and minor version as a string, such as "8.4".
+	// +kubebuilder:validation:Pattern=`^[0-9]{1,2}\.[0-9]{1,2}$`
+	Series string `json:"series"`
+}
+
+// UpgradeConfiguration configures changes of the server's series.
+type UpgradeConfiguration struct {
+	// BackupBeforeUpgrade blocks a change of series until a Backup that is newer than the change has completed. Default:
+	// true.
+	// +optional
+	BackupBeforeUpgrade *bool `json:"backupBeforeUpgrade,omitempty"`
+}
+
+// CatalogStatus is what spec.imageCatalogRef last resolved to.
+type CatalogStatus struct {
+	// Image is the catalog's image. It is kept while the catalog or the series is missing.
+	Image string `json:"image"`
+	// Series is the series that the catalog declares for the image.
+	Series string `json:"series"`
+}
+
+// WantedImage is the server image that the spec selects, by name or through a catalog. It is empty until a catalog
+// has been resolved.
+func (c *Cluster) WantedImage() string {
+	if c.Spec.ImageCatalogRef == nil {
+		return c.Spec.ImageName
+	}
+	if c.Status.Catalog != nil {
+		return c.Status.Catalog.Image
+	}
+	return ""
+}

@@ -1,0 +1,28 @@
+package protocol
+
+import "slices"
+
+// Capability is a feature that older instance managers lack. The operator uses it only after a report has listed it.
+type Capability string
+
+// The capabilities.
+const (
+	// CapabilityReload: the manager builds my.cnf from its instance's revision and applies dynamic parameters live.
+	CapabilityReload Capability = "reload"
+	// CapabilityUpgradeCheck: the manager reports what would block a change of series.
+	CapabilityUpgradeCheck Capability = "upgradeCheck"
+	// CapabilityAccounts: the manager applies declared databases and accounts.
+	CapabilityAccounts Capability = "accounts"
+	// CapabilityRotation: the manager follows changed passwords of the built-in accounts.
+	CapabilityRotation Capability = "rotation"
+	// CapabilityMonitoring: the manager follows spec.monitoring and runs custom queries.
+	CapabilityMonitoring Capability = "monitoring"
+)
+
+// Capabilities lists the capabilities of this version's manager.
+func Capabilities() []Capability {
+	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring}
+}
+
+// Can reports whether the manager that sent a report has a capability.
+func (r *Report) Can(c Capability) bool { return r != nil && slices.Contains(r.Capabilities, c) }
