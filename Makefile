@@ -21,7 +21,7 @@ SCHEDULES ?= 1000000
 DURATION  ?= 10m
 # Of make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
-FEATURES := cluster failover maintenance security operator backup mariadb
+FEATURES := cluster failover maintenance security operator backup mariadb operations
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
 $(error FEATURE must be one of: $(FEATURES))
 endif

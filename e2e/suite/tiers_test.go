@@ -16,6 +16,7 @@ const (
 	featureOperator    feature = "operator"    // installation and restarts of the operator
 	featureBackup      feature = "backup"      // backups, archiving, recovery
 	featureMariaDB     feature = "mariadb"     // what only MariaDB has, whatever FLAVOR is
+	featureOperations  feature = "operations"  // rollouts, upgrades, volumes, accounts, monitoring
 )
 
 // tier decides when a test runs.
