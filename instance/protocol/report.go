@@ -191,15 +191,17 @@ type Server struct {
 	// LoginRefused reports whether a server that starts answers, and does not let its manager in: the password in the Secret is
 	// another than the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`
-	// ConfigHash is of the my.cnf that the running server was started with; WantedConfigHash of what the
-	// present specification renders to. They differ when a restart is needed.
+	// ConfigHash is of the my.cnf that is in effect in the running server; WantedConfigHash of what this instance's
+	// revision renders to. They differ until a reload or a restart.
 	ConfigHash       string `json:"configHash,omitempty"`
 	WantedConfigHash string `json:"wantedConfigHash,omitempty"`
-	// ConfigError is why the server would not start with what the present specification asks for: it renders to no my.cnf
-	// (WantedConfigHash is then ConfigInvalid), or mysqld was asked beforehand. The server goes on with what it has.
+	// ConfigError is why the server would not start with what the present specification asks for: it renders to no my.cnf,
+	// or mysqld was asked beforehand. That is checked even if this instance's revision is still an earlier one.
 	// ConfigGeneration is the latest generation of the Cluster for which that is known; 0 when it never was.
 	ConfigError      string `json:"configError,omitempty"`
 	ConfigGeneration int64  `json:"configGeneration,omitempty"`
+	// Reload is absent until the manager knows what is wanted, and without CapabilityReload.
+	Reload *Reload `json:"reload,omitempty"`
 }
 
 // Outdated reports whether the server runs with another my.cnf than the present specification renders to, as far as both are known.
