@@ -110,20 +110,48 @@ type UpgradeConfiguration struct {
 
 // CatalogStatus is what spec.imageCatalogRef last resolved to.
 type CatalogStatus struct {
-	// Image is the catalog's image. It is kept while the catalog or the series is missing.
-	Image string `json:"image"`
+	// Image is the catalog's image. It is kept while the catalog has a problem, and absent if it never resolved.
+	// +optional
+	Image string `json:"image,omitempty"`
 	// Series is the series that the catalog declares for the image.
-	Series string `json:"series"`
+	// +optional
+	Series string `json:"series,omitempty"`
+	// Problem is why the reference does not resolve now, with the remedy. The condition SpecValid repeats it.
+	// +optional
+	Problem string `json:"problem,omitempty"`
 }
 
-// WantedImage is the server image that the spec selects, by name or through a catalog. It is empty until a catalog
-// has been resolved.
+// WantedImage is the server image that the spec selects, by name or through a catalog. Until a catalog has been
+// resolved it is the image that the Cluster had before, or empty for a new Cluster.
 func (c *Cluster) WantedImage() string {
 	if c.Spec.ImageCatalogRef == nil {
 		return c.Spec.ImageName
 	}
-	if c.Status.Catalog != nil {
-		return c.Status.Catalog.Image
+	if s := c.Status.Catalog; s != nil && s.Image != "" {
+		return s.Image
 	}
-	return ""
+	return c.Status.Image
+}
+
+// BackupBeforeUpgrade reports whether a change of series waits for a new Backup.
+func (c *Cluster) BackupBeforeUpgrade() bool {
+	u := c.Spec.Upgrade
+	return u == nil || u.BackupBeforeUpgrade == nil || *u.BackupBeforeUpgrade
+}
+
+// defaultImage keeps imageName and imageCatalogRef exclusive for clients that cannot remove a defaulted field. A Cluster
+// that gains a catalog loses its unchanged imageName. One that loses its catalog keeps the image that it has.
+func (c *Cluster) defaultImage(before *Cluster, stored bool) {
+	s := &c.Spec
+	switch {
+	case s.ImageCatalogRef != nil:
+		if stored && s.ImageName == before.Spec.ImageName {
+			s.ImageName = ""
+		}
+	case before.Spec.ImageCatalogRef != nil:
+		orDefault(&s.ImageName, before.WantedImage())
+		orDefault(&s.ImageName, s.Flavor.defaultImage())
+	default:
+		orDefault(&s.ImageName, before.Spec.ImageName)
+	}
 }

@@ -87,6 +87,7 @@ func (c *Cluster) Default() {
 // before is the stored Cluster, or nil for a new one. A field that a replacing manifest omits keeps its stored value. A
 // field that is empty in before stays empty: it was stored without defaults, and some such fields are immutable.
 func (c *Cluster) DefaultStored(before *Cluster) {
+	stored := before != nil
 	if before == nil {
 		before = &Cluster{Spec: ClusterSpec{
 			Flavor: FlavorMySQL, ImageName: c.Spec.Flavor.defaultImage(), ImagePullPolicy: corev1.PullIfNotPresent,
@@ -96,7 +97,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	}
 	s, was := &c.Spec, &before.Spec
 	orDefault(&s.Flavor, was.Flavor)
-	orDefault(&s.ImageName, was.ImageName)
+	c.defaultImage(before, stored)
 	orDefault(&s.ImagePullPolicy, was.ImagePullPolicy)
 	orDefault(&s.MySQL.BinlogFormat, was.MySQL.BinlogFormat)
 	orDefault(&s.Replication.Mode, was.Replication.Mode)

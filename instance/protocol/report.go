@@ -92,6 +92,8 @@ type Report struct {
 	Accounts *Accounts `json:"accounts,omitempty"`
 	// Settings is absent until the running server has been read, and if the manager is too old to read them.
 	Settings *Settings `json:"settings,omitempty"`
+	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.
+	Upgrade *Upgrade `json:"upgrade,omitempty"`
 }
 
 // Certificates are fingerprints (pki.Fingerprint) of the certificates that a manager and its server use: those that they have

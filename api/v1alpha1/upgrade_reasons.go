@@ -1,0 +1,18 @@
+package v1alpha1
+
+// Reasons why a change of the server image is blocked.
+const (
+	// ReasonUnsupportedUpgrade: the new image cannot start on the data, because it skips a series, is a downgrade, or has
+	// an unsupported server.
+	ReasonUnsupportedUpgrade = "UnsupportedUpgrade"
+	// ReasonSeriesMismatch: a catalog's image has a server of another series than the catalog declares.
+	ReasonSeriesMismatch = "SeriesMismatch"
+	// ReasonUpgradeCheckPending: a change of series is waiting for every instance to report what could block it.
+	ReasonUpgradeCheckPending = "UpgradeCheckPending"
+	// ReasonAuthenticationPluginDisabled: accounts use an authentication plugin that the new series disables.
+	ReasonAuthenticationPluginDisabled = "AuthenticationPluginDisabled"
+	// ReasonPreparedTransactions: an instance has prepared XA transactions, with which the new series does not start.
+	ReasonPreparedTransactions = "PreparedTransactions"
+	// ReasonBackupRequired: a change of series is waiting for a Backup that is newer than the change.
+	ReasonBackupRequired = "BackupRequired"
+)

@@ -1,0 +1,27 @@
+package protocol
+
+// Upgrade is what the operator needs to know of an instance before it changes the server's series.
+type Upgrade struct {
+	// DataVersion is the version of the server that last ran on the data. It is empty if that was never recorded.
+	DataVersion string `json:"dataVersion,omitempty"`
+	// Facts are read only while a rollout is open and the server runs.
+	Facts *UpgradeFacts `json:"facts,omitempty"`
+	// Error is why the facts could not be read.
+	Error string `json:"error,omitempty"`
+}
+
+// UpgradeFacts are the contents of a server that can block a change of series.
+type UpgradeFacts struct {
+	// Authentication lists the authentication plugins of the accounts that are not locked, sorted by plugin.
+	Authentication []PluginAccounts `json:"authentication,omitempty"`
+	// PreparedXA is the number of prepared XA transactions.
+	PreparedXA int `json:"preparedXA,omitempty"`
+}
+
+// PluginAccounts are the accounts that use one authentication plugin.
+type PluginAccounts struct {
+	Plugin string `json:"plugin"`
+	Count  int    `json:"count"`
+	// Accounts are the first few of them, as user@host.
+	Accounts []string `json:"accounts"`
+}
