@@ -37,14 +37,20 @@ func TestSamplesAreValidClusters(t *testing.T) {
 }
 
 // kubectl apply keeps the whole manifest in an annotation, and those of an object have 256 KiB together.
-func TestTheCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
+func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
 	const limit = 256 << 10
-	raw, err := yaml.YAMLToJSON(read(t, "crd/bases/mysql.cnmsql.co_clusters.yaml"))
-	if err != nil {
-		t.Fatal(err)
+	files, err := filepath.Glob("crd/bases/*.yaml")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("CRDs %v, %v", files, err)
 	}
-	if len(raw) > limit*9/10 {
-		t.Errorf("the CRD has %d bytes as JSON; kubectl apply takes less than %d", len(raw), limit)
+	for _, file := range files {
+		raw, err := yaml.YAMLToJSON(read(t, file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(raw) > limit*9/10 {
+			t.Errorf("%s has %d bytes as JSON; kubectl apply takes less than %d", file, len(raw), limit)
+		}
 	}
 }
 
@@ -68,28 +74,34 @@ func TestTheOperatorCannotDeleteSecretsNorManyObjectsAtOnce(t *testing.T) {
 // the caches.
 func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 	want := map[string]string{
-		"mysql.cnmsql.co/clusters":                "get list patch watch", // patch for the annotations about failovers
-		"mysql.cnmsql.co/clusters/status":         "patch update",         // both are given on to instances
-		"mysql.cnmsql.co/clusters/finalizers":     "update",
-		"mysql.cnmsql.co/backups":                 "create delete get list patch watch", // patch for the finalizer
-		"mysql.cnmsql.co/backups/status":          "patch",
-		"mysql.cnmsql.co/scheduledbackups":        "get list watch",
-		"mysql.cnmsql.co/scheduledbackups/status": "patch",
-		"batch/jobs":                             "create delete get list patch watch",
-		"apps/deployments":                       "create delete list patch watch", // the server of a volume store
-		"/nodes":                                 "list watch",
-		"/pods":                                  "create delete get list patch watch",
-		"/persistentvolumeclaims":                "create delete get list watch", // delete for a person's order to make an instance anew
-		"/secrets":                               "create get list patch watch",
-		"/serviceaccounts":                       "create delete list patch watch",
-		"/services":                              "create delete list patch watch",
-		"policy/poddisruptionbudgets":            "create delete list patch watch",
-		"rbac.authorization.k8s.io/roles":        "create delete list patch watch",
-		"rbac.authorization.k8s.io/rolebindings": "create delete list patch watch",
-		"coordination.k8s.io/leases":             "create get list update watch", // update is given on to instances, and gives back the Lease of one that has ended
-		"events.k8s.io/events":                   "create patch",
-		"storage.k8s.io/storageclasses":          "list",
-		"admissionregistration.k8s.io/validatingadmissionpolicies":       "list",
+		"mysql.cnmsql.co/clusters":                                 "get list patch watch", // patch for the annotations about failovers
+		"mysql.cnmsql.co/clusters/status":                          "patch update",         // both are given on to instances
+		"mysql.cnmsql.co/clusters/finalizers":                      "update",
+		"mysql.cnmsql.co/backups":                                  "create delete get list patch watch", // patch for the finalizer
+		"mysql.cnmsql.co/backups/status":                           "patch",
+		"mysql.cnmsql.co/scheduledbackups":                         "get list watch",
+		"mysql.cnmsql.co/scheduledbackups/status":                  "patch",
+		"mysql.cnmsql.co/databases":                                "list patch watch", // patch for the finalizer
+		"mysql.cnmsql.co/databases/status":                         "patch",
+		"mysql.cnmsql.co/databaseusers":                            "list patch watch",
+		"mysql.cnmsql.co/databaseusers/status":                     "patch",
+		"mysql.cnmsql.co/imagecatalogs":                            "list watch",
+		"mysql.cnmsql.co/clusterimagecatalogs":                     "list watch",
+		"batch/jobs":                                               "create delete get list patch watch",
+		"apps/deployments":                                         "create delete list patch watch", // the server of a volume store
+		"/nodes":                                                   "list watch",
+		"/pods":                                                    "create delete get list patch watch",
+		"/persistentvolumeclaims":                                  "create delete get list watch", // delete for a person's order to make an instance anew
+		"/secrets":                                                 "create get list patch watch",
+		"/serviceaccounts":                                         "create delete list patch watch",
+		"/services":                                                "create delete list patch watch",
+		"policy/poddisruptionbudgets":                              "create delete list patch watch",
+		"rbac.authorization.k8s.io/roles":                          "create delete list patch watch",
+		"rbac.authorization.k8s.io/rolebindings":                   "create delete list patch watch",
+		"coordination.k8s.io/leases":                               "create get list update watch", // update is given on to instances, and gives back the Lease of one that has ended
+		"events.k8s.io/events":                                     "create patch",
+		"storage.k8s.io/storageclasses":                            "list",
+		"admissionregistration.k8s.io/validatingadmissionpolicies": "list",
 		"admissionregistration.k8s.io/validatingadmissionpolicybindings": "list",
 		"cert-manager.io/certificates":                                   "create delete list patch watch",
 		"cert-manager.io/certificates/status":                            "patch", // to issue anew

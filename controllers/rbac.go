@@ -23,6 +23,11 @@ package controllers
 // their finalizer. Jobs take, verify and delete backups; the Secret of a Job is
 // deleted by the garbage collector. A Deployment serves a volume store.
 //
+// A patch of a Database or DatabaseUser sets its finalizer. Image catalogs are only read.
+//
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases;databaseusers,verbs=list;patch;watch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases/status;databaseusers/status,verbs=patch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=imagecatalogs;clusterimagecatalogs,verbs=list;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups,verbs=create;delete;get;list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=scheduledbackups,verbs=get;list;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups/status;scheduledbackups/status,verbs=patch

@@ -57,7 +57,7 @@ func Scheme() (*runtime.Scheme, error) {
 // Cache is how the manager's cache is to be made: it holds what belongs to Clusters in these namespaces.
 func Cache(names ...string) (cache.Options, error) { return scope.Cache(names...) }
 
-// CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while the backup CRDs are missing.
+// CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while optional CRDs are missing.
 func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
 
 // Rights are what the operator may do in these namespaces; none means all. It is an error when it cannot work in any. live reads from
@@ -78,6 +78,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	}
 	if err := mgr.Add(scope.Gain{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
 		return fmt.Errorf("adding the check for namespaces that become readable: %w", err)
+	}
+	if err := mgr.Add(scope.AwaitFeatures{Live: mgr.GetAPIReader(), Rights: o.Rights}); err != nil {
+		return fmt.Errorf("adding the check for missing CRDs: %w", err)
 	}
 	instances := observer.New(observer.Options{Log: mgr.GetLogger().WithName("observer")})
 	if err := mgr.Add(instances); err != nil {

@@ -99,7 +99,8 @@ type ManagedRole struct {
 	Privileges []Grant `json:"privileges,omitempty"`
 }
 
-// ManagedRolesStatus is the state of spec.managed.roles.
+// ManagedRolesStatus is the state of spec.managed.roles. A role appears by its name, or as name@host if its host is
+// not %.
 type ManagedRolesStatus struct {
 	// ByStatus lists the roles by state: reconciled or pending-reconciliation.
 	// +optional
@@ -114,6 +115,9 @@ type ManagedRolesStatus struct {
 
 // PasswordState identifies an applied password without revealing it.
 type PasswordState struct {
+	// SecretName is the Secret that the password was read from.
+	// +optional
+	SecretName string `json:"secretName,omitempty"`
 	// SecretResourceVersion is the resourceVersion of the Secret that the password was read from.
 	// +optional
 	SecretResourceVersion string `json:"secretResourceVersion,omitempty"`
@@ -125,4 +129,31 @@ func (c *Cluster) ManagedRoles() []ManagedRole {
 		return *m.Roles
 	}
 	return nil
+}
+
+// AnyHost is the default host of an account.
+const AnyHost = "%"
+
+// AccountHost is a declared host pattern with its default.
+func AccountHost(host string) string {
+	if host == "" {
+		return AnyHost
+	}
+	return host
+}
+
+// StatusKey is how the role appears in status.managedRolesStatus.
+func (r *ManagedRole) StatusKey() string {
+	if AccountHost(r.Host) == AnyHost {
+		return r.Name
+	}
+	return r.Name + "@" + r.Host
+}
+
+// RolePassword selects a role's password: the user-provided one, or the one in the generated Secret.
+func (c *Cluster) RolePassword(r *ManagedRole) SecretKeySelector {
+	if r.PasswordSecret != nil {
+		return *r.PasswordSecret
+	}
+	return SecretKeySelector{Name: c.Name + "-" + r.Name, Key: SecretKeyPassword}
 }

@@ -27,3 +27,9 @@ patches:
     - op: replace
       path: /webhooks/2/failurePolicy
       value: Ignore
+    - op: replace
+      path: /webhooks/3/failurePolicy
+      value: Ignore
+    - op: replace
+      path: /webhooks/4/failurePolicy
+      value: Ignore

@@ -14,8 +14,9 @@ copy() {
 }
 
 copy "$generated/crd/bases/mysql.cnmsql.co_clusters.yaml" crd.yaml
-copy "$generated/crd/bases/mysql.cnmsql.co_backups.yaml" crd_backups.yaml
-copy "$generated/crd/bases/mysql.cnmsql.co_scheduledbackups.yaml" crd_scheduledbackups.yaml
+for plural in backups scheduledbackups databases databaseusers imagecatalogs clusterimagecatalogs; do
+  copy "$generated/crd/bases/mysql.cnmsql.co_$plural.yaml" "crd_$plural.yaml"
+done
 for file in "$generated/rbac/role.yaml" rbac/{cluster_editor,cluster_viewer,leader_election}_role.yaml \
   namespaced/operator/cluster_reads.yaml admission/instance_{lease,pods,status}.yaml "$generated/webhook/webhooks.yaml"; do
   copy "$file"

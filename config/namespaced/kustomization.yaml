@@ -28,6 +28,8 @@ patches:
   patch: |-
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/1/namespaceSelector}
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/2/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/3/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/4/namespaceSelector}
 - target: {group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicyBinding}
   patch: |-
     - op: add

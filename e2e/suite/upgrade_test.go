@@ -123,7 +123,7 @@ func installRelease(t *testing.T, e *framework.Environment) (image string) {
 	return image
 }
 
-// uninstall removes the operator and the backup CRDs, which the oldest release does not have. A CRD that earlier tests
+// uninstall removes the operator and the CRDs that the oldest release does not have. A CRD that earlier tests
 // left objects in stays, because their finalizers would block its deletion.
 func uninstall(t *testing.T, e *framework.Environment) {
 	t.Helper()
@@ -131,7 +131,8 @@ func uninstall(t *testing.T, e *framework.Environment) {
 	must(t, e.ScaleOperator(ctx, 0)) // first, so that no operator runs without its permissions
 	_, err := e.Kubectl(ctx, "delete", "--ignore-not-found", "--timeout=3m", "-k", "../../config/operator")
 	must(t, err)
-	for _, crd := range []string{"backups.mysql.cnmsql.co", "scheduledbackups.mysql.cnmsql.co"} {
+	for _, plural := range []string{"backups", "scheduledbackups", "databases", "databaseusers", "imagecatalogs", "clusterimagecatalogs"} {
+		crd := plural + ".mysql.cnmsql.co"
 		left, err := e.Kubectl(ctx, "get", crd, "--all-namespaces", "-o", "name")
 		must(t, err)
 		if strings.TrimSpace(left) == "" {

@@ -21,12 +21,9 @@ import (
 const unavailableRepeat = 10 * time.Minute
 
 // SetupUnavailable takes the place of all backup controllers while rights.NoBackups is set. It warns on each Cluster
-// that needs them, and restarts the operator once they can run.
+// that needs them.
 func SetupUnavailable(mgr ctrl.Manager, rights scope.Rights) error {
 	mgr.GetLogger().Error(rights.NoBackups, "backups, archiving and recovery are disabled; everything else works")
-	if err := mgr.Add(scope.AwaitBackups{Live: mgr.GetAPIReader(), Namespaces: rights.Namespaces}); err != nil {
-		return fmt.Errorf("adding the check for the backup CRDs: %w", err)
-	}
 	message := status.Note("backups, archiving and recovery are disabled: " + strings.ReplaceAll(rights.NoBackups.Error(), "\n", "; "))
 	recorder := mgr.GetEventRecorder(Manager)
 	err := ctrl.NewControllerManagedBy(mgr).

@@ -14,8 +14,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Cache is how the manager's cache is to be made: it holds the objects with a Cluster's label, Clusters, backups and, for who may read them,
-// nodes; of no object the managed fields, and of a node its name and whether it is cordoned. namespaces limits it; none means all.
+// Cache is how the manager's cache is to be made: it holds the objects with a Cluster's label, all objects of this API and, for who may
+// read them, nodes; of no object the managed fields, and of a node its name and whether it is cordoned.
+// namespaces limits it; none means all.
 func Cache(namespaces ...string) (cache.Options, error) {
 	ours, err := labels.NewRequirement(api.LabelCluster, selection.Exists, nil)
 	if err != nil {
@@ -26,10 +27,14 @@ func Cache(namespaces ...string) (cache.Options, error) {
 		DefaultNamespaces:    inNamespaces(namespaces),
 		DefaultLabelSelector: labels.NewSelector().Add(*ours),
 		ByObject: map[client.Object]cache.ByObject{
-			&api.Cluster{}:         {Label: labels.Everything()},
-			&api.Backup{}:          {Label: labels.Everything(), Transform: trimBackup},
-			&api.ScheduledBackup{}: {Label: labels.Everything()},
-			&corev1.Node{}:         {Label: labels.Everything(), Transform: cordon},
+			&api.Cluster{}:             {Label: labels.Everything()},
+			&api.Backup{}:              {Label: labels.Everything(), Transform: trimBackup},
+			&api.ScheduledBackup{}:     {Label: labels.Everything()},
+			&api.Database{}:            {Label: labels.Everything()},
+			&api.DatabaseUser{}:        {Label: labels.Everything()},
+			&api.ImageCatalog{}:        {Label: labels.Everything()},
+			&api.ClusterImageCatalog{}: {Label: labels.Everything()},
+			&corev1.Node{}:             {Label: labels.Everything(), Transform: cordon},
 		},
 	}, nil
 }

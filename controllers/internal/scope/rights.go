@@ -25,6 +25,9 @@ type Rights struct {
 	Nodes bool
 	// NoBackups is why the backup controllers cannot run, as after an upgrade without the new CRDs; nil if they can.
 	NoBackups error
+	// NoAccounts is the same for Databases and DatabaseUsers, NoCatalogs for ImageCatalogs, and NoClusterCatalogs for
+	// ClusterImageCatalogs. A kind that is unavailable must not be watched or read through the cache.
+	NoAccounts, NoCatalogs, NoClusterCatalogs error
 }
 
 // RightsIn finds them; none means all namespaces. That nothing can be read is an error, since an informer would only try again and
@@ -33,8 +36,10 @@ func RightsIn(ctx context.Context, live client.Reader, namespaces ...string) (r 
 	if err := r.look(ctx, live, namespaces); err != nil {
 		return r, err
 	}
-	if r.NoBackups, err = missingForBackups(ctx, live, r.Namespaces); err != nil {
-		return r, err
+	for _, f := range features {
+		if *f.why(&r), err = f.missing(ctx, live, r.Namespaces); err != nil {
+			return r, err
+		}
 	}
 	r.Nodes, err = nodesReadable(ctx, live)
 	return r, err

@@ -26,12 +26,14 @@ func TestCacheHoldsOnlyWhatCarriesAClustersLabel(t *testing.T) {
 		t.Errorf("everything is restricted to %v", by)
 	}
 	for o, by := range options.ByObject {
-		_, cluster := o.(*api.Cluster)
-		_, node := o.(*corev1.Node)
-		_, backup := o.(*api.Backup)
-		_, schedule := o.(*api.ScheduledBackup)
-		if !cluster && !node && !backup && !schedule || !by.Label.Matches(foreign) {
-			t.Errorf("%T is restricted to %v", o, by.Label)
+		switch o.(type) {
+		case *api.Cluster, *corev1.Node, *api.Backup, *api.ScheduledBackup,
+			*api.Database, *api.DatabaseUser, *api.ImageCatalog, *api.ClusterImageCatalog:
+			if !by.Label.Matches(foreign) {
+				t.Errorf("%T is restricted to %v", o, by.Label)
+			}
+		default:
+			t.Errorf("every %T is cached", o)
 		}
 	}
 }

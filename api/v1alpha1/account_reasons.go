@@ -1,0 +1,45 @@
+package v1alpha1
+
+// FinalizerDrop keeps a Database or DatabaseUser with reclaimPolicy delete until the primary has dropped what it
+// declares.
+const FinalizerDrop = "mysql.cnmsql.co/drop"
+
+// Reasons of the condition Applied. It also uses ReasonInvalid, ReasonNoPrimary, ReasonHibernated, ReasonSecretMissing
+// and ReasonSecretIncomplete.
+const (
+	// ReasonApplied: the primary matches the Database or DatabaseUser.
+	ReasonApplied = "Applied"
+	// ReasonAccountClusterNotFound: the Cluster that a Database or DatabaseUser names does not exist or is being deleted.
+	ReasonAccountClusterNotFound = "ClusterNotFound"
+	// ReasonAccountManagerOutdated: the primary's instance manager must be restarted before it can apply databases and
+	// accounts.
+	ReasonAccountManagerOutdated = "ManagerOutdated"
+	// ReasonDuplicate: an older object, a managed role or the Cluster's bootstrap already declares the schema or account.
+	ReasonDuplicate = "Duplicate"
+	// ReasonUserConflict: the account exists in the server and does not belong to this object.
+	ReasonUserConflict = "UserConflict"
+	// ReasonServerRefused: the primary rejected a statement for a database or account; the operator retries.
+	ReasonServerRefused = "ServerRefused"
+)
+
+// Events about databases and accounts.
+const (
+	// EventApplied: the primary was changed to match a Database, a DatabaseUser or a managed role.
+	EventApplied = "Applied"
+	// EventNotApplied: a Database, a DatabaseUser or a managed role cannot be applied.
+	EventNotApplied = "NotApplied"
+	// EventDriftRepaired: a schema or account had been changed in the server and was restored to its declared state.
+	EventDriftRepaired = "DriftRepaired"
+	// EventSchemaRetained: a deleted Database's schema was kept despite reclaimPolicy delete, because another Database
+	// declares it.
+	EventSchemaRetained = "SchemaRetained"
+	// EventAccountsUnavailable: the Cluster has managed roles, but this operator installation lacks the CRDs or permissions
+	// for databases and accounts.
+	EventAccountsUnavailable = "AccountsUnavailable"
+)
+
+// The keys of status.managedRolesStatus.byStatus.
+const (
+	RolesReconciled = "reconciled"
+	RolesPending    = "pending-reconciliation"
+)
