@@ -225,6 +225,12 @@ type ClusterStatus struct {
 	// AdoptedFrom is the UID of the deleted Cluster whose volumes this Cluster adopted.
 	// +optional
 	AdoptedFrom string `json:"adoptedFrom,omitempty"`
+	// Adoption is set once the Cluster has begun to adopt volumes.
+	// +optional
+	Adoption *AdoptionStatus `json:"adoption,omitempty"`
+	// GrownStorage is how far the volumes have grown beyond the sizes in the spec.
+	// +optional
+	GrownStorage *GrownStorage `json:"grownStorage,omitempty"`
 	// ManagedRolesStatus is the state of spec.managed.roles.
 	// +optional
 	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`

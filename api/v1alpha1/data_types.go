@@ -8,8 +8,8 @@ import (
 // StorageConfiguration is a volume of each instance. The validation rules on Cluster define what is immutable once
 // there is data.
 type StorageConfiguration struct {
-	// Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
-	// PVCs: the operator does not expand existing ones.
+	// Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
+	// PVCs, if their storage class allows it.
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).isGreaterThan(quantity('0'))",message="size must be above zero"
 	Size resource.Quantity `json:"size"`
 
@@ -18,7 +18,7 @@ type StorageConfiguration struct {
 	StorageClass *string `json:"storageClass,omitempty"`
 
 	// MaxSize enables automatic growth: when a volume is more than 80% full, this volume of every instance grows by a
-	// quarter, up to maxSize. Default: no automatic growth.
+	// quarter, up to maxSize. It must not be below size. Default: no automatic growth.
 	// +optional
 	MaxSize *resource.Quantity `json:"maxSize,omitempty"`
 

@@ -270,6 +270,8 @@ type Provision struct {
 	Cause Cause `json:"cause,omitempty"`
 	// Recovery is the progress of StepRestoring and StepReplaying.
 	Recovery *Progress `json:"recovery,omitempty"`
+	// VolumeOf is the UID of the other Cluster whose data is on the volume, while the manager refuses it for that reason.
+	VolumeOf string `json:"volumeOf,omitempty"`
 }
 
 // Unseen reports whether nobody has looked at the data yet: they may be complete.
