@@ -23,3 +23,14 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [backups/status, scheduledbackups/status]
   verbs: [get]
+# A user who can create a Database or DatabaseUser can read, change and drop the data of the namespace's Clusters.
+- apiGroups: [mysql.cnmsql.co]
+  resources: [databases, databaseusers, imagecatalogs]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [databases/status, databaseusers/status]
+  verbs: [get]
+# A ClusterImageCatalog sets the images of Clusters in every namespace, so editors may only read it.
+- apiGroups: [mysql.cnmsql.co]
+  resources: [clusterimagecatalogs]
+  verbs: [get, list, watch]

@@ -1,5 +1,6 @@
 # Optional read access to cluster-scoped resources: nodes, to switch over before a drain; storage classes, to explain
-# why a PVC is not bound; admission policies, to warn when those that restrict instances are missing.
+# why a PVC is not bound; admission policies, to warn when those that restrict instances are missing; and
+# ClusterImageCatalogs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -14,6 +15,9 @@ rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
   verbs: [list]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [clusterimagecatalogs]
+  verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

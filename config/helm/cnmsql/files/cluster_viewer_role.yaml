@@ -12,3 +12,6 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [backups, backups/status, scheduledbackups, scheduledbackups/status]
   verbs: [get, list, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [databases, databases/status, databaseusers, databaseusers/status, imagecatalogs, clusterimagecatalogs]
+  verbs: [get, list, watch]

@@ -2407,7 +2407,7 @@ spec:
                     - type: string
                     description: |-
                       MaxSize enables automatic growth: when a volume is more than 80% full, this volume of every instance grows by a
-                      quarter, up to maxSize. Default: no automatic growth.
+                      quarter, up to maxSize. It must not be below size. Default: no automatic growth.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   pvcTemplate:
@@ -2628,8 +2628,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
-                      PVCs: the operator does not expand existing ones.
+                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
+                      PVCs, if their storage class allows it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -6283,7 +6283,7 @@ spec:
                     - type: string
                     description: |-
                       MaxSize enables automatic growth: when a volume is more than 80% full, this volume of every instance grows by a
-                      quarter, up to maxSize. Default: no automatic growth.
+                      quarter, up to maxSize. It must not be below size. Default: no automatic growth.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   pvcTemplate:
@@ -6504,8 +6504,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size applies only to new
-                      PVCs: the operator does not expand existing ones.
+                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
+                      PVCs, if their storage class allows it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -8865,6 +8865,21 @@ spec:
                 description: AdoptedFrom is the UID of the deleted Cluster whose volumes
                   this Cluster adopted.
                 type: string
+              adoption:
+                description: Adoption is set once the Cluster has begun to adopt volumes.
+                properties:
+                  earlierUIDs:
+                    description: EarlierUIDs are the Clusters from which that Cluster
+                      had adopted the volumes in turn, newest first.
+                    items:
+                      type: string
+                    maxItems: 16
+                    type: array
+                  primary:
+                    description: Primary is the last primary of that Cluster; empty
+                      if the volumes do not record it.
+                    type: string
+                type: object
               backup:
                 description: Backup summarizes the backups and the recoverable window.
                 properties:
@@ -9191,6 +9206,25 @@ spec:
               flavor:
                 description: Flavor is the kind of server that the instances run.
                 type: string
+              grownStorage:
+                description: GrownStorage is how far the volumes have grown beyond
+                  the sizes in the spec.
+                properties:
+                  binlogSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: BinlogSize is that of the binary log volumes.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  size:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: Size is that of the data volumes.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                type: object
               gtidExecutedByInstance:
                 additionalProperties:
                   type: string

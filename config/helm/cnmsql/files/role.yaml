@@ -16,15 +16,6 @@ rules:
   - ""
   resources:
   - persistentvolumeclaims
-  verbs:
-  - create
-  - delete
-  - get
-  - list
-  - watch
-- apiGroups:
-  - ""
-  resources:
   - pods
   verbs:
   - create
@@ -139,9 +130,19 @@ rules:
   - mysql.cnmsql.co
   resources:
   - backups/status
+  - databases/status
+  - databaseusers/status
   - scheduledbackups/status
   verbs:
   - patch
+- apiGroups:
+  - mysql.cnmsql.co
+  resources:
+  - clusterimagecatalogs
+  - imagecatalogs
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - mysql.cnmsql.co
   resources:
@@ -164,6 +165,15 @@ rules:
   verbs:
   - patch
   - update
+- apiGroups:
+  - mysql.cnmsql.co
+  resources:
+  - databases
+  - databaseusers
+  verbs:
+  - list
+  - patch
+  - watch
 - apiGroups:
   - mysql.cnmsql.co
   resources:

@@ -92,6 +92,56 @@ webhooks:
     service:
       name: operator-webhook
       namespace: system
+      path: /validate-mysql-cnmsql-co-v1alpha1-database
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.operation == 'CREATE' || object.spec != oldObject.spec
+    name: the-specification-changes
+  matchPolicy: Equivalent
+  name: validation.databases.mysql.cnmsql.co
+  rules:
+  - apiGroups:
+    - mysql.cnmsql.co
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - databases
+  sideEffects: None
+  timeoutSeconds: 5
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: operator-webhook
+      namespace: system
+      path: /validate-mysql-cnmsql-co-v1alpha1-databaseuser
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.operation == 'CREATE' || object.spec != oldObject.spec
+    name: the-specification-changes
+  matchPolicy: Equivalent
+  name: validation.databaseusers.mysql.cnmsql.co
+  rules:
+  - apiGroups:
+    - mysql.cnmsql.co
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - databaseusers
+  sideEffects: None
+  timeoutSeconds: 5
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: operator-webhook
+      namespace: system
       path: /validate-mysql-cnmsql-co-v1alpha1-scheduledbackup
   failurePolicy: Fail
   matchConditions:
