@@ -234,6 +234,11 @@ type ClusterStatus struct {
 	// ManagedRolesStatus is the state of spec.managed.roles.
 	// +optional
 	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`
+	// Passwords is the state of the passwords of root, the application's owner and the internal accounts.
+	// +listType=map
+	// +listMapKey=account
+	// +optional
+	Passwords []BuiltinPassword `json:"passwords,omitempty"`
 
 	// Phase summarizes the state. Ready: the primary is writable and all instances are Ready. Provisioning: instances
 	// are being created, or a healthy Cluster is scaling up or down. Degraded: an instance is missing or unhealthy.

@@ -180,15 +180,13 @@ type ClusterSpec struct {
 	// +optional
 	ExternalClusters []ExternalCluster `json:"externalClusters,omitempty"`
 
-	// RootPasswordSecret names an existing Secret with root's password under the key "password". It is read when the
-	// first instance is initialized. Changing the Secret or this field later does not change the password: run ALTER
-	// USER on the primary. Default: a generated Secret, <cluster>-root.
+	// RootPasswordSecret names an existing Secret with root's password under the key "password". Changing that value,
+	// or naming a Secret with another, changes the password. Default: a generated Secret, <cluster>-root.
 	// +optional
 	RootPasswordSecret *corev1.LocalObjectReference `json:"rootPasswordSecret,omitempty"`
 
-	// EnableSuperuserAccess lets root log in over the network. It is read when the first instance is initialized. A
-	// later change does not create or drop the account: to revoke access, run DROP USER root@'%' on the primary.
-	// Default: false, root can log in only from inside the Pod.
+	// EnableSuperuserAccess lets root log in over the network. Turning it on creates or unlocks root@'%'; turning it
+	// off locks that account. Default: false, root can log in only from inside the Pod.
 	// +optional
 	EnableSuperuserAccess bool `json:"enableSuperuserAccess,omitempty"`
 

@@ -61,7 +61,8 @@ type InitDBConfiguration struct {
 	// +optional
 	Owner string `json:"owner,omitempty"`
 
-	// Secret names an existing Secret with the owner's "username" and "password". Default: a generated one, <cluster>-app.
+	// Secret names an existing Secret with the owner's "username" and "password". Changing that value changes the
+	// owner's password. Default: a generated one, <cluster>-app.
 	// +optional
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 

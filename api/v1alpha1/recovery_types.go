@@ -30,8 +30,8 @@ type RecoveryConfiguration struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +optional
 	Owner string `json:"owner,omitempty"`
-	// Secret names a Secret with the owner's "username" and new "password". Default: application accounts keep the
-	// passwords that they have in the backup.
+	// Secret names a Secret with the owner's "username" and new "password". The account follows later changes of
+	// that password. Default: application accounts keep the passwords that they have in the backup.
 	// +optional
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 }

@@ -90,6 +90,8 @@ type Report struct {
 	Recovered *Recovered `json:"recovered,omitempty"`
 	// Accounts is the state of the internal accounts, unless the manager is too old to check them.
 	Accounts *Accounts `json:"accounts,omitempty"`
+	// Passwords is absent until the operator has sent this manager the passwords.
+	Passwords *PasswordsReport `json:"passwords,omitempty"`
 	// Settings is absent until the running server has been read, and if the manager is too old to read them.
 	Settings *Settings `json:"settings,omitempty"`
 	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.

@@ -58,6 +58,7 @@ var Fields = map[string]string{
 	"replicationLagByInstance":   `{c1-2: 0}`,
 	"replicationLagUpdatedAt":    `"2026-01-02T03:30:00Z"`,
 	"certificates":               `{expirations: {c1-ca: "2027-01-01T00:00:00Z"}}`,
+	"passwords":                  `[{account: root, state: Applied}]`,
 	"phase":                      `Ready`,
 	"phaseReason":                `""`,
 	"conditions":                 `[]`,
