@@ -2690,8 +2690,9 @@ spec:
                         maxItems: 128
                         type: array
                       secret:
-                        description: 'Secret names an existing Secret with the owner''s
-                          "username" and "password". Default: a generated one, <cluster>-app.'
+                        description: |-
+                          Secret names an existing Secret with the owner's "username" and "password". Changing that value changes the
+                          owner's password. Default: a generated one, <cluster>-app.
                         properties:
                           name:
                             default: ""
@@ -2769,8 +2770,8 @@ spec:
                         type: object
                       secret:
                         description: |-
-                          Secret names a Secret with the owner's "username" and new "password". Default: application accounts keep the
-                          passwords that they have in the backup.
+                          Secret names a Secret with the owner's "username" and new "password". The account follows later changes of
+                          that password. Default: application accounts keep the passwords that they have in the backup.
                         properties:
                           name:
                             default: ""
@@ -2913,9 +2914,8 @@ spec:
                 type: boolean
               enableSuperuserAccess:
                 description: |-
-                  EnableSuperuserAccess lets root log in over the network. It is read when the first instance is initialized. A
-                  later change does not create or drop the account: to revoke access, run DROP USER root@'%' on the primary.
-                  Default: false, root can log in only from inside the Pod.
+                  EnableSuperuserAccess lets root log in over the network. Turning it on creates or unlocks root@'%'; turning it
+                  off locks that account. Default: false, root can log in only from inside the Pod.
                 type: boolean
               enableSwitchoverOnDrain:
                 description: |-
@@ -4451,9 +4451,8 @@ spec:
                 type: object
               rootPasswordSecret:
                 description: |-
-                  RootPasswordSecret names an existing Secret with root's password under the key "password". It is read when the
-                  first instance is initialized. Changing the Secret or this field later does not change the password: run ALTER
-                  USER on the primary. Default: a generated Secret, <cluster>-root.
+                  RootPasswordSecret names an existing Secret with root's password under the key "password". Changing that value,
+                  or naming a Secret with another, changes the password. Default: a generated Secret, <cluster>-root.
                 properties:
                   name:
                     default: ""
@@ -9436,6 +9435,45 @@ spec:
                   phase and conditions describe.
                 format: int64
                 type: integer
+              passwords:
+                description: Passwords is the state of the passwords of root, the
+                  application's owner and the internal accounts.
+                items:
+                  description: BuiltinPassword is the state of the password of one
+                    built-in account.
+                  properties:
+                    account:
+                      description: Account is root, app, control or replication.
+                      type: string
+                    message:
+                      description: Message explains every state but Applied.
+                      type: string
+                    previousValidUntil:
+                      description: PreviousValidUntil is when the grace period of
+                        the previous password ends.
+                      format: date-time
+                      type: string
+                    secretName:
+                      description: SecretName is the Secret whose password was last
+                        applied, or recorded as the baseline.
+                      type: string
+                    secretResourceVersion:
+                      description: SecretResourceVersion is the latest resourceVersion
+                        of that Secret that had this password.
+                      type: string
+                    state:
+                      description: |-
+                        State is Applied, Waiting (the change has not started), Changing, Retiring (the new password works, and the
+                        previous one may still be valid) or Failed.
+                      type: string
+                  required:
+                  - account
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - account
+                x-kubernetes-list-type: map
               phase:
                 description: |-
                   Phase summarizes the state. Ready: the primary is writable and all instances are Ready. Provisioning: instances
