@@ -33,9 +33,6 @@ const (
 	// EventSchemaRetained: a deleted Database's schema was kept despite reclaimPolicy delete, because another Database
 	// declares it.
 	EventSchemaRetained = "SchemaRetained"
-	// EventAccountsUnavailable: the Cluster has managed roles, but this operator installation lacks the CRDs or permissions
-	// for databases and accounts.
-	EventAccountsUnavailable = "AccountsUnavailable"
 )
 
 // The keys of status.managedRolesStatus.byStatus.

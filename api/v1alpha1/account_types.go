@@ -102,6 +102,9 @@ type ManagedRole struct {
 // ManagedRolesStatus is the state of spec.managed.roles. A role appears by its name, or as name@host if its host is
 // not %.
 type ManagedRolesStatus struct {
+	// ObservedGeneration is the generation of the spec that this status refers to.
+	// +optional
+	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// ByStatus lists the roles by state: reconciled or pending-reconciliation.
 	// +optional
 	ByStatus map[string][]string `json:"byStatus,omitempty"`
