@@ -9374,6 +9374,11 @@ spec:
                     description: CannotReconcile has the errors of each role that
                       could not be applied.
                     type: object
+                  observedGeneration:
+                    description: ObservedGeneration is the generation of the spec
+                      that this status refers to.
+                    format: int64
+                    type: integer
                   passwordStatus:
                     additionalProperties:
                       description: PasswordState identifies an applied password without
