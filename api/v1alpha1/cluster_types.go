@@ -239,7 +239,8 @@ type ClusterSpec struct {
 	EnvFrom []corev1.EnvFromSource `json:"envFrom,omitempty"`
 
 	// Sidecars are additional containers in each instance's Pod, such as log shippers. They cannot use the names or
-	// ports of the operator's containers.
+	// ports of the operator's containers, or a readiness probe. They may mount spec.volumes, and the volumes data and
+	// binlog read-only. Set command, so that a sidecar that crashes or ignores SIGTERM does not affect the Pod.
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=name
@@ -433,6 +434,9 @@ func (l LogLevel) Canonical() LogLevel {
 
 // EmbeddedMetadata is labels and annotations for an object that the operator creates.
 type EmbeddedMetadata struct {
+	// Name is ignored, with a warning: the operator names its objects.
+	// +optional
+	Name string `json:"name,omitempty"`
 	// Labels are added to those of the object.
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`

@@ -26,7 +26,7 @@ type MonitoringConfiguration struct {
 	// +optional
 	CustomQueriesSecret []SecretKeySelector `json:"customQueriesSecret,omitempty"`
 
-	// MetricsQueriesTTL is how long the results of custom queries are cached. Default: 30s.
+	// MetricsQueriesTTL is the time between two runs of the custom queries, at least 1s. Default: 30s.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16
@@ -36,8 +36,8 @@ type MonitoringConfiguration struct {
 
 // MetricsTLS configures TLS on the metrics port.
 type MetricsTLS struct {
-	// Enabled serves metrics over TLS and requires the client certificate in the Secret <cluster>-metrics-tls. Default:
-	// false.
+	// Enabled serves metrics over TLS and requires the client certificate in the Secret <cluster>-metrics-tls. A change
+	// needs no restart. Default: false.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
 }

@@ -94,6 +94,8 @@ type Report struct {
 	Passwords *PasswordsReport `json:"passwords,omitempty"`
 	// Settings is absent until the running server has been read, and if the manager is too old to read them.
 	Settings *Settings `json:"settings,omitempty"`
+	// Queries is absent while the manager has no custom queries.
+	Queries *Queries `json:"queries,omitempty"`
 	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
 }

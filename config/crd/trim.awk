@@ -1,0 +1,30 @@
+# Shortens the Cluster CRD that controller-gen wrote; make manifests runs this.
+#
+# kubectl apply stores a manifest in an annotation of at most 256 KiB. Kubernetes' descriptions of the fields inside
+# containers, volumes and affinity terms would exceed that, so they are removed. The types and validations all stay.
+
+BEGIN {
+  split("sidecars volumes nodeAffinity podAffinity podAntiAffinity additionalPodAffinity additionalPodAntiAffinity", names)
+  for (i in names) trimmed[names[i]] = 1
+}
+
+{ indent = match($0, /[^ ]/) - 1 }
+
+# The further lines of a description that is being removed.
+skipping && (indent < 0 || indent > skipping) { next }
+{ skipping = 0 }
+
+root && indent >= 0 && indent <= root { root = 0 }
+
+# The description of the field itself is ours and stays. No field inside is named "description".
+root && indent > root + 2 && $1 == "description:" { skipping = indent; next }
+
+!root && NF == 1 && $1 ~ /:$/ && (substr($1, 1, length($1) - 1) in trimmed) { root = indent }
+
+{ print }
+
+# A probe's port is an integer or a string. Without bounds, an integer beyond 32 bits could be stored but not decoded.
+root && NF == 1 && $1 == "port:" { port = indent }
+port && $1 == "anyOf:" && indent == port + 2 { bounded = 1 }
+bounded && $1 == "x-kubernetes-int-or-string:" { pad = substr($0, 1, indent); print pad "maximum: 65535"; print pad "minimum: 1"; bounded = 0 }
+port && indent <= port && $1 != "port:" { port = 0 }
