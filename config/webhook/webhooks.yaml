@@ -13,7 +13,9 @@ webhooks:
       path: /mutate-mysql-cnmsql-co-v1alpha1-cluster
   failurePolicy: Ignore
   matchConditions:
-  - expression: request.operation == 'CREATE' || object.spec != oldObject.spec
+  - expression: request.operation == 'CREATE' || object.spec != oldObject.spec ||
+      has(object.metadata.annotations) && ['restart', 'reload', 'reinit', 'fencing'].exists(name,
+      'cnmsql.cnmsql.co/' + name in object.metadata.annotations)
     name: the-specification-changes
   matchPolicy: Equivalent
   name: defaults.clusters.mysql.cnmsql.co
