@@ -92,3 +92,6 @@ func (s *ClusterStatus) AdoptedUIDs() []string {
 func (s *StorageConfiguration) ResizesOffline() bool {
 	return s.ResizeInUseVolumes != nil && !*s.ResizeInUseVolumes
 }
+
+// Adopting reports whether an adoption has begun and no instance has been promoted yet.
+func (s *ClusterStatus) Adopting() bool { return s.Adoption != nil && s.CurrentPrimary == "" }
