@@ -39,8 +39,11 @@ const (
 
 // Default fills the empty fields of a Cluster's spec. It is idempotent and never changes a field that the user set.
 func (c *Cluster) Default() {
-	c.DefaultStored(nil)
 	s := &c.Spec
+	// Only admission knows that a Cluster is new. One that was stored without a strategy must stay manual.
+	strategy := s.PrimaryUpdateStrategy
+	c.DefaultStored(nil)
+	s.PrimaryUpdateStrategy = strategy
 	orDefault(&s.Instances, 1)
 	orDefault(&s.MaxSyncReplicas, s.MinSyncReplicas)
 	if s.MySQL.SemiSync == nil {
@@ -93,6 +96,8 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 			Flavor: FlavorMySQL, ImageName: c.Spec.Flavor.defaultImage(), ImagePullPolicy: corev1.PullIfNotPresent,
 			MySQL: MySQLConfiguration{BinlogFormat: DefaultBinlogFormat}, Replication: ReplicationConfiguration{Mode: ReplicationAsync},
 			Bootstrap: &BootstrapConfiguration{InitDB: &InitDBConfiguration{Database: DefaultDatabase}},
+
+			PrimaryUpdateStrategy: UpdateUnsupervised,
 		}}
 	}
 	s, was := &c.Spec, &before.Spec
@@ -101,6 +106,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	orDefault(&s.ImagePullPolicy, was.ImagePullPolicy)
 	orDefault(&s.MySQL.BinlogFormat, was.MySQL.BinlogFormat)
 	orDefault(&s.Replication.Mode, was.Replication.Mode)
+	orDefault(&s.PrimaryUpdateStrategy, was.PrimaryUpdateStrategy)
 	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" && c.Recovery() == nil {
 		c.defaultDatabase(b.InitDB.Database)
 	}

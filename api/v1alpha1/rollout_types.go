@@ -1,5 +1,11 @@
 package v1alpha1
 
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
 // PrimaryUpdateStrategy is how far a changed spec is rolled out without you.
 // +kubebuilder:validation:Enum=unsupervised;supervised;manual
 type PrimaryUpdateStrategy string
@@ -77,6 +83,28 @@ type RolloutStatus struct {
 	// Instances are the instances that have, or are getting, the target revision, in the order of their updates.
 	// +optional
 	Instances []string `json:"instances,omitempty"`
+	// TargetInputs holds the inputs of the target revision as JSON while a rollout is open.
+	// +optional
+	TargetInputs string `json:"targetInputs,omitempty"`
+	// Superseded lists the instances that run the target of an earlier, unfinished rollout. They keep it until their turn.
+	// +optional
+	Superseded []SupersededRevision `json:"superseded,omitempty"`
+	// Unproven are the listed instances that were down or not replicating before their update. Their failures do not halt
+	// the rollout.
+	// +optional
+	Unproven []string `json:"unproven,omitempty"`
+	// StartedAt is when the operator first saw the target revision.
+	// +optional
+	StartedAt *metav1.Time `json:"startedAt,omitempty"`
+	// Version is the server version of the target's image, if the image changes.
+	// +optional
+	Version string `json:"version,omitempty"`
+	// Checked is set once the target has passed the checks that precede the first update.
+	// +optional
+	Checked bool `json:"checked,omitempty"`
+	// Step is the instance that is being updated or, in a halted rollout, returned to the stable revision.
+	// +optional
+	Step *RolloutStep `json:"step,omitempty"`
 	// Reason is a code for why the rollout is waiting, blocked or halted.
 	// +optional
 	Reason string `json:"reason,omitempty"`
@@ -86,6 +114,67 @@ type RolloutStatus struct {
 	// Retry is the last value of the annotation mysql.cnmsql.co/rollout-retry that the operator has seen.
 	// +optional
 	Retry string `json:"retry,omitempty"`
+}
+
+// SupersededRevision is a revision that some instances run although it is neither stable nor the target.
+type SupersededRevision struct {
+	// Instances run the revision.
+	Instances []string `json:"instances"`
+	// Inputs holds the revision's inputs as JSON.
+	Inputs string `json:"inputs"`
+}
+
+// RolloutStep is the update of one instance.
+type RolloutStep struct {
+	// Instance is the name of the instance.
+	Instance string `json:"instance"`
+	// StartedAt is when the step began.
+	StartedAt metav1.Time `json:"startedAt"`
+	// PodUID identifies the Pod that the instance had when the step began.
+	// +optional
+	PodUID string `json:"podUID,omitempty"`
+	// Restarts is how often that Pod's container and server had restarted by then.
+	// +optional
+	Restarts int32 `json:"restarts,omitempty"`
+	// Recreate is set once that Pod is to be deleted, because the change cannot be applied to the running server.
+	// +optional
+	Recreate bool `json:"recreate,omitempty"`
+	// Method is how the Pod is recreated if the instance is the primary. Without it, a primary's Pod is left alone.
+	// +optional
+	Method PrimaryUpdateMethod `json:"method,omitempty"`
+	// ReadySince is since when the updated instance has been healthy.
+	// +optional
+	ReadySince *metav1.Time `json:"readySince,omitempty"`
+}
+
+// Open reports whether a rollout has begun and is not complete. r may be nil.
+func (r *RolloutStatus) Open() bool { return r != nil && r.State != "" && r.State != RolloutComplete }
+
+// Underway reports whether an open rollout has reached an instance. r may be nil.
+func (r *RolloutStatus) Underway() bool {
+	return r.Open() && (len(r.Instances) > 0 || len(r.Superseded) > 0 || r.Step != nil)
+}
+
+// RecreateStep returns the rollout's step if it recreates this instance's Pod, and otherwise nil.
+func (c *Cluster) RecreateStep(instance string) *RolloutStep {
+	if r := c.Status.Rollout; r != nil && r.Step != nil && r.Step.Recreate && r.Step.Instance == instance {
+		return r.Step
+	}
+	return nil
+}
+
+// RestartsInPlace reports whether a rollout recreates this instance's Pod without a switchover.
+func (c *Cluster) RestartsInPlace(instance string) bool {
+	s := c.RecreateStep(instance)
+	return s != nil && s.Method == UpdateByRestart
+}
+
+// MinReady is spec.minReadySeconds.
+func (c *Cluster) MinReady() time.Duration {
+	if s := c.Spec.MinReadySeconds; s != nil {
+		return time.Duration(*s) * time.Second
+	}
+	return time.Duration(DefaultMinReadySeconds) * time.Second
 }
 
 // UpdateStrategy is spec.primaryUpdateStrategy. A Cluster that was stored without one is updated manually.

@@ -96,6 +96,10 @@ type Pod struct {
 	RestartOrder string `json:"restartOrder,omitempty"`
 	// Outdated is set if the Pod was created from an earlier spec.
 	Outdated bool `json:"outdated,omitempty"`
+	// Due is why the operator must recreate the Pod, such as "the spec has changed"; empty if it need not.
+	Due string `json:"due,omitempty"`
+	// Behind is set if a rollout has yet to bring the Pod to the revision of the present spec.
+	Behind bool `json:"behind,omitempty"`
 	// Stuck is set if its server is not running and will not start by itself: it never ran, or has been down too long.
 	Stuck bool `json:"stuck,omitempty"`
 	// OtherImage is set if its image differs from the spec's.
