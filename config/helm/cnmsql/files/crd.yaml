@@ -6863,6 +6863,10 @@ spec:
                 description: Rollout is the progress of applying a changed spec to
                   the instances.
                 properties:
+                  checked:
+                    description: Checked is set once the target has passed the checks
+                      that precede the first update.
+                    type: boolean
                   instances:
                     description: Instances are the instances that have, or are getting,
                       the target revision, in the order of their updates.
@@ -6890,13 +6894,94 @@ spec:
                     description: Stable holds the inputs of the last good revision
                       as JSON. Instances that are not listed are built from it.
                     type: string
+                  startedAt:
+                    description: StartedAt is when the operator first saw the target
+                      revision.
+                    format: date-time
+                    type: string
                   state:
                     description: State is Complete, Checking, Blocked, Progressing,
                       Paused, WaitingForUser or Halted.
                     type: string
+                  step:
+                    description: Step is the instance that is being updated or, in
+                      a halted rollout, returned to the stable revision.
+                    properties:
+                      instance:
+                        description: Instance is the name of the instance.
+                        type: string
+                      method:
+                        description: Method is how the Pod is recreated if the instance
+                          is the primary. Without it, a primary's Pod is left alone.
+                        enum:
+                        - switchover
+                        - restart
+                        type: string
+                      podUID:
+                        description: PodUID identifies the Pod that the instance had
+                          when the step began.
+                        type: string
+                      readySince:
+                        description: ReadySince is since when the updated instance
+                          has been healthy.
+                        format: date-time
+                        type: string
+                      recreate:
+                        description: Recreate is set once that Pod is to be deleted,
+                          because the change cannot be applied to the running server.
+                        type: boolean
+                      restarts:
+                        description: Restarts is how often that Pod's container and
+                          server had restarted by then.
+                        format: int32
+                        type: integer
+                      startedAt:
+                        description: StartedAt is when the step began.
+                        format: date-time
+                        type: string
+                    required:
+                    - instance
+                    - startedAt
+                    type: object
+                  superseded:
+                    description: Superseded lists the instances that run the target
+                      of an earlier, unfinished rollout. They keep it until their
+                      turn.
+                    items:
+                      description: SupersededRevision is a revision that some instances
+                        run although it is neither stable nor the target.
+                      properties:
+                        inputs:
+                          description: Inputs holds the revision's inputs as JSON.
+                          type: string
+                        instances:
+                          description: Instances run the revision.
+                          items:
+                            type: string
+                          type: array
+                      required:
+                      - inputs
+                      - instances
+                      type: object
+                    type: array
                   target:
                     description: 'Target is the revision being rolled out: a hash
                       of the image and of the fields that reach a Pod or my.cnf.'
+                    type: string
+                  targetInputs:
+                    description: TargetInputs holds the inputs of the target revision
+                      as JSON while a rollout is open.
+                    type: string
+                  unproven:
+                    description: |-
+                      Unproven are the listed instances that were down or not replicating before their update. Their failures do not halt
+                      the rollout.
+                    items:
+                      type: string
+                    type: array
+                  version:
+                    description: Version is the server version of the target's image,
+                      if the image changes.
                     type: string
                 required:
                 - state
