@@ -43,7 +43,6 @@ type podInputs struct {
 	MaxStartDelay      int32                             `json:"maxStartDelay,omitempty"`
 	MaxStopDelay       int32                             `json:"maxStopDelay,omitempty"`
 	LogLevel           LogLevel                          `json:"logLevel,omitempty"`
-	MetricsTLS         bool                              `json:"metricsTLS,omitempty"`
 	// Secrets are the mounted passwords and certificates. A change starts a rollout, but every new Pod gets the present
 	// names: the former Secrets may be deleted, and their CA no longer trusted.
 	Secrets []string `json:"secrets"`
@@ -65,6 +64,9 @@ func (c *Cluster) Revision() string {
 	in := c.inputs()
 	return revisionVersion + "-" + shortHash(&in.Pod) + "-" + shortHash(&in.Config)
 }
+
+// PodRevision identifies the part of Revision that needs a new Pod.
+func (c *Cluster) PodRevision() string { return revisionVersion + "-" + shortHash(&c.inputs().Pod) }
 
 // RevisionInputs encodes the inputs of Revision for status.rollout.
 func (c *Cluster) RevisionInputs() string { return string(encode(c.inputs())) }
@@ -143,11 +145,6 @@ func (p *podInputs) applyTo(s *ClusterSpec) {
 	s.PodSecurityContext, s.SecurityContext = p.PodSecurityContext, p.SecurityContext
 	s.MaxStartDelay, s.MaxStopDelay = cmp.Or(p.MaxStartDelay, DefaultMaxStartDelay), cmp.Or(p.MaxStopDelay, DefaultMaxStopDelay)
 	s.LogLevel = cmp.Or(p.LogLevel, LogLevelInfo)
-	if p.MetricsTLS != metricsTLS(s) {
-		m := *cmp.Or(s.Monitoring, &MonitoringConfiguration{})
-		m.TLS = &MetricsTLS{Enabled: p.MetricsTLS}
-		s.Monitoring = &m
-	}
 }
 
 func (c *Cluster) inputs() *revisionInputs {
@@ -171,7 +168,7 @@ func (c *Cluster) inputs() *revisionInputs {
 			Sidecars: s.Sidecars, Volumes: s.Volumes, VolumeMounts: s.VolumeMounts,
 			PodSecurityContext: s.PodSecurityContext, SecurityContext: s.SecurityContext,
 			MaxStartDelay: unless(s.MaxStartDelay, DefaultMaxStartDelay), MaxStopDelay: unless(s.MaxStopDelay, DefaultMaxStopDelay),
-			LogLevel: unless(s.LogLevel.Canonical(), LogLevelInfo), MetricsTLS: metricsTLS(s),
+			LogLevel: unless(s.LogLevel.Canonical(), LogLevelInfo),
 			Secrets: []string{c.RootSecretName(), c.AppSecretName(), c.MySQLTLSSecretName("*"), c.ReplicaTLSSecretName()},
 		},
 		Config: configInputs{
@@ -179,10 +176,6 @@ func (c *Cluster) inputs() *revisionInputs {
 			Files: s.MySQL.AdditionalConfigFiles, Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
 		},
 	}
-}
-
-func metricsTLS(s *ClusterSpec) bool {
-	return s.Monitoring != nil && s.Monitoring.TLS != nil && s.Monitoring.TLS.Enabled
 }
 
 // unless returns the zero value in place of a default.
