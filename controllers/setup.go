@@ -26,6 +26,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/internal/settings"
+	"cnmsql.co/operator/controllers/internal/volumes"
 	"cnmsql.co/operator/controllers/lease"
 	"cnmsql.co/operator/controllers/policies"
 	"cnmsql.co/operator/controllers/semisync"
@@ -114,6 +115,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return settings.SetupWithManager(mgr, settings.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
+		},
+		func() error {
+			return volumes.SetupWithManager(mgr, volumes.Options{Instances: instances, MaxConcurrentReconciles: n})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

@@ -34,6 +34,10 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 		var made apply.Result
 		lease, made = r.make(ctx, client.ObjectKeyFromObject(c))
 		result = made.And(result)
+	case apply.Restored(lease, c):
+		var taken apply.Result
+		lease, taken = r.takeOver(ctx, c, lease)
+		result = taken.And(result)
 	case !metav1.IsControlledBy(lease, c):
 		lease, result = nil, foreignLease(lease).And(result)
 	}
@@ -89,6 +93,16 @@ func (r *Reconciler) make(ctx context.Context, key client.ObjectKey) (*coordinat
 		return nil, foreignLease(lease)
 	}
 	return there, apply.Result{}
+}
+
+// takeOver makes a restored Lease the Cluster's. The holder stays: it may still be writing, so its lease has to expire.
+func (r *Reconciler) takeOver(ctx context.Context, c *api.Cluster, lease *coordinationv1.Lease) (*coordinationv1.Lease, apply.Result) {
+	lease = lease.DeepCopy()
+	lease.OwnerReferences = []metav1.OwnerReference{objects.Owner(c)}
+	if err := r.Client.Update(ctx, lease, client.FieldOwner(Manager)); err != nil {
+		return nil, apply.Result{Err: fmt.Errorf("taking over Lease %s: %w", lease.Name, err)}
+	}
+	return lease, apply.Result{Written: 1}
 }
 
 func foreignLease(l *coordinationv1.Lease) apply.Result {

@@ -2,6 +2,7 @@ package objects
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -9,14 +10,18 @@ import (
 // PVCs are the volume claims of one instance: its data, and its binary logs where they have a volume of
 // their own.
 func PVCs(c *api.Cluster, instance string) []*corev1.PersistentVolumeClaim {
-	claims := []*corev1.PersistentVolumeClaim{pvc(c, instance, instance, &c.Spec.Storage)}
+	var grown api.GrownStorage
+	if c.Status.GrownStorage != nil {
+		grown = *c.Status.GrownStorage
+	}
+	claims := []*corev1.PersistentVolumeClaim{pvc(c, instance, instance, &c.Spec.Storage, grown.Size)}
 	if c.Spec.BinlogStorage != nil {
-		claims = append(claims, pvc(c, instance, api.BinlogPVCName(instance), c.Spec.BinlogStorage))
+		claims = append(claims, pvc(c, instance, api.BinlogPVCName(instance), c.Spec.BinlogStorage, grown.BinlogSize))
 	}
 	return claims
 }
 
-func pvc(c *api.Cluster, instance, name string, s *api.StorageConfiguration) *corev1.PersistentVolumeClaim {
+func pvc(c *api.Cluster, instance, name string, s *api.StorageConfiguration, grown *resource.Quantity) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: instanceMeta(c, instance, name)}
 	if s.PVCTemplate != nil {
 		s.PVCTemplate.DeepCopyInto(&claim.Spec)
@@ -31,6 +36,10 @@ func pvc(c *api.Cluster, instance, name string, s *api.StorageConfiguration) *co
 		claim.Spec.Resources.Requests = corev1.ResourceList{}
 	}
 	claim.Spec.Resources.Requests[corev1.ResourceStorage] = s.Size
+	if grown != nil && grown.Cmp(s.Size) > 0 {
+		claim.Spec.Resources.Requests[corev1.ResourceStorage] = *grown
+	}
+	SetRetention(c, claim)
 	if claim.Annotations == nil {
 		claim.Annotations = map[string]string{}
 	}

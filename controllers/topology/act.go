@@ -166,7 +166,7 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 	if err != nil {
 		return fmt.Errorf("reading %s %s: %w", gvk.Kind, o.GetName(), err)
 	}
-	if !metav1.IsControlledBy(there, c) {
+	if !objects.BelongsTo(there, c) {
 		return &apply.ForeignError{Kind: gvk.Kind, Name: o.GetName()}
 	}
 	return errDoneBefore
@@ -219,7 +219,7 @@ func (r *Reconciler) deleteVolume(ctx context.Context, c *api.Cluster, a core.Ac
 func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.Action) error {
 	claim := &corev1.PersistentVolumeClaim{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Volume}, claim)
-	if apierrors.IsNotFound(err) || err == nil && (string(claim.UID) != a.VolumeUID || !metav1.IsControlledBy(claim, c) || !facts.NeverBound(claim)) {
+	if apierrors.IsNotFound(err) || err == nil && (string(claim.UID) != a.VolumeUID || !objects.BelongsTo(claim, c) || !facts.NeverBound(claim)) {
 		return errStale
 	}
 	if err != nil {

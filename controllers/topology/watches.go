@@ -65,7 +65,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		For(&api.Cluster{}, builder.WithPredicates(clusterChanged)).
 		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
 		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Owns(&corev1.PersistentVolumeClaim{}, builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
+		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
 		Watches(&coordinationv1.Lease{}, r.leaseHandler()).
 		WatchesRawSource(secretSource(o.Secrets)).
 		WatchesRawSource(o.Instances.Changes()).

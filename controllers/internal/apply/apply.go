@@ -21,7 +21,7 @@ import (
 // Apply makes the desired object exist as given, controlled by owner, and tells whether it wrote.
 //
 // The desired object is not changed. Errors: *ForeignError when the name is taken by an object that owner
-// does not control; a conflict when the object was replaced meanwhile; what the API server answers.
+// does not control and that is not Restored; a conflict when the object was replaced meanwhile; what the API server answers.
 func Apply(ctx context.Context, c client.Client, manager string, owner, desired client.Object) (changed bool, err error) {
 	want, err := prepare(c, owner, desired)
 	if err != nil {
@@ -37,7 +37,7 @@ func Apply(ctx context.Context, c client.Client, manager string, owner, desired 
 		return create(ctx, c, manager, owner, want)
 	case err != nil:
 		return false, fmt.Errorf("reading %s: %w", name(want), err)
-	case !metav1.IsControlledBy(live, owner):
+	case !writable(live, owner):
 		return false, foreign(want)
 	case current(want, live):
 		return false, nil
@@ -108,7 +108,7 @@ func update(ctx context.Context, c client.Client, manager string, owner, want cl
 	if err != nil {
 		return false, err
 	}
-	if !metav1.IsControlledBy(now, owner) {
+	if !writable(now, owner) {
 		return false, foreign(want)
 	}
 	if now.GetDeletionTimestamp() == nil && current(want, now) {

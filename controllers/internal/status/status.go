@@ -23,6 +23,8 @@ type Fields struct {
 	PrimaryLease *api.PrimaryLeaseStatus
 	SemiSync     *api.SemiSyncStatus
 	Certificates *api.CertificatesStatus
+	ResizingPVC  []string
+	GrownStorage *api.GrownStorage
 
 	// Unchanged lets the write succeed only if the Cluster is still as it was read; else it is a conflict. For what would be
 	// wrong if it came late, from an operator that stood still.
@@ -31,6 +33,8 @@ type Fields struct {
 
 // Owns names the optional fields of Fields that a reconciler answers for.
 type Owns struct {
+	// Volumes covers ResizingPVC and GrownStorage.
+	Volumes                              bool
 	PrimaryLease, SemiSync, Certificates bool
 }
 
@@ -63,6 +67,7 @@ func Apply(ctx context.Context, c client.Client, manager string, cluster *api.Cl
 		return false, nil
 	}
 	content := &api.ClusterStatus{Conditions: conditions, PrimaryLease: f.PrimaryLease, SemiSync: f.SemiSync, Certificates: f.Certificates}
+	content.ResizingPVC, content.GrownStorage = f.ResizingPVC, f.GrownStorage
 	raw, err := runtime.DefaultUnstructuredConverter.ToUnstructured(content)
 	if err != nil {
 		return false, fmt.Errorf("converting the status of Cluster %s/%s: %w", cluster.Namespace, cluster.Name, err)
@@ -105,6 +110,9 @@ func same(cluster *api.Cluster, owns Owns, f Fields, conditions []metav1.Conditi
 		}
 	}
 	s := &cluster.Status
+	if owns.Volumes && !equality.Semantic.DeepEqual([]any{s.ResizingPVC, s.GrownStorage}, []any{f.ResizingPVC, f.GrownStorage}) {
+		return false
+	}
 	return (!owns.PrimaryLease || equality.Semantic.DeepEqual(s.PrimaryLease, f.PrimaryLease)) &&
 		(!owns.SemiSync || equality.Semantic.DeepEqual(s.SemiSync, f.SemiSync)) &&
 		(!owns.Certificates || equality.Semantic.DeepEqual(s.Certificates, f.Certificates))

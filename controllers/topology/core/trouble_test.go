@@ -191,7 +191,7 @@ func TestVolumesThatAreTooSmallAreNamed(t *testing.T) {
 	w.i(2).Volumes[0].Small = "requests 1Gi but spec.storage.size is 2Gi"
 	d := Decide(w.Snapshot)
 	c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionUpToDate)
-	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "does not expand volumes: c1-2 requests 1Gi but spec.storage.size is 2Gi") {
+	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonConfigurationNotApplied || !strings.Contains(c.Message, "not expanded yet: c1-2 requests 1Gi but spec.storage.size is 2Gi") {
 		t.Errorf("condition %+v", c)
 	}
 	if d.Status.Phase != api.PhaseReady {

@@ -180,7 +180,7 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 	for _, name := range f.Names() {
 		s.Instances = append(s.Instances, f.instance(name, classes, waiting))
 	}
-	s.Patience = waiting.again
+	s.Patience, s.Adoption = waiting.again, f.adoption()
 	s.Resolve(protocol.TimelineOf(&f.Cluster.Status))
 	return s
 }
@@ -241,6 +241,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 			i.MissingVolumes = append(i.MissingVolumes, claim)
 		}
 	}
+	f.offlineResize(&i)
 	return i
 }
 

@@ -59,7 +59,9 @@ func NeverBound(claim *corev1.PersistentVolumeClaim) bool {
 // misfit tells that a claim that never had a volume was made with another specification than it would be now. What the API
 // server filled in is no difference.
 func misfit(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
-	return NeverBound(claim) && slices.ContainsFunc(objects.PVCs(c, claim.Labels[api.LabelInstance]), func(now *corev1.PersistentVolumeClaim) bool {
+	// A restored PVC gets its data when it is bound.
+	restored := c.Status.Adopting() || claim.Spec.DataSource != nil || claim.Spec.DataSourceRef != nil
+	return NeverBound(claim) && !restored && slices.ContainsFunc(objects.PVCs(c, claim.Labels[api.LabelInstance]), func(now *corev1.PersistentVolumeClaim) bool {
 		return now.Name == claim.Name && now.Annotations[api.AnnotationTemplateHash] != claim.Annotations[api.AnnotationTemplateHash]
 	})
 }
@@ -74,11 +76,11 @@ func former(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 // nil when there is none.
 func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *patience) snapshot.Volume {
 	v := snapshot.Volume{
-		Name: claim.Name, UID: string(claim.UID), Ours: metav1.IsControlledBy(claim, c), Terminating: claim.DeletionTimestamp != nil,
+		Name: claim.Name, UID: string(claim.UID), Ours: objects.BelongsTo(claim, c), Terminating: claim.DeletionTimestamp != nil,
 		Former: former(c, claim), Misfit: misfit(c, claim),
 	}
 	what, field := asked(c, claim)
-	if has := claim.Spec.Resources.Requests[corev1.ResourceStorage]; has.Cmp(what.Size) < 0 {
+	if has := claim.Spec.Resources.Requests[corev1.ResourceStorage]; has.Cmp(what.Size) < 0 && claim.Status.Capacity.Storage().Cmp(what.Size) < 0 {
 		v.Small = fmt.Sprintf("requests %s but %s.size is %s", has.String(), field, what.Size.String())
 	}
 	if claim.Status.Phase == corev1.ClaimLost {

@@ -77,6 +77,7 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 		MaxSwitchoverDelay: s.MaxSwitchoverDelay, FailoverDelay: s.FailoverDelay, SmartShutdownTimeout: s.SmartShutdownTimeout,
 		EnablePrimaryLease: s.EnablePrimaryLease, EnablePDB: s.EnablePDB, EnableSwitchoverOnDrain: s.EnableSwitchoverOnDrain, NodeMaintenanceWindow: s.NodeMaintenanceWindow, FailoverPolicy: s.FailoverPolicy,
 	}
+	kept.Spec.VolumeRetention = s.VolumeRetention
 	return kept
 }
 

@@ -42,6 +42,8 @@ type Snapshot struct {
 	NextPodRefused string `json:"nextPodRefused,omitempty"`
 	// UnfitCertificates is what is wrong with the user-provided certificates that a server would use if started now.
 	UnfitCertificates string `json:"unfitCertificates,omitempty"`
+	// Adoption is set while the Cluster could adopt the volumes of an earlier one and has not committed to it.
+	Adoption *Adoption `json:"adoption,omitempty"`
 }
 
 // Instance is one instance as seen by the operator.
@@ -128,6 +130,8 @@ type Volume struct {
 	Trouble string `json:"trouble,omitempty"`
 	// Small describes how it is smaller than the spec requests; empty when it is not.
 	Small string `json:"small,omitempty"`
+	// Expanding is set while it should stay unused, because it is being expanded offline.
+	Expanding bool `json:"expanding,omitempty"`
 }
 
 // Lease is the primary lease as this operator observed it.

@@ -60,8 +60,7 @@ func ReportUpToDate(p *plan.Plan) {
 	reason := api.ReasonReconciled
 	if len(small) > 0 {
 		reason = api.ReasonConfigurationNotApplied
-		why = append(why, "the operator does not expand volumes: "+strings.Join(small, ", ")+
-			"; raise spec.resources.requests.storage of these PVCs yourself, if their storage class allows expansion")
+		why = append(why, "not expanded yet: "+strings.Join(small, ", ")+"; see the condition "+api.ConditionVolumesReady)
 	}
 	outdated := strings.Join(p.Names(func(i *snapshot.Instance) bool { return i.Pod != nil && i.Pod.Outdated || stale(i) }), ", ")
 	refused := configurationRefused(p)

@@ -96,12 +96,13 @@ func ensure(p *plan.Plan, name string) {
 	}
 	if len(i.MissingVolumes) > 0 {
 		// An empty volume for the primary of an established Cluster would be an empty primary.
-		if name == p.Status.CurrentPrimary {
+		// During an adoption, any instance may have been the primary.
+		if name == p.Status.CurrentPrimary || p.Status.Adopting() {
 			return
 		}
 		p.Act(plan.Action{Kind: plan.CreateVolumes, Instance: name, Why: "the instance has no volume"})
 	}
-	if !i.CertificateReady || i.Pod != nil {
+	if !i.CertificateReady || i.Pod != nil || awaitsExpansion(p, i) {
 		return
 	}
 	p.Act(plan.Action{Kind: plan.CreatePod, Instance: name, Why: "the instance has no Pod",

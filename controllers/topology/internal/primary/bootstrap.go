@@ -18,23 +18,21 @@ func statusLost(p *plan.Plan) bool {
 	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
 		return false
 	}
-	if recoverStatus(p) {
+	if adopt(p) || recoverStatus(p) {
 		return true
 	}
 	if p.Cluster.Established() {
 		refuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and recreate it from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
 		return true
 	}
-	var found []string
-	going := true
-	for _, i := range p.Snapshot.Instances {
-		for _, v := range i.Volumes {
-			found = append(found, v.Name)
-			going = going && (v.Terminating || v.Former)
-		}
+	found, going := existingClaims(p)
+	// What remains may be adopted.
+	if len(going) > 0 && (len(going) == len(found) || p.Cluster.RetainsVolumes()) {
+		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for PVCs that are being deleted (%s)", strings.Join(going, ", "))
+		return true
 	}
-	if len(found) > 0 && going {
-		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for PVCs that are being deleted (%s)", strings.Join(found, ", "))
+	if p.Status.Adopting() && (len(found) == 0 || p.Status.AdoptedFrom != "") {
+		refuseBootstrap(p, "the PVCs that this Cluster was adopting are gone; restore them, or delete and recreate the Cluster to start with an empty server")
 		return true
 	}
 	if p.Snapshot.Lease.Known && p.Snapshot.Lease.Holder != "" {
@@ -42,7 +40,7 @@ func statusLost(p *plan.Plan) bool {
 		return true
 	}
 	if len(found) > 0 {
-		refuseBootstrap(p, "PVCs of an earlier Cluster of this name exist (%s); delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
+		refuseBootstrap(p, "PVCs of an earlier Cluster of this name exist (%s); set spec.volumeRetention to retain to adopt them with their data, delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
 		return true
 	}
 	if keys := historyAnnotations(p); len(keys) > 0 {
@@ -50,6 +48,19 @@ func statusLost(p *plan.Plan) bool {
 		return true
 	}
 	return false
+}
+
+// existingClaims names all PVCs, and those that are being deleted or soon will be.
+func existingClaims(p *plan.Plan) (found, going []string) {
+	for _, i := range p.Snapshot.Instances {
+		for _, v := range i.Volumes {
+			found = append(found, v.Name)
+			if v.Terminating || v.Former {
+				going = append(going, v.Name)
+			}
+		}
+	}
+	return found, going
 }
 
 // refuseBootstrap reports why no empty primary is created, and emits the event once.

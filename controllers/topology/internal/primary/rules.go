@@ -46,11 +46,12 @@ var Rules = []Rule{
 	// Once the lease is free, an instance is promoted if all volumes belong to this Cluster, every instance is
 	// reachable, and either all hold the same transactions or the Lease's last holder holds all of them. Otherwise the
 	// phase stays Blocked until the user names an instance and accepts the loss (mysql.cnmsql.co/accept-loss). That is
-	// handled as below, provided that every instance shows that it accepts no writes.
+	// handled as below, provided that every instance shows that it accepts no writes. A new Cluster with volumeRetention
+	// retain first adopts the volumes of an earlier one; the primary that they record replaces the Lease's last holder.
 	{
 		Code: "StatusLost", Name: "the status was lost", apply: statusLost,
 		Does:   "Identifies the primary from the instances' data, or blocks; never creates an empty primary.",
-		Phases: []api.Phase{api.PhaseBlocked, api.PhaseFailingOver},
+		Phases: []api.Phase{api.PhaseBlocked, api.PhaseFailingOver, api.PhaseProvisioning},
 	},
 	// The first instance is named and a bootstrap transition to it is written.
 	{

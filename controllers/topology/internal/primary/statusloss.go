@@ -27,10 +27,10 @@ func recoverStatus(p *plan.Plan) bool {
 	if lossAcceptedWithoutStatus(p) {
 		return true
 	}
-	to, problem := evidentPrimary(p, p.Status.InstanceNames)
+	to, problem := formerPrimary(p)
 	switch {
 	case problem != "":
-		if whoMayWrite(p) == "" && len(election.NotRead(p.View)) == 0 {
+		if whoMayWrite(p) == "" && !slices.ContainsFunc(election.NotRead(p.View), func(name string) bool { return !withoutData(p.Instance(name)) }) {
 			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what promoting an instance would lose, and promotes it"
 		}
 		refuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances' data does not identify it: %s", problem)
@@ -89,12 +89,21 @@ func inherited(p *plan.Plan) (names []string, latest int32) {
 			if !v.Ours || v.Terminating {
 				return nil, 0
 			}
-			if v.Name == i.Name {
+			// An adoption has already left out the volumes of removed instances.
+			if v.Name == i.Name && (!p.Status.Adopting() || p.IsMember(i.Name)) {
 				names, latest = append(names, i.Name), max(latest, i.Ordinal)
 			}
 		}
 	}
 	return names, latest
+}
+
+// formerPrimary returns the instance to promote, or why the data does not identify one.
+func formerPrimary(p *plan.Plan) (to, problem string) {
+	if p.Status.Adopting() && p.Status.Adoption.Primary != "" {
+		return adoptedPrimary(p, p.Status.Adoption.Primary)
+	}
+	return evidentPrimary(p, p.Status.InstanceNames)
 }
 
 // evidentPrimary returns the instance that must have been the primary, or is as good as any other: either all hold the
@@ -106,17 +115,8 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 	var barred []string
 	for _, name := range names {
 		i := p.Instance(name)
-		switch {
-		case p.Fenced(name) && !i.Running():
-			return "", name + " is fenced; unfence it first with kubectl cnmsql fence off"
-		case !i.Running() || !i.Joined():
-			return "", name + " is unreachable"
-		case i.Report.MySQL.Writable():
-			return "", name + " is still writable"
-		case !i.Report.MySQL.Held().Intersect(health.Disowned(p.View)).IsEmpty():
-			return "", name + " holds transactions that the archive has disowned"
-		case i.Report.MySQL.Replication != nil && i.Report.MySQL.Replication.SQLErrno != 0:
-			return "", fmt.Sprintf("%s has an applier that stopped with error %d", name, i.Report.MySQL.Replication.SQLErrno)
+		if why := notComparable(p, name); why != "" {
+			return "", why
 		}
 		same = same && i.Report.MySQL.Held().Equal(p.Instance(names[0]).Report.MySQL.Held())
 		if why := election.IneligibleWithoutHandoff(p.View, i); why != "" {
@@ -134,6 +134,23 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 		return "", strings.Join(barred, "; ")
 	}
 	return all, ""
+}
+
+// notComparable returns why an instance's transactions cannot be compared with those of the others yet, or "".
+func notComparable(p *plan.Plan, name string) string {
+	switch i := p.Instance(name); {
+	case p.Fenced(name) && !i.Running():
+		return name + " is fenced; unfence it first with kubectl cnmsql fence off"
+	case !i.Running() || !i.Joined():
+		return name + " is unreachable"
+	case i.Report.MySQL.Writable():
+		return name + " is still writable"
+	case !i.Report.MySQL.Held().Intersect(health.Disowned(p.View)).IsEmpty():
+		return name + " holds transactions that the archive has disowned"
+	case i.Report.MySQL.Replication != nil && i.Report.MySQL.Replication.SQLErrno != 0:
+		return fmt.Sprintf("%s has an applier that stopped with error %d", name, i.Report.MySQL.Replication.SQLErrno)
+	}
+	return ""
 }
 
 // holdsAll reports whether an instance holds everything that these hold.

@@ -1,0 +1,157 @@
+package volumes
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/claims"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// usagePoll is how often usage is checked. A report that differs only in usage wakes no reconciler.
+	usagePoll = 10 * time.Second
+	// fullShare of a file system in use makes its volume grow.
+	fullShare = 0.8
+	// A file system is judged only if its size is between these shares of the PVC's capacity. Below, it has not followed
+	// the last growth, which leaves it at 0.8 at most. Above, it is shared with other data, as with local-path, and
+	// growing the PVC would free nothing.
+	smallestShare, largestShare = 0.82, 1.05
+
+	mebibyte = 1 << 20
+)
+
+// group is the data volumes or the binary log volumes of all instances. They have one size.
+type group struct {
+	field string
+	spec  *api.StorageConfiguration
+	// reported is the name of the volume in an instance's report.
+	reported string
+	members  []member
+}
+
+type member struct {
+	instance string
+	claim    *corev1.PersistentVolumeClaim
+}
+
+func (m member) request() resource.Quantity  { return *m.claim.Spec.Resources.Requests.Storage() }
+func (m member) capacity() resource.Quantity { return *m.claim.Status.Capacity.Storage() }
+
+func (p *plan) grow(f *facts) {
+	c := f.cluster
+	var before, grown api.GrownStorage
+	if c.Status.GrownStorage != nil {
+		before = *c.Status.GrownStorage
+	}
+	data := group{field: "spec.storage", spec: &c.Spec.Storage, reported: protocol.VolumeData}
+	data.members = members(f, func(instance string) string { return instance })
+	grown.Size = p.growGroup(f, data, before.Size)
+	if c.Spec.BinlogStorage != nil {
+		binlogs := group{field: "spec.binlogStorage", spec: c.Spec.BinlogStorage, reported: protocol.VolumeBinlog}
+		binlogs.members = members(f, api.BinlogPVCName)
+		grown.BinlogSize = p.growGroup(f, binlogs, before.BinlogSize)
+	}
+	if grown != (api.GrownStorage{}) {
+		p.grown = &grown
+	}
+}
+
+// members returns the bound PVCs of the current instances. Kubernetes expands no others.
+func members(f *facts, name func(instance string) string) []member {
+	var list []member
+	for _, instance := range f.cluster.Status.InstanceNames {
+		i := slices.IndexFunc(f.claims, func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name(instance) })
+		if i < 0 {
+			continue
+		}
+		claim := &f.claims[i]
+		// A PVC that was put in place by hand has no owner.
+		ours := objects.BelongsTo(claim, f.cluster) || f.cluster.Established() && metav1.GetControllerOfNoCopy(claim) == nil
+		if ours && claim.DeletionTimestamp == nil && claim.Status.Phase == corev1.ClaimBound {
+			list = append(list, member{instance, claim})
+		}
+	}
+	return list
+}
+
+// growGroup expands a group's PVCs, and returns the size that automatic growth has reached; nil if the spec asks for as
+// much. Only a completed expansion counts, so that new PVCs never request a size that the storage cannot provide.
+func (p *plan) growGroup(f *facts, g group, grown *resource.Quantity) *resource.Quantity {
+	reached, why := g.spec.Size, "to match "+g.field+".size"
+	if grown != nil {
+		reached = larger(reached, *grown)
+	}
+	size := reached
+	if limit := g.spec.MaxSize; limit != nil {
+		p.recheckIn(usagePoll)
+		for _, m := range g.members {
+			reached = larger(reached, smaller(*limit, smaller(m.request(), m.capacity())))
+			size = larger(size, smaller(*limit, m.request()))
+		}
+	}
+	if size.Cmp(g.spec.Size) > 0 {
+		why = "to match the other instances"
+	}
+	if next, full := p.nextSize(f, g); next.Cmp(size) > 0 {
+		size, why = next, "because "+full+" is more than 80% full"
+	}
+	for _, m := range g.members {
+		p.resize(f, g, m, size, why)
+	}
+	if reached.Cmp(g.spec.Size) <= 0 {
+		return nil
+	}
+	return &reached
+}
+
+// nextSize returns the size that the group's full volumes need, and one that needs it; zero if none is full.
+func (p *plan) nextSize(f *facts, g group) (size resource.Quantity, full string) {
+	if g.spec.MaxSize == nil {
+		return size, ""
+	}
+	for _, m := range g.members {
+		capacity := m.capacity()
+		switch {
+		case claims.Resizing(m.claim) || !nearlyFull(f.usage[m.instance], g.reported, capacity.Value()):
+		case capacity.Cmp(*g.spec.MaxSize) >= 0:
+			p.full = append(p.full, fmt.Sprintf("PVC %s is more than 80%% full and has reached %s.maxSize: raise that, or free disk space", m.claim.Name, g.field))
+		default:
+			mebibytes := (capacity.Value() + capacity.Value()/4 + mebibyte - 1) / mebibyte
+			if next := smaller(*g.spec.MaxSize, *resource.NewQuantity(mebibytes*mebibyte, resource.BinarySI)); next.Cmp(size) > 0 {
+				size, full = next, m.claim.Name
+			}
+		}
+	}
+	return size, full
+}
+
+// nearlyFull reports whether the named file system needs a larger PVC than one of this capacity.
+func nearlyFull(usage []protocol.Volume, name string, capacity int64) bool {
+	return capacity > 0 && slices.ContainsFunc(usage, func(v protocol.Volume) bool {
+		size := float64(v.SizeBytes)
+		share := size / float64(capacity)
+		return v.Name == name && share > smallestShare && share < largestShare && size-float64(v.AvailableBytes) > fullShare*size
+	})
+}
+
+func larger(a, b resource.Quantity) resource.Quantity {
+	if b.Cmp(a) > 0 {
+		return b
+	}
+	return a
+}
+
+func smaller(a, b resource.Quantity) resource.Quantity {
+	if b.Cmp(a) < 0 {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,29 @@
+package facts
+
+import (
+	"cmp"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/claims"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// offlineResize notes that an instance's Pod must stop, or stay away, for the expansion of a volume.
+func (f *Facts) offlineResize(i *snapshot.Instance) {
+	// The volumes reconciler starts the timeout. If it cannot write, the wait would have no end.
+	if c := meta.FindStatusCondition(f.Cluster.Status.Conditions, api.ConditionVolumesReady); c != nil && c.Reason == api.ReasonApplyFailed {
+		return
+	}
+	for n := range i.Volumes {
+		claim := f.claims[i.Volumes[n].Name]
+		if storage, _ := asked(f.Cluster, claim); !storage.ResizesOffline() {
+			continue
+		}
+		if claims.StopsPod(claim, f.pods[i.Name]) {
+			i.Pod.Due = cmp.Or(i.Pod.Due, "PVC "+claim.Name+" must be expanded offline")
+		}
+		i.Volumes[n].Expanding = claims.OfflineLeft(claim, f.Now) > 0
+	}
+}

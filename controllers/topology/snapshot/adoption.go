@@ -1,0 +1,18 @@
+package snapshot
+
+// Adoption is what the volumes of an earlier Cluster offer to a new Cluster of the same name.
+type Adoption struct {
+	// Problem is why they cannot be adopted, with the remedy. The other fields are then empty.
+	Problem string `json:"problem,omitempty"`
+	// From is the earlier Cluster's UID, and Earlier the UIDs of those that it had adopted volumes from.
+	From    string   `json:"from,omitempty"`
+	Earlier []string `json:"earlier,omitempty"`
+	// Instances become the members, by ordinal. Latest is the highest ordinal ever used.
+	Instances []string `json:"instances,omitempty"`
+	Latest    int32    `json:"latest,omitempty"`
+	// Primary is the recorded primary; empty if there is no record.
+	Primary string `json:"primary,omitempty"`
+	// Unread are the instances whose PVC names no Cluster and whose manager has not read the volume yet. Until they
+	// have, From is not settled.
+	Unread []string `json:"unread,omitempty"`
+}
