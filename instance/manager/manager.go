@@ -247,7 +247,7 @@ func (m *manager) provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
 		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor, Recovery: m.recovery(),
-		Copy:    m.copies.join(),
+		Copy: m.copies.join(), Adoption: m.adoption,
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
 	})

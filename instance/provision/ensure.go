@@ -144,14 +144,18 @@ func (m *maker) failed(ctx context.Context, err error) error {
 func (m *maker) refused(ctx context.Context, r *Refusal) error {
 	m.p.Log.Error(r, "cannot use the volume; waiting for it to be fixed", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
-	m.tell(r.Reason, 0)
+	state := protocol.Provision{Step: r.Reason}
+	if s := m.formerState(); s != nil {
+		state.VolumeOf = s.ClusterUID
+	}
+	m.progress(state)
 	backoff := m.p.newBackoff()
 	for {
 		if err := sleep(ctx, backoff.Step()); err != nil {
 			return fmt.Errorf("provisioning: %w", r)
 		}
 		_, err := m.look()
-		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r {
+		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r || m.adoptable(ctx) != nil {
 			return nil
 		}
 	}
@@ -171,6 +175,9 @@ func (m *maker) look() (todo, error) {
 }
 
 func (m *maker) once(ctx context.Context) error {
+	if err := m.adopt(ctx); err != nil {
+		return err
+	}
 	what, err := m.look()
 	if err != nil {
 		return err
@@ -208,6 +215,10 @@ func (m *maker) makeData(ctx context.Context) error {
 	accounts, err := m.p.Accounts(ctx)
 	if err != nil {
 		return fmt.Errorf("reading the accounts: %w", err)
+	}
+	// Accounts has waited for the Cluster, so its adoption is known.
+	if err := m.awaitAdoption(ctx); err != nil {
+		return err
 	}
 	if m.recovering = m.p.Recovery.expected(); !m.recovering {
 		if err := m.emptyServer(ctx, accounts); err != nil {

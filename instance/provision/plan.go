@@ -44,6 +44,8 @@ type Plan struct {
 	Dialect *flavor.Dialect
 	// Fenced tells that no server is to be started on data that are complete, and none are to be made. Default: no.
 	Fenced func(context.Context) bool
+	// Adoption returns the volumes that the Cluster has adopted. Default: none.
+	Adoption func(context.Context) Adoption
 	// Origin tells where new data come from, by what the Cluster says.
 	Origin func(context.Context) (Origin, error)
 	// Accounts are those of a new server, Database its content when it is not a clone.
