@@ -91,7 +91,7 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 		"apps/deployments":                                         "create delete list patch watch", // the server of a volume store
 		"/nodes":                                                   "list watch",
 		"/pods":                                                    "create delete get list patch watch",
-		"/persistentvolumeclaims":                                  "create delete get list watch", // delete for a person's order to make an instance anew
+		"/persistentvolumeclaims":                                  "create delete get list patch watch", // delete for a re-clone; patch to expand and retain
 		"/secrets":                                                 "create get list patch watch",
 		"/serviceaccounts":                                         "create delete list patch watch",
 		"/services":                                                "create delete list patch watch",

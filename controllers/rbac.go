@@ -8,6 +8,7 @@ package controllers
 // alone: a person has asked for an instance to be made anew, and the status as it
 // is stored names that claim by its UID (controllers/topology, core.DeleteVolume);
 // or it never had a volume, and is to ask for another (core.DeleteUnbound).
+// It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
 //
 // What is only read through the caches needs list and watch; get is given where
 // something is read from the API server itself. A dry-run patch, by which

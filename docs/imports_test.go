@@ -35,6 +35,7 @@ var pure = []string{
 	"controllers/topology/internal/timeline",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
 	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
+	"controllers/internal/claims",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

@@ -25,6 +25,9 @@ func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 		errs = append(errs, field.Invalid(path.Child("size"), s.Size.String(), "set a size above zero, such as 10Gi"))
 	}
 	errs = append(errs, bytes(path.Child("size"), s.Size)...)
+	if s.MaxSize != nil && s.MaxSize.Cmp(s.Size) < 0 {
+		errs = append(errs, field.Invalid(path.Child("maxSize"), s.MaxSize.String(), fmt.Sprintf("must be at least size (%s): raise or remove it", &s.Size)))
+	}
 	if class := text(classOf(s)); class != "" {
 		errs = append(errs, named(path.Child("storageClass"), class)...)
 	}
