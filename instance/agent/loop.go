@@ -49,6 +49,8 @@ type LoopOptions struct {
 	Stopping *Stopping
 	// Source returns the settings for replicating from an instance.
 	Source func(instance string) (mysql.Source, error)
+	// StaleLogin reports whether a channel, which may be nil, should get the password of Source; nil for never.
+	StaleLogin func(*protocol.Replication) bool
 	// Publish receives each decision, the server state it was based on, and when that was read.
 	Publish func(m *protocol.MySQL, readAt time.Duration, d role.Decision)
 	// NoRoom reports whether a volume takes no writes, in which case a commit may block the demotion; nil for never.

@@ -51,6 +51,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
 	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent, now)
 	f.Misled = l.misled(ctx, &f, m.intent, now)
+	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
 	f.RetryDue = l.retryDue(f.MySQL, now)
 	if m.intent.CurrentPrimary == l.o.Name {
 		l.wasOne, l.primaryAt = true, now

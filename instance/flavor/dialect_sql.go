@@ -182,6 +182,8 @@ type AccountsSQL struct {
 	// Create creates an internal account. Restore repairs one, and succeeds whether or not it exists.
 	Create, Restore func(InternalAccount) []string
 	Drop            func(account string) string
+	// SetPasswords leaves an internal account and its companion exactly these passwords. It needs LocalRepair.
+	SetPasswords func(a InternalAccount, passwords ...string) string
 	// Initialize begins the init file of a new data directory, and sets the password of root@localhost.
 	Initialize func(rootPassword string) []string
 	// CreateRoot creates a further root account. ResetRoot also accepts an existing one in any state.

@@ -41,6 +41,16 @@ var mariadbAccounts = AccountsSQL{
 		return append(list, "ALTER USER "+a.Name+mariadbInternalOptions(a))
 	},
 	Drop: func(account string) string { return "DROP USER IF EXISTS " + account },
+	SetPasswords: func(a InternalAccount, passwords ...string) string {
+		identified := mariadbIdentified(passwords[0])
+		for _, p := range passwords[1:] {
+			identified += " OR" + strings.TrimPrefix(mariadbIdentified(p), " IDENTIFIED VIA")
+		}
+		if a.Replication {
+			return "ALTER USER " + a.Name + identified
+		}
+		return "ALTER USER IF EXISTS " + a.Name + identified + ", " + Account(WriterUser(a.User), "localhost") + identified
+	},
 	// The image's scripts create root accounts without a password. FLUSH PRIVILEGES enables account statements.
 	Initialize: func(rootPassword string) []string {
 		return append([]string{
@@ -118,8 +128,9 @@ func revokeReadOnlyAdmin(account string) string {
 	return "REVOKE READ_ONLY ADMIN ON *.* FROM " + account
 }
 
-// mariadbReadAccount returns an account under the column names of ReadAccount. It adds companion_damaged, which is 1 for
-// a local account whose WriterUser is missing or differs from what mariadbGrants creates.
+// mariadbReadAccount returns an account under the column names of ReadAccount. It adds second_password, and
+// companion_damaged, which is 1 for a local account whose WriterUser is missing or differs from what mariadbGrants
+// creates.
 func mariadbReadAccount(user, host string) string {
 	field := func(table, name, otherwise string) string {
 		return fmt.Sprintf("COALESCE(JSON_VALUE(%s.Priv, '$.%s'), '%s')", table, name, otherwise)
@@ -139,7 +150,8 @@ func mariadbReadAccount(user, host string) string {
 		"IF(" + field("u", "ssl_type", "0") + " = '0', '', 'SPECIFIED') AS ssl_type",
 		"IF(" + access("u", replication, replication) + ", 'Y', 'N') AS Repl_slave_priv",
 		"IF(" + access("u", accessAll, accessAll) + ", 'Y', 'N') AS All_priv",
-		"JSON_EXISTS(u.Priv, '$.auth_or') OR " + field("u", "max_statement_time", "0") + " + 0 > 0 AS restricted",
+		"JSON_EXISTS(u.Priv, '$.auth_or') AS second_password",
+		field("u", "max_statement_time", "0") + " + 0 > 0 AS restricted",
 		"u.Host = 'localhost' AND NOT EXISTS (SELECT 1 FROM mysql.global_priv w WHERE w.Host = u.Host AND w.User = " + Quote(WriterUser(user)) +
 			" AND " + access("w", writer|accessReadOnlyAdmin, writer) + " AND NOT (" + locked("w") + ")" +
 			" AND " + field("w", "authentication_string", "") + " = " + field("u", "authentication_string", "") + ") AS companion_damaged",

@@ -57,12 +57,13 @@ func connect[C any](present func() (string, error), with func(password string) (
 type connector struct {
 	config  *mysqldriver.Config
 	present func() (string, error)
+	others  func() []string
 	login   *login
 }
 
 // Connect implements driver.Connector.
 func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
-	return connect(c.present, func(password string) (driver.Conn, error) {
+	with := func(password string) (driver.Conn, error) {
 		config := c.config.Clone()
 		config.Passwd = password
 		one, err := mysqldriver.NewConnector(config)
@@ -70,7 +71,22 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 			return nil, err
 		}
 		return one.Connect(ctx)
-	}, c.login)
+	}
+	conn, err := connect(c.present, with, c.login)
+	if number(err) != flavor.ErrnoAccessDenied || c.others == nil {
+		return conn, err
+	}
+	denied, _ := c.present()
+	for _, password := range c.others() {
+		if password == denied {
+			continue
+		}
+		if conn, otherErr := with(password); otherErr == nil {
+			c.login.succeeded(password)
+			return conn, nil
+		}
+	}
+	return nil, err
 }
 
 // Driver implements driver.Connector.

@@ -39,6 +39,8 @@ type Options struct {
 	// cannot be had, the last one is used with which a connection was opened.
 	User     string
 	Password func() (string, error)
+	// OtherPasswords are tried after those; it may be nil.
+	OtherPasswords func() []string
 	// KeepUsers are further accounts whose sessions are never killed: the replication account, which cannot
 	// write and by which replicas read the binary log and clone. It needs CONNECTION_ADMIN not to be refused with
 	// the clients.
@@ -125,7 +127,7 @@ func (s *Server) Close() {
 func open(o Options, several bool, l *login, session map[string]string) *sql.DB {
 	c := o.config(session)
 	c.MultiStatements = several
-	db := sql.OpenDB(connector{config: c, present: o.password, login: l})
+	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l})
 	db.SetMaxOpenConns(8)
 	db.SetMaxIdleConns(idleConnections)
 	return db

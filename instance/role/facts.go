@@ -37,6 +37,8 @@ type Facts struct {
 	ApplierLocked bool
 	// RetryDue tells that a replication thread that stopped with an error may be started again.
 	RetryDue bool
+	// StaleLogin reports whether the replication channel should be given another password.
+	StaleLogin bool
 	// LatelyPrimary tells that this instance was the primary until a moment ago: clients of the primary may
 	// still be led here.
 	LatelyPrimary bool

@@ -14,6 +14,14 @@ func follow(f Facts, i Intent) Decision {
 	}
 	r := m.Replication
 	attached := r != nil && protocol.HostInstance(r.SourceHost) == i.CurrentPrimary && !r.RelayLogLost()
+	if attached && renewsLogin(f, i) {
+		if f.Peers == nil {
+			return do(Replica, AskPeers, "checking "+i.CurrentPrimary+" before reconnecting with another password")
+		}
+		// The channel is configured as for a new source, but it keeps running unless the primary is known to be there.
+		p, answered := f.Peers.find(i.CurrentPrimary)
+		attached = !answered || p.Generation != i.Generation
+	}
 	if attached && r.IORunning && r.SQLRunning && !i.Diverged && !i.Leaving {
 		return keepReplica(f, i)
 	}
@@ -39,6 +47,14 @@ func follow(f Facts, i Intent) Decision {
 		}
 	}
 	return attach(f, i, attached)
+}
+
+// renewsLogin reports whether a replica of the current primary should reconnect with another password. One that has lost
+// its source does not: it may be needed for a failover.
+func renewsLogin(f Facts, i Intent) bool {
+	r := f.MySQL.Replication
+	settled := !i.Diverged && !i.Leaving && i.pending() == nil && !r.Broken() && !r.Replaying
+	return f.StaleLogin && settled && (r.Connected || r.Refused() || !r.IORunning)
 }
 
 // awaitRetry keeps broken replication stopped until a retry is due. A replica that the primary refused as forked is not
@@ -169,7 +185,7 @@ func applyBacklog(f Facts) Decision {
 // commits may be waiting for it.
 func BacklogDelaysFollow(f Facts, i Intent) bool {
 	return f.PurgesRelayLog && i.CurrentPrimary != f.Instance && !f.MySQL.Unapplied().IsEmpty() &&
-		protocol.HostInstance(f.MySQL.Replication.SourceHost) != i.CurrentPrimary
+		(f.StaleLogin || protocol.HostInstance(f.MySQL.Replication.SourceHost) != i.CurrentPrimary)
 }
 
 // attach starts replication from the current primary once this instance is known to hold nothing that the

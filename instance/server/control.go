@@ -46,6 +46,8 @@ type Control struct {
 	Binlogs Binlogs
 	// Copies may be nil; protocol.PathCopy is then not served.
 	Copies Copies
+	// Passwords may be nil; protocol.PathPasswords is then not served.
+	Passwords Passwords
 	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
 	Refused error
 	// Done ends the streams.
@@ -60,6 +62,9 @@ func (c *Control) Handler() http.Handler {
 	mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
 	if c.Binlogs != nil {
 		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
+	}
+	if c.Passwords != nil {
+		mux.HandleFunc("PUT "+protocol.PathPasswords, c.operator(c.passwords))
 	}
 	if c.Copies != nil {
 		mux.HandleFunc("GET "+protocol.PathCopy, c.copy)

@@ -16,6 +16,8 @@ type Account struct {
 	Replication bool
 	// Subject is the certificate subject that the replication account requires.
 	Subject string
+	// Changing: the password is being rotated, or may be. A changed or a second password is then no damage.
+	Changing bool
 }
 
 func (a Account) control() bool { return !a.Replication }

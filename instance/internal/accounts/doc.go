@@ -10,5 +10,6 @@
 //   - Only a writable primary writes a repair to the binary log. No other instance gains a GTID.
 //   - A server that clients can reach is never made writable for a repair.
 //   - Nothing is repaired from a Secret that is missing or unusable.
+//   - While a password is being rotated, its hash is left to package rotation.
 //   - A server is restarted at most once for the same credentials, until its accounts are intact again.
 package accounts

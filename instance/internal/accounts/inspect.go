@@ -64,6 +64,8 @@ func judge(d *flavor.AccountsSQL, a Account, row map[string]string) finding {
 		f.fault = "has another REQUIRE clause"
 	case limited(row):
 		f.fault = "has limits or restrictions"
+	case row["second_password"] == "1" && !a.Changing:
+		f.fault = "has a second password"
 	case row["companion_damaged"] == "1":
 		f.fault = "has a missing or changed companion account, " + flavor.WriterUser(a.User)
 	}

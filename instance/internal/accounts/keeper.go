@@ -26,6 +26,9 @@ type Options struct {
 	Server *mysql.Server
 	// Accounts returns the control account and the replication account, as the Secrets have them now.
 	Accounts func() (control, replication Account, err error)
+	// Awaiting reports whether better passwords than those of Accounts are about to arrive, so that a denied login at
+	// start is not repaired yet; nil for never.
+	Awaiting func() bool
 	// RootPassword returns root's password, as its Secret has it now.
 	RootPassword func() (string, error)
 	// Running reports whether the server answers and its data is complete, Primary whether it is the writable primary.

@@ -33,7 +33,8 @@ func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
 			return login
 		}
 		answered()
-		if k.needsRepair(ctx, login) {
+		awaiting := login != nil && k.o.Awaiting != nil && k.o.Awaiting()
+		if !awaiting && k.needsRepair(ctx, login) {
 			k.o.Restart(stopTime)
 			<-ctx.Done()
 			return ctx.Err()

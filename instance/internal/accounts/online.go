@@ -30,6 +30,8 @@ type watch struct {
 	// hashes are the password hashes that the primary had when it was first checked, by user. A replica has none if the
 	// primary's repair changes its hashes.
 	hashes map[string]string
+	// passwords are the wanted ones at that time. A whole rotation can pass between two checks.
+	passwords map[string]string
 	// denials counts the checks in a row in which the manager was denied.
 	denials int
 	// retryAt is the first check that may write again.
@@ -74,6 +76,9 @@ func (w *watch) check(ctx context.Context) {
 	}
 	// While a dump is being loaded the grant tables change, and a repair would collide with it.
 	settled := slices.Equal(findings, w.last)
+	if !settled && w.overtaken(all, findings) {
+		return
+	}
 	w.last = findings
 	w.record(ctx, findings)
 	if repairsOnline && settled && w.checks >= w.retryAt {
@@ -87,6 +92,15 @@ func (w *watch) check(ctx context.Context) {
 		// A clean shutdown would answer commits that still wait for a replica, and the manager cannot close their sessions.
 		w.o.Restart(0)
 	}
+}
+
+// overtaken reports whether faults may stem from a rotation that began during the check.
+func (w *watch) overtaken(all []Account, findings []finding) bool {
+	if len(problems(findings)) == 0 {
+		return false
+	}
+	now, _ := w.wanted()
+	return !slices.Equal(now, all)
 }
 
 // look inspects the accounts, and adds what the grant tables alone do not show.
@@ -114,13 +128,15 @@ func (w *watch) look(ctx context.Context, all []Account, repairsOnline bool) ([]
 
 func (w *watch) compareHashes(findings []finding) {
 	if w.hashes == nil {
-		w.hashes = map[string]string{}
+		w.hashes, w.passwords = map[string]string{}, map[string]string{}
 	}
 	for i, f := range findings {
 		switch before, known := w.hashes[f.User]; {
+		case f.Changing:
+			delete(w.hashes, f.User)
 		case f.fault != "":
-		case !known:
-			w.hashes[f.User] = f.hash
+		case !known || f.Password != w.passwords[f.User]:
+			w.hashes[f.User], w.passwords[f.User] = f.hash, f.Password
 		case before != f.hash:
 			findings[i].fault = "has a changed password"
 		}

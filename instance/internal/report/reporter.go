@@ -74,6 +74,8 @@ type Options struct {
 	Backup func() (*protocol.Archive, *protocol.Recovered)
 	// Accounts returns Report.Accounts; nil for none.
 	Accounts func() *protocol.Accounts
+	// Passwords returns Report.Passwords; nil for none.
+	Passwords func() *protocol.PasswordsReport
 	// Settings returns Report.Settings; nil for none.
 	Settings func() *protocol.Settings
 	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
@@ -285,6 +287,9 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	if r.o.Accounts != nil {
 		out.Accounts = r.o.Accounts()
+	}
+	if r.o.Passwords != nil {
+		out.Passwords = r.o.Passwords()
 	}
 	if r.o.Settings != nil {
 		out.Settings = r.o.Settings()
