@@ -25,3 +25,16 @@ type PluginAccounts struct {
 	// Accounts are the first few of them, as user@host.
 	Accounts []string `json:"accounts"`
 }
+
+// DataVersion is the version text of the server that runs on an instance's data, or last did. It is empty if unknown.
+func (r *Report) DataVersion() string {
+	switch {
+	case r == nil:
+		return ""
+	case r.MySQL != nil && r.Server.Version != "":
+		return r.Server.Version
+	case r.Upgrade != nil:
+		return r.Upgrade.DataVersion
+	}
+	return ""
+}

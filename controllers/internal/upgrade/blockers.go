@@ -1,0 +1,131 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// blockers are tried in order. The backup comes last, so that it includes the fixes that the others call for.
+var blockers = []struct {
+	applies func(Verdict) bool
+	find    func(change) (reason, message string)
+}{
+	{always, change.seriesMismatch},
+	{always, change.unsupported},
+	{beforeFirstUpgrade, change.factsMissing},
+	{beforeFirstUpgrade, change.disabledPlugins},
+	{func(v Verdict) bool { return v.SeriesChange }, change.preparedXA},
+	{beforeFirstUpgrade, change.backupMissing},
+}
+
+func always(Verdict) bool { return true }
+
+func beforeFirstUpgrade(v Verdict) bool { return v.SeriesChange && len(v.Upgraded) == 0 }
+
+func (c change) seriesMismatch() (reason, message string) {
+	ref, resolved := c.Cluster.Spec.ImageCatalogRef, c.Cluster.Status.Catalog
+	if ref == nil || resolved == nil || resolved.Series == "" || resolved.Series == series(c.target) {
+		return "", ""
+	}
+	return api.ReasonSeriesMismatch, fmt.Sprintf("%s %s lists %s as series %s, but the image has %s %s: correct the catalog",
+		ref.Kind, ref.Name, resolved.Image, resolved.Series, c.target.Dialect().Name, c.target.Version)
+}
+
+// unsupported ignores replicas with data newer than the target's: after a revert they are re-cloned.
+func (c change) unsupported() (reason, message string) {
+	primary := c.Cluster.Status.CurrentPrimary
+	for _, name := range c.instances(func(data flavor.Server) bool { return c.target.OnDataOf(data) != "" }) {
+		if data := c.data[name]; name == primary || data.Version.Compare(c.target.Version) < 0 {
+			return api.ReasonUnsupportedUpgrade, fmt.Sprintf("image %s cannot run on %s: %s", c.Cluster.WantedImage(), name, c.target.OnDataOf(data))
+		}
+	}
+	return "", ""
+}
+
+func (c change) factsMissing() (reason, message string) {
+	for _, name := range c.Cluster.Status.InstanceNames {
+		switch r := c.Reports[name]; {
+		case r != nil && !r.Can(protocol.CapabilityUpgradeCheck):
+			return api.ReasonManagerOutdated, fmt.Sprintf("the manager of %s is too old to check the upgrade to %s: revert the image, "+
+				"run kubectl cnmsql restart %s, then change the image again", name, series(c.target), c.Cluster.Name)
+		case r != nil && r.Upgrade != nil && r.Upgrade.Error != "":
+			return api.ReasonUpgradeCheckPending, fmt.Sprintf("%s cannot check the upgrade to %s: %s", name, series(c.target), r.Upgrade.Error)
+		case c.facts(name) == nil:
+			return api.ReasonUpgradeCheckPending, fmt.Sprintf("waiting for the server of %s to report what could block the upgrade to %s", name, series(c.target))
+		}
+	}
+	return "", ""
+}
+
+func (c change) facts(instance string) *protocol.UpgradeFacts {
+	if r := c.Reports[instance]; r != nil && r.Upgrade != nil {
+		return r.Upgrade.Facts
+	}
+	return nil
+}
+
+const nativePassword = "mysql_native_password"
+
+// disabledPlugins reads the primary's accounts. The replicas have the same, or soon will.
+func (c change) disabledPlugins() (reason, message string) {
+	facts := c.facts(c.Cluster.Status.CurrentPrimary)
+	if facts == nil || c.target.NativePassword {
+		return "", ""
+	}
+	at := slices.IndexFunc(facts.Authentication, func(p protocol.PluginAccounts) bool { return p.Plugin == nativePassword })
+	if at < 0 {
+		return "", ""
+	}
+	remedy := fmt.Sprintf("run ALTER USER ... IDENTIFIED WITH %s BY '...' for each, or lock or drop them", flavor.AuthPlugin)
+	if _, removed := c.target.Lacks(nativePassword); !removed {
+		if config := c.Cluster.Spec.MySQL; mycnf.EnablesPlugin(config.Parameters, config.AdditionalConfigFiles, nativePassword) {
+			return "", ""
+		}
+		remedy += `, or set loose_mysql_native_password: "ON" in spec.mysql.parameters`
+	}
+	return api.ReasonAuthenticationPluginDisabled, fmt.Sprintf("%s %s disables %s, so these accounts could not log in: %s; %s",
+		c.target.Dialect().Name, series(c.target), nativePassword, listed(facts.Authentication[at]), remedy)
+}
+
+func listed(p protocol.PluginAccounts) string {
+	list := strings.Join(p.Accounts, ", ")
+	if more := p.Count - len(p.Accounts); more > 0 {
+		return fmt.Sprintf("%s and %d more", list, more)
+	}
+	return list
+}
+
+func (c change) preparedXA() (reason, message string) {
+	for _, name := range c.instances(func(data flavor.Server) bool { return !sameSeries(data, c.target) }) {
+		if facts := c.facts(name); facts != nil && facts.PreparedXA > 0 {
+			return api.ReasonPreparedTransactions, fmt.Sprintf("%s has prepared XA transactions, and %s %s does not upgrade such data: "+
+				"list them with XA RECOVER on the primary, and end each with XA COMMIT or XA ROLLBACK", name, c.target.Dialect().Name, series(c.target))
+		}
+	}
+	return "", ""
+}
+
+func (c change) backupMissing() (reason, message string) {
+	if !c.Cluster.BackupBeforeUpgrade() || slices.ContainsFunc(c.Backups, c.protects) {
+		return "", ""
+	}
+	remedy := "run kubectl cnmsql backup " + c.Cluster.Name
+	if !c.Cluster.BackupStore().IsSet() {
+		remedy = "the Cluster has no backup store, so configure spec.backup and " + remedy
+	}
+	return api.ReasonBackupRequired, fmt.Sprintf("only a restore can undo the upgrade from %s to %s, so it waits for a Backup that is newer "+
+		"than the change: %s, or set spec.upgrade.backupBeforeUpgrade: false", series(c.stable), series(c.target), remedy)
+}
+
+// protects compares whole seconds, which is all that the API server stores.
+func (c change) protects(b api.Backup) bool {
+	return b.Spec.Cluster.Name == c.Cluster.Name && b.DeletionTimestamp == nil && b.Status.Phase == api.BackupCompleted &&
+		b.Status.StartedAt != nil && !b.Status.StartedAt.Time.Before(c.FirstSeen.Truncate(time.Second))
+}
