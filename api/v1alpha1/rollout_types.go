@@ -99,6 +99,9 @@ type RolloutStatus struct {
 	// Version is the server version of the target's image, if the image changes.
 	// +optional
 	Version string `json:"version,omitempty"`
+	// StableVersion is the primary's server version from before the rollout.
+	// +optional
+	StableVersion string `json:"stableVersion,omitempty"`
 	// Checked is set once the target has passed the checks that precede the first update.
 	// +optional
 	Checked bool `json:"checked,omitempty"`
@@ -128,7 +131,7 @@ type SupersededRevision struct {
 type RolloutStep struct {
 	// Instance is the name of the instance.
 	Instance string `json:"instance"`
-	// StartedAt is when the step began.
+	// StartedAt is when the step began or, with recreate, when that was set.
 	StartedAt metav1.Time `json:"startedAt"`
 	// PodUID identifies the Pod that the instance had when the step began.
 	// +optional
