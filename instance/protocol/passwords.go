@@ -26,15 +26,15 @@ type Passwords struct {
 	Primary    string `json:"primary,omitempty"`
 	Generation int64  `json:"generation,omitempty"`
 	// Accounts are keyed by root, app, control and replication.
-	Accounts map[string]Password `json:"accounts"`
+	Accounts map[string]BuiltinAccount `json:"accounts"`
 	// Superuser is whether root may log in over the network. It is present only while that is being changed.
 	Superuser *bool `json:"superuser,omitempty"`
 	// Reconnect is the one replica that may now restart its receiver to use the new replication password.
 	Reconnect string `json:"reconnect,omitempty"`
 }
 
-// Password is the desired state of one built-in account.
-type Password struct {
+// BuiltinAccount is the desired state of one built-in account.
+type BuiltinAccount struct {
 	User string `json:"user"`
 	// Hosts are the host parts of the accounts to change. Empty means every account with this user name.
 	Hosts   []string `json:"hosts,omitempty"`
@@ -45,7 +45,7 @@ type Password struct {
 }
 
 // InUse returns the password that every server accepts in this phase.
-func (p Password) InUse() string {
+func (p BuiltinAccount) InUse() string {
 	if p.Phase == PhaseAdd {
 		return p.Previous
 	}
