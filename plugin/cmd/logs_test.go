@@ -265,6 +265,7 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 	write("credentials/root/username", "admin", 0o600)
 	write("credentials/app/username", "shop's \"owner\"", 0o600)
 	script := strings.ReplaceAll(login(flavor.Default()), objects.PathCredentials, filepath.Join(dir, "credentials"))
+	script = strings.Replace(script, objects.PathRun+"/passwords", filepath.Join(dir, "passwords"), 1)
 	run := func(account, who string, arguments ...string) []string {
 		t.Helper()
 		c := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "mysql", account, who}, arguments...)...)
@@ -277,6 +278,11 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 		return strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
 	}
 	write("bin/mysql.help", "  --comments          Preserve comments.\n", 0o600)
+	write("credentials/root/password", "late", 0o600)
+	write("passwords/root", "rotated", 0o600)
+	if got := run("root", "typed")[0]; got != "rotated" || os.Remove(filepath.Join(dir, "passwords/root")) != nil {
+		t.Errorf("logged in with %q, not with the instance manager's password", got)
+	}
 	for account, user := range map[string]string{"root": "root", "app": `shop's "owner"`} {
 		for _, password := range []string{"simple", `a#b'c"d\e;f %p@/:?é$HOME`, "`id`", " with blanks ", "-p"} {
 			write("credentials/"+account+"/password", password, 0o600)

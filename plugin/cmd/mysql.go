@@ -32,7 +32,8 @@ const (
 
 // login starts the client inside the Pod. The password is read there and handed over in the client's environment: it is in no
 // argument, here or there, and does not leave the Pod. Newer clients take their own commands (\G, source) only if told to: they
-// are, for what a person types, and not for what comes out of a file.
+// are, for what a person types, and not for what comes out of a file. After a rotation the mounted password is late, so the one
+// that the instance manager offers comes first.
 func login(d *flavor.Dialect) string {
 	client := strings.Join(append([]string{d.Programs.Client}, d.Scripts().ClientOptions...), " ")
 	piped := strings.Join(d.Scripts().PipedOptions, " ")
@@ -40,7 +41,7 @@ func login(d *flavor.Dialect) string {
 account=` + objects.PathCredentials + `/$1; shift
 user=root
 if [ "${account##*/}" != root ]; then user=$(cat "$account/username"); fi
-MYSQL_PWD=$(cat "$account/password"); export MYSQL_PWD
+MYSQL_PWD=$(cat "` + objects.PathRun + `/passwords/${account##*/}" 2>/dev/null || cat "$account/password"); export MYSQL_PWD
 case $1:$(` + d.Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; piped:*) commands='` + piped + `' ;; *) commands= ;; esac; shift
 exec ` + client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
 }
@@ -173,7 +174,7 @@ func server(ctx context.Context, c client.Client, namespace string, args []strin
 	switch err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: instance}, pod); {
 	case apierrors.IsNotFound(err):
 		return nil, "", fmt.Errorf("%s has no Pod; see kubectl cnmsql status %s", instance, found.Name)
-	case err == nil && pod.Status.Phase != corev1.PodRunning:
+	case err == nil && !serverRuns(pod):
 		return nil, "", fmt.Errorf("the Pod of %s is %s, not Running; see kubectl cnmsql status %s", instance, pod.Status.Phase, found.Name)
 	}
 	return found, instance, nil // who may not read Pods may still be allowed to run a client in one

@@ -116,11 +116,11 @@ func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
 		},
 		{name: "what was wrong is mended", before: cluster(managed), after: cluster()},
 		{name: "root is to be kept out before there are data", before: cluster(rootEverywhere), after: cluster()},
-		{name: "root is to be kept out later", before: cluster(established, rootEverywhere), after: cluster(established), warning: "DROP USER root@'%'"},
-		{name: "root is to be let in later", before: cluster(established), after: cluster(established, rootEverywhere), warning: "CREATE USER root@'%'"},
+		{name: "root is to be kept out later", before: cluster(established, rootEverywhere), after: cluster(established)},
+		{name: "root is to be let in later", before: cluster(established), after: cluster(established, rootEverywhere)},
 		{
 			name: "another password of root's later", before: cluster(established),
-			after: cluster(established, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }), warning: "root@localhost IDENTIFIED BY '…', root@'%'",
+			after: cluster(established, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }),
 		},
 		{name: "one that is being deleted", before: cluster(), after: cluster(managed, func(c *api.Cluster) { c.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} })},
 	} {

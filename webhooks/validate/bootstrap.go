@@ -123,23 +123,7 @@ func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
 	}
-	all := append(repeatedRecovery(before, after), removedExtensions(before, after)...)
-	switch now := after.Spec.EnableSuperuserAccess; {
-	case now == before.Spec.EnableSuperuserAccess:
-	case now:
-		all = append(all, "spec.enableSuperuserAccess: creates no account after initialization. To let root log in over "+
-			"the network, run on the primary: CREATE USER root@'%' IDENTIFIED BY '…'; GRANT ALL ON *.* TO root@'%' WITH "+
-			"GRANT OPTION")
-	default:
-		all = append(all, "spec.enableSuperuserAccess: drops no account after initialization, so root can still log in "+
-			"over the network. To revoke that, run on the primary: DROP USER root@'%'")
-	}
-	if before.RootSecretName() != after.RootSecretName() {
-		all = append(all, "spec.rootPasswordSecret: changes no password after initialization. Unless the Secret has the "+
-			"current password, run on the primary: ALTER USER IF EXISTS root@localhost IDENTIFIED BY '…', root@'%' "+
-			"IDENTIFIED BY '…'")
-	}
-	return all
+	return append(repeatedRecovery(before, after), removedExtensions(before, after)...)
 }
 
 // passwords are the Secrets with passwords that the operator makes, and whose these are.

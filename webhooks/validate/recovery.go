@@ -82,7 +82,7 @@ func recoveryChange(before, after *api.Cluster) field.ErrorList {
 			"records that this Cluster has no generated application account: keep it. It is not run again, and its source may be removed")}
 	case !equality.Semantic.DeepEqual(was.Secret, is.Secret) || was.Owner != is.Owner:
 		return field.ErrorList{field.Forbidden(recoveryPath.Child("secret"),
-			"owner and secret were applied during recovery: revert the change, and change the password with ALTER USER")}
+			"owner and secret were applied during recovery: revert the change, and change the password in the Secret that it names")}
 	case after.Spec.Bootstrap.InitDB != nil && before.Spec.Bootstrap.InitDB == nil:
 		return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "initdb"), "initdb and recovery exclude each other: remove initdb")}
 	}
