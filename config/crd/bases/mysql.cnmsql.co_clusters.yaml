@@ -6894,6 +6894,10 @@ spec:
                     description: Stable holds the inputs of the last good revision
                       as JSON. Instances that are not listed are built from it.
                     type: string
+                  stableVersion:
+                    description: StableVersion is the primary's server version from
+                      before the rollout.
+                    type: string
                   startedAt:
                     description: StartedAt is when the operator first saw the target
                       revision.
@@ -6936,7 +6940,8 @@ spec:
                         format: int32
                         type: integer
                       startedAt:
-                        description: StartedAt is when the step began.
+                        description: StartedAt is when the step began or, with recreate,
+                          when that was set.
                         format: date-time
                         type: string
                     required:

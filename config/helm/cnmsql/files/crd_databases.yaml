@@ -90,7 +90,7 @@ spec:
                 type: boolean
               ensure:
                 description: 'Ensure is present or absent, which drops the schema
-                  with all its tables. Default: present.'
+                  with its tables, and the users. Default: present.'
                 enum:
                 - present
                 - absent
