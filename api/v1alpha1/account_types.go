@@ -37,6 +37,20 @@ type Grant struct {
 	// +kubebuilder:validation:MaxLength=300
 	// +optional
 	On string `json:"on,omitempty"`
+
+	// UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
+	// as true. Without this field the target would be lost, and the grant would apply to *.*.
+	// +kubebuilder:validation:MaxLength=300
+	// +optional
+	UnquotedOn string `json:"true,omitempty"`
+}
+
+// Target is the grant's target as the user wrote it; empty for the default.
+func (g *Grant) Target() string {
+	if g.On != "" {
+		return g.On
+	}
+	return g.UnquotedOn
 }
 
 // AccountOptions are the settings that managed roles and DatabaseUsers share.

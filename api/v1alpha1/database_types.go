@@ -60,7 +60,7 @@ type DatabaseSpec struct {
 	// +optional
 	Name string `json:"name,omitempty"`
 
-	// Ensure is present or absent, which drops the schema with all its tables. Default: present.
+	// Ensure is present or absent, which drops the schema with its tables, and the users. Default: present.
 	// +optional
 	Ensure Ensure `json:"ensure,omitempty"`
 
