@@ -9,6 +9,7 @@
 //	instance job            take, verify, prune or delete backups, in a Job
 //	instance query          answer the plugin's query about the archive
 //	instance store          serve a volume store; --read-only for a recovery source
+//	instance sidecar CMD... run a sidecar's command as process 1 of its container
 //	instance version        print the version
 package main
 
@@ -24,6 +25,7 @@ import (
 
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/instance/manager"
+	"cnmsql.co/operator/instance/sidecar"
 	"cnmsql.co/operator/instance/watchdog"
 )
 
@@ -52,6 +54,8 @@ func command(args []string, out io.Writer) error {
 			return err
 		}
 		return watchdog.Run(board, os.Stderr)
+	case len(args) > 1 && args[0] == "sidecar":
+		os.Exit(sidecar.Run(args[1:], sidecar.Default, sidecar.Notify(), os.Stderr))
 	case len(args) == 1 && args[0] == "version":
 		_, err := fmt.Fprintln(out, program.Version())
 		return err
@@ -59,7 +63,7 @@ func command(args []string, out io.Writer) error {
 	if t := backupTask(args, out); t != nil {
 		return t.run(out)
 	}
-	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive | job | query | store [--read-only] | version")
+	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive | job | query | store [--read-only] | sidecar CMD... | version")
 }
 
 // run is the instance manager of this container.

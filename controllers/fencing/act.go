@@ -45,7 +45,11 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 
 // annotate writes or, with nil, removes the annotation on the object that these fields tell from any other.
 func (r *Reconciler) annotate(ctx context.Context, o client.Object, only map[string]any, value any) error {
-	only["annotations"] = map[string]any{api.AnnotationFencing: value}
+	annotations := map[string]any{api.AnnotationFencing: value}
+	if value == nil {
+		annotations[alias] = nil
+	}
+	only["annotations"] = annotations
 	text, err := json.Marshal(map[string]any{"metadata": only})
 	if err != nil {
 		return fmt.Errorf("writing the annotation: %w", err)

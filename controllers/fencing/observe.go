@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,9 +23,12 @@ func (r *Reconciler) asking(ctx context.Context, c *api.Cluster) ([]corev1.Pod, 
 	return slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return !asks(&p) || !metav1.IsControlledBy(&p, c) }), nil
 }
 
+// alias is another name of the annotation. On a Cluster the webhook renames it.
+const alias = "cnmsql.cnmsql.co/fencing"
+
 // asks tells that a Pod is annotated as to be fenced.
 func asks(o client.Object) bool {
-	text := strings.TrimSpace(o.GetAnnotations()[api.AnnotationFencing])
+	text := strings.TrimSpace(cmp.Or(o.GetAnnotations()[api.AnnotationFencing], o.GetAnnotations()[alias]))
 	return text != "" && !strings.EqualFold(text, "false")
 }
 

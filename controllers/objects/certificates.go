@@ -66,6 +66,9 @@ func Certificates(c *api.Cluster, instances []string) []*cmv1.Certificate {
 	if s := certificatesOf(c); s.ReplicationTLSSecret == nil && s.ClientCASecret != nil {
 		list = append(list, replicaCertificate(c))
 	}
+	if c.MetricsTLSEnabled() {
+		list = append(list, metricsCertificate(c))
+	}
 	for _, instance := range instances {
 		list = append(list, serverCertificate(c, instance))
 		if s := certificatesOf(c); s.ServerTLSSecret == nil && c.MySQLTLSSecretName(instance) != api.ServerTLSSecretName(instance) {

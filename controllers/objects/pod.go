@@ -53,6 +53,9 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	}
 	pod.Annotations[api.AnnotationTemplateHash] = hash(&pod.Spec)
 	pod.Annotations[api.AnnotationRoleGeneration] = "0"
+	if len(spec.Containers)+len(spec.InitContainers) > 2 {
+		pod.Annotations[annotationDefaultContainer] = ContainerMySQL
+	}
 	if order := api.ParseRestart(c.Annotations[api.AnnotationRestart]).Value; order != "" {
 		pod.Annotations[api.AnnotationRestart] = order
 	}
@@ -88,7 +91,7 @@ func hash(spec any) string {
 
 func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 	s := &c.Spec
-	return corev1.PodSpec{
+	spec := corev1.PodSpec{
 		Hostname:                      instance,
 		ServiceAccountName:            api.InstanceServiceAccountName(instance),
 		AutomountServiceAccountToken:  new(true),
@@ -108,6 +111,8 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		Containers:                    []corev1.Container{serverContainer(c, instance)},
 		Volumes:                       volumes(c, instance),
 	}
+	addExtras(&spec, c)
+	return spec
 }
 
 // patience with the cluster's DNS is short. When a node dies, one of the servers behind the DNS's address may have died with

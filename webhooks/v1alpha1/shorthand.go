@@ -26,6 +26,7 @@ func expandShorthand(raw []byte) ([]byte, field.ErrorList) {
 	if errs := quoteParameters(child(cluster, "spec", "mysql", "parameters")); len(errs) > 0 {
 		return nil, errs
 	}
+	moveAliases(child(cluster, "metadata", "annotations"))
 	certificates := child(cluster, "spec", "certificates")
 	for _, key := range []string{"serverCASecret", "serverTLSSecret", "clientCASecret", "replicationTLSSecret"} {
 		switch name, isString := certificates[key].(string); {

@@ -42,6 +42,8 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	affinity,
 	resources,
 	securityContexts,
+	sidecars,
+	monitoring,
 	delays,
 	failoverPolicy,
 	maintenance,

@@ -120,6 +120,9 @@ func additionalName(c *api.Cluster, path *field.Path, name string) field.ErrorLi
 // together with others: what those say for another type is left out, what this one says is meant for this Service.
 func serviceTemplate(path *field.Path, t *api.ServiceTemplate, merged api.ServiceTemplateSpec) field.ErrorList {
 	errs := metadata(path.Child("metadata"), &t.Metadata)
+	if t.Metadata.Name != "" {
+		errs = append(errs, field.Forbidden(path.Child("metadata", "name"), "the operator names the Services: remove it"))
+	}
 	s := t.Spec
 	path = path.Child("spec")
 	fits := func(name string, given bool) {

@@ -55,7 +55,7 @@ var writableDirs = []string{".", "/var/lib/mysql", "/var/lib/mysql/data", "/var/
 func unwritablePaths(c *api.Cluster) string {
 	var warnings []string
 	for _, d := range mycnf.Destinations(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles) {
-		if slices.Contains(writableDirs, d.Dir) || c.Spec.BinlogStorage != nil && d.Dir == "/var/lib/mysql-binlog" {
+		if slices.Contains(writableDirs, d.Dir) || c.Spec.BinlogStorage != nil && d.Dir == "/var/lib/mysql-binlog" || mountedWritable(c, d.Dir) {
 			continue
 		}
 		where := fmt.Sprintf("spec.mysql.parameters[%.80s]", d.Key)

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -41,6 +42,7 @@ func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
 	}
 	if p.Ended == "" && !p.Terminating {
 		p.Trouble, p.TroubleReason = podTrouble(pod, w)
+		p.SidecarUnstable = sidecarUnstable(pod, w.now)
 		p.Overdue = p.Trouble != "" && underWay(pod)
 		p.Stuck = !p.Running && (unstarted(pod) || away(pod, w))
 	}
@@ -90,8 +92,11 @@ func podTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
 	if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 		return unscheduled(pod, c, w)
 	}
-	for _, s := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
-		if s.State.Waiting == nil {
+	if message, reason = sidecarTrouble(pod, w); message != "" {
+		return message, reason
+	}
+	for _, s := range containerStatuses(pod) {
+		if s.State.Waiting == nil || isSidecar(&s) {
 			continue
 		}
 		if message, reason = waitTrouble(pod, &s); message != "" {
@@ -101,16 +106,20 @@ func podTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
 	return stuck(pod, w)
 }
 
+// pullFailures are the reasons with which a container waits for an image that cannot be pulled.
+var pullFailures = []string{"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable"}
+
 // waitTrouble is why a container waits.
 func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason string) {
 	w := s.State.Waiting
-	switch w.Reason {
-	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable":
+	if slices.Contains(pullFailures, w.Reason) {
 		// The kubelet's own message alternates; it stays with the Pod.
 		if s.Name == objects.ContainerBootstrap {
 			return fmt.Sprintf("the operator's image %s cannot be pulled: make it available to the node, or set OPERATOR_IMAGE on the operator", s.Image), api.ReasonImagePull
 		}
 		return fmt.Sprintf("the image %s cannot be pulled: correct spec.imageName or spec.imagePullSecrets", s.Image), api.ReasonImagePull
+	}
+	switch w.Reason {
 	case "CreateContainerConfigError":
 		return unmade(pod, s.Name, w.Message)
 	case "CreateContainerError", "RunContainerError":

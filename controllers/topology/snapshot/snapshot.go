@@ -83,6 +83,8 @@ type Pod struct {
 	Ended string `json:"ended,omitempty"`
 	// Ready is the Pod's condition, never that of its containers.
 	Ready bool `json:"ready"`
+	// SidecarUnstable is set if a sidecar has exited within the last hour, so that Ready may not last.
+	SidecarUnstable bool `json:"sidecarUnstable,omitempty"`
 	// Cordoned is set if its node is unschedulable.
 	Cordoned bool `json:"cordoned,omitempty"`
 	// EndedBoots are the boot IDs of the managers whose containers have exited. None of their processes still runs.

@@ -48,7 +48,8 @@ func preferredEligible(p *plan.Plan) string {
 		if name == p.Status.CurrentPrimary {
 			return ""
 		}
-		if i := p.Instance(name); election.SwitchoverBlocker(p.View, name) == "" && i.Pod.Ready && (!i.Pod.Cordoned || !p.SwitchoverOnDrain()) && !lifecycle.RestartPending(p, i) {
+		if i := p.Instance(name); election.SwitchoverBlocker(p.View, name) == "" && i.Pod.Ready && !i.Pod.SidecarUnstable &&
+			(!i.Pod.Cordoned || !p.SwitchoverOnDrain()) && !lifecycle.RestartPending(p, i) {
 			return name
 		}
 	}

@@ -40,6 +40,9 @@ func primaryUnroutable(p *plan.Plan) bool {
 		return false
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "-rw does not route to the primary %s because its Pod is not Ready", p.Status.CurrentPrimary)
+	if i.Pod.TroubleReason == api.ReasonSidecarNotReady {
+		p.SetOutcome(api.PhaseDegraded, api.ReasonSidecarNotReady, "the primary %s: %s", i.Name, i.Pod.Trouble)
+	}
 	return replaceUnroutable(p, i)
 }
 
@@ -54,7 +57,9 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 		p.Recheck(left)
 		return false
 	}
-	to := election.BestReplica(p.View, func(i *snapshot.Instance) bool { return i.Pod.Ready })
+	// A sidecar that fails here may fail everywhere, and must not chase the role from Pod to Pod.
+	bySidecar := i.Pod.TroubleReason == api.ReasonSidecarNotReady
+	to := election.BestReplica(p.View, func(i *snapshot.Instance) bool { return i.Pod.Ready && (!bySidecar || !i.Pod.SidecarUnstable) })
 	if to == "" {
 		return false
 	}

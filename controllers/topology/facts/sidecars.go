@@ -1,0 +1,83 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+)
+
+// A sidecar is any container that is not the operator's: one of spec.sidecars, or one that a webhook has injected.
+
+const (
+	// sidecarPatience is for a sidecar to start or restart. It is below the time after which an unroutable primary is
+	// replaced, so that the status names the cause first.
+	sidecarPatience = 10 * time.Second
+	// sidecarMemory is how long a Pod counts as unstable after one of its sidecars has exited.
+	sidecarMemory = time.Hour
+)
+
+func isSidecar(s *corev1.ContainerStatus) bool {
+	return s.Name != objects.ContainerMySQL && s.Name != objects.ContainerBootstrap
+}
+
+func containerStatuses(pod *corev1.Pod) []corev1.ContainerStatus {
+	return slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
+}
+
+// sidecarTrouble names a sidecar that keeps the server from starting, or is all that keeps the Pod from being Ready.
+// Otherwise the server's own state matters more.
+func sidecarTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
+	var candidates []corev1.ContainerStatus
+	serverReady := slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
+		return s.Name == objects.ContainerMySQL && s.Ready
+	})
+	if serverReady {
+		candidates = containerStatuses(pod)
+	} else if unstarted(pod) {
+		candidates = pod.Status.InitContainerStatuses
+	}
+	for i := range candidates {
+		s := &candidates[i]
+		if !isSidecar(s) || s.Ready {
+			continue
+		}
+		what := sidecarFault(pod, s)
+		if c := podCondition(pod, corev1.PodReady); what == "" && serverReady && c != nil && w.over(c.LastTransitionTime.Time, sidecarPatience) {
+			what = "is not ready; see kubectl describe pod " + pod.Name
+		}
+		if what != "" {
+			return fmt.Sprintf("the Pod is not Ready, so Services do not route to it: its sidecar %s %s", s.Name, what), api.ReasonSidecarNotReady
+		}
+	}
+	return "", ""
+}
+
+// sidecarFault is a failure that waiting will not fix. The text stays the same through a crash loop.
+func sidecarFault(pod *corev1.Pod, s *corev1.ContainerStatus) string {
+	var waiting corev1.ContainerStateWaiting
+	if s.State.Waiting != nil {
+		waiting = *s.State.Waiting
+	}
+	switch {
+	case slices.Contains(pullFailures, waiting.Reason):
+		return fmt.Sprintf("cannot pull the image %s; correct the image or spec.imagePullSecrets", s.Image)
+	case waiting.Reason == "CreateContainerConfigError", waiting.Reason == "CreateContainerError":
+		return "cannot be created: " + waiting.Message
+	case waiting.Reason == "CrashLoopBackOff", s.State.Terminated != nil && s.RestartCount > 0:
+		return fmt.Sprintf("keeps exiting; see kubectl logs %s -c %s --previous", pod.Name, s.Name)
+	}
+	return ""
+}
+
+// sidecarUnstable reports whether a sidecar has exited recently, and may take the Pod out of its Services again.
+func sidecarUnstable(pod *corev1.Pod, now time.Time) bool {
+	return slices.ContainsFunc(containerStatuses(pod), func(s corev1.ContainerStatus) bool {
+		last := s.LastTerminationState.Terminated
+		return isSidecar(&s) && s.State.Running != nil && last != nil && now.Sub(last.FinishedAt.Time) < sidecarMemory
+	})
+}
