@@ -89,6 +89,8 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 		"mysql.cnmsql.co/clusterimagecatalogs":                     "list watch",
 		"batch/jobs":                                               "create delete get list patch watch",
 		"apps/deployments":                                         "create delete list patch watch", // the server of a volume store
+		"/configmaps":                                              "get",                            // files of custom queries
+		"monitoring.coreos.com/podmonitors":                        "create delete get patch",
 		"/nodes":                                                   "list watch",
 		"/pods":                                                    "create delete get list patch watch",
 		"/persistentvolumeclaims":                                  "create delete get list patch watch", // delete for a re-clone; patch to expand and retain

@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/fencing"
 	"cnmsql.co/operator/controllers/internal/archive"
 	"cnmsql.co/operator/controllers/internal/backup"
+	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
@@ -118,6 +119,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return volumes.SetupWithManager(mgr, volumes.Options{Instances: instances, MaxConcurrentReconciles: n})
+		},
+		func() error {
+			return monitoring.SetupWithManager(mgr, monitoring.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

@@ -36,6 +36,8 @@ type Options struct {
 	// Configured tells one configuration of the running server from another: what changes seldom is read anew when it does, and
 	// once a minute. The value is comparable.
 	Configured func() any
+	// OnlyUp reports whether to leave out every metric but mysql_up; nil for never.
+	OnlyUp func() bool
 	// Deadline replaces DefaultDeadline.
 	Deadline time.Duration
 	Log      logr.Logger
@@ -96,6 +98,9 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 	ch <- prometheus.MustNewConstMetric(up, prometheus.GaugeValue, 1)
+	if e.o.OnlyUp != nil && e.o.OnlyUp() {
+		return
+	}
 	if now := e.o.Configured(); now != e.configured {
 		clear(e.kept)
 		e.configured = now

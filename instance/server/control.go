@@ -46,6 +46,8 @@ type Control struct {
 	Binlogs Binlogs
 	// Copies may be nil; protocol.PathCopy is then not served.
 	Copies Copies
+	// Queries may be nil; protocol.PathQueries is then not served.
+	Queries Queries
 	// Passwords may be nil; protocol.PathPasswords is then not served.
 	Passwords Passwords
 	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
@@ -65,6 +67,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Passwords != nil {
 		mux.HandleFunc("PUT "+protocol.PathPasswords, c.operator(c.passwords))
+	}
+	if c.Queries != nil {
+		mux.HandleFunc("PUT "+protocol.PathQueries, c.operator(c.queries))
 	}
 	if c.Copies != nil {
 		mux.HandleFunc("GET "+protocol.PathCopy, c.copy)

@@ -76,6 +76,8 @@ type Options struct {
 	Accounts func() *protocol.Accounts
 	// Passwords returns Report.Passwords; nil for none.
 	Passwords func() *protocol.PasswordsReport
+	// Queries returns Report.Queries; nil for none.
+	Queries func() *protocol.Queries
 	// Settings returns Report.Settings; nil for none.
 	Settings func() *protocol.Settings
 	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
@@ -290,6 +292,9 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	if r.o.Passwords != nil {
 		out.Passwords = r.o.Passwords()
+	}
+	if r.o.Queries != nil {
+		out.Queries = r.o.Queries()
 	}
 	if r.o.Settings != nil {
 		out.Settings = r.o.Settings()

@@ -1,0 +1,243 @@
+package queries
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/queryfile"
+)
+
+const (
+	// poll is how often the role and the due queries are checked.
+	poll = 500 * time.Millisecond
+	// A query that the server refuses is retried before it is reported: a grant may not have replicated yet, or a
+	// step-down may have killed the session.
+	retries    = 2
+	retryPause = 2 * time.Second
+)
+
+// State is what the server can do for queries.
+type State int
+
+// The states.
+const (
+	// Unavailable: the server is down or refuses clients.
+	Unavailable State = iota
+	ReadOnly
+	Primary
+)
+
+// Options configure a Runner.
+type Options struct {
+	Dialect *flavor.Dialect
+	Socket  string
+	// ControlPassword returns the present password of the control account.
+	ControlPassword func() (string, error)
+	// State and Interval must not block. Interval is the time between two runs of a query.
+	State    func() State
+	Interval func() time.Duration
+	// EnsureAccount makes an account on the writable primary match its declaration, in logged statements.
+	EnsureAccount func(context.Context, protocol.DeclaredAccount) error
+	// Changed is called when Report has changed.
+	Changed func()
+	Log     logr.Logger
+}
+
+// Runner runs the queries. It is a prometheus.Collector.
+type Runner struct {
+	o     Options
+	woken wake.Signal
+	// client and keeper belong to Run.
+	client client
+	keeper keeper
+
+	mu sync.Mutex
+	// set is nil until the operator has sent one, so a manager that starts leaves the account alone.
+	set     *protocol.QuerySet
+	hash    string
+	entries []*entry
+}
+
+// entry is a query and the outcome of its last run. Only query may be read without the lock.
+type entry struct {
+	query protocol.CustomQuery
+	// ranAt is zero when the query is due at once, and retryAt unless a retry is pending.
+	ranAt, retryAt time.Time
+	refusals       int
+	judged         bool
+	failure        string
+	errors         int
+	metrics        []prometheus.Metric
+}
+
+// New returns a Runner without queries.
+func New(o Options) *Runner {
+	r := &Runner{o: o, woken: wake.NewSignal(), keeper: keeper{ensure: o.EnsureAccount}}
+	r.client = client{dialect: o.Dialect.OrDefault(), socket: o.Socket, timeout: timeLimit, password: func() (string, error) {
+		control, err := o.ControlPassword()
+		return Password(control), err
+	}}
+	return r
+}
+
+// Replace replaces the queries. Those that are unchanged keep their results.
+func (r *Runner) Replace(set protocol.QuerySet) error {
+	var checked []protocol.CustomQuery
+	for i, q := range set.Queries {
+		err := queryfile.Check(q)
+		if err == nil {
+			checked, err = queryfile.Add(checked, q)
+		}
+		if err != nil {
+			return fmt.Errorf("query %d: %w", i+1, err)
+		}
+	}
+	defer r.o.Changed()
+	defer r.woken.Set()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	entries := make([]*entry, len(checked))
+	for i, q := range checked {
+		entries[i] = &entry{query: q}
+		if at := slices.IndexFunc(r.entries, func(e *entry) bool { return reflect.DeepEqual(e.query, q) }); at >= 0 {
+			entries[i] = r.entries[at]
+		}
+	}
+	r.set, r.hash, r.entries = &set, set.Hash(), entries
+	return nil
+}
+
+// Run runs due queries until ctx ends.
+func (r *Runner) Run(ctx context.Context) error {
+	for ctx.Err() == nil {
+		before := r.Report()
+		busy := r.step(ctx)
+		if !reflect.DeepEqual(before, r.Report()) {
+			r.o.Changed()
+		}
+		switch {
+		case busy:
+		case r.current() == nil:
+			r.woken.Wait(ctx, time.Hour)
+		default:
+			r.woken.Wait(ctx, poll)
+		}
+	}
+	return nil
+}
+
+func (r *Runner) current() *protocol.QuerySet {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.set
+}
+
+// step runs the query that has waited longest, and reports whether one was due.
+func (r *Runner) step(ctx context.Context) bool {
+	set := r.current()
+	if set == nil {
+		return false
+	}
+	state := r.o.State()
+	if state != Primary {
+		r.keeper = keeper{ensure: r.o.EnsureAccount}
+	} else if password, err := r.client.password(); err == nil {
+		r.keeper.keep(ctx, account(set.Queries, password))
+	}
+	e, room := r.due(set, state, r.o.Interval())
+	if e == nil {
+		return false
+	}
+	rows, err := r.client.run(ctx, e.query)
+	var metrics []prometheus.Metric
+	if err == nil {
+		metrics, err = series(e.query, rows, room)
+	}
+	if ctx.Err() == nil && r.o.State() == state {
+		r.record(e, metrics, err)
+	}
+	return true
+}
+
+func (e *entry) runsIn(s State) bool { return s == Primary || s == ReadOnly && !e.query.Primary }
+
+// due returns the next query and how many series it may have. It discards results that no longer apply.
+func (r *Runner) due(set *protocol.QuerySet, state State, interval time.Duration) (next *entry, room int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.set != set {
+		return nil, 0 // the account may lack a new database; Replace has woken Run
+	}
+	now, room := time.Now(), maxSeries
+	for _, e := range r.entries {
+		if !e.runsIn(state) {
+			e.metrics, e.ranAt, e.refusals = nil, time.Time{}, 0
+			if state != Unavailable {
+				e.judged, e.failure = true, ""
+			}
+			continue
+		}
+		room -= len(e.metrics)
+		isDue := e.ranAt.IsZero() || now.Sub(e.ranAt) >= interval || !e.retryAt.IsZero() && now.After(e.retryAt)
+		if isDue && (next == nil || e.ranAt.Before(next.ranAt)) {
+			next = e
+		}
+	}
+	if next != nil {
+		room += len(next.metrics)
+	}
+	return next, room
+}
+
+func (r *Runner) record(e *entry, metrics []prometheus.Metric, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e.ranAt, e.retryAt, e.metrics = time.Now(), time.Time{}, metrics
+	if err == nil {
+		e.judged, e.failure, e.refusals = true, "", 0
+		return
+	}
+	e.errors++
+	failure := describe(e.query, err)
+	if _, final := errors.AsType[resultError](err); !final {
+		if e.refusals++; e.refusals <= retries {
+			e.retryAt = e.ranAt.Add(retryPause)
+			return
+		}
+		if r.keeper.err != nil {
+			failure += fmt.Sprintf("; the monitor account could not be updated: %.200s", r.keeper.err.Error())
+		}
+	}
+	if failure != e.failure {
+		r.o.Log.Info("a custom query failed", "query", e.query.Name, "reason", failure)
+	}
+	e.judged, e.failure = true, failure
+}
+
+// Report returns nil while there are no queries.
+func (r *Runner) Report() *protocol.Queries {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.hash == "" {
+		return nil
+	}
+	report := &protocol.Queries{Hash: r.hash, Ran: true}
+	for _, e := range r.entries {
+		report.Ran = report.Ran && e.judged
+		if e.failure != "" {
+			report.Failures = append(report.Failures, protocol.QueryFailure{Query: e.query.Name, Error: e.failure})
+		}
+	}
+	return report
+}
