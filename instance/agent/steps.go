@@ -29,6 +29,14 @@ func (l *Loop) AwaitStep(ctx context.Context) error {
 	return nil
 }
 
+// Pause waits for the running step to finish, and blocks the next one until resume is called.
+func (l *Loop) Pause(ctx context.Context) (resume func(), err error) {
+	if err := l.runner.Lock(ctx); err != nil {
+		return nil, fmt.Errorf("waiting for the running step to finish: %w", err)
+	}
+	return l.runner.Unlock, nil
+}
+
 // carryOut runs one step, unless mysqld has stopped since the decision.
 func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
 	if m.facts.ServerRunning && !l.o.Instance.Running() {

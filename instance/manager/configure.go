@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/internal/reload"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
@@ -31,7 +32,7 @@ import (
 // my.cnf that the container before left behind: a replica comes back during an outage of the API server.
 const clusterWait = 10 * time.Second
 
-// configurer writes my.cnf from the present Cluster before each start of the server.
+// configurer writes my.cnf from this instance's revision before each start of the server.
 type configurer struct {
 	Config
 	reaper  *mysqld.Reaper
@@ -40,6 +41,10 @@ type configurer struct {
 	log     logr.Logger
 	looked  sync.Once
 	found   provision.Layout // by layout
+
+	reloader *reload.Reloader // nil in a configurer that only starts servers
+	// starting is held while a start is prepared, so that a reload cannot replace my.cnf meanwhile.
+	starting sync.Mutex
 
 	// writing is held while my.cnf is written. archived is whether that has ever had the archiving section.
 	writing  sync.Mutex
@@ -51,7 +56,11 @@ type configurer struct {
 	server  *flavor.Server
 	version string               // of the Cluster that is about to be judged, or was
 	now     report.Configuration // of that version
-	trial   trial
+	target  reload.Wanted        // of that version
+	// judgedHash is of the present spec, which now.Refused refers to.
+	judgedHash string
+	starts     int
+	trial      trial
 }
 
 // layout is where the data are. It looks once: a second time it might wait for a volume that does not answer.
@@ -64,6 +73,8 @@ func (c *configurer) file() string { return filepath.Join(c.Paths.Run, "my.cnf")
 
 // prepare implements mysqld.SupervisorOptions.Prepare.
 func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
+	c.starting.Lock()
+	defer c.starting.Unlock()
 	command := c.Mysqld("--defaults-file=" + c.file())
 	if err := checkDataFlavor(c.Dialect.OrDefault(), c.layout().Data); err != nil {
 		return command, err
@@ -79,6 +90,11 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 		return command, fmt.Errorf("configuring the server: %w", err)
 	}
 	first := err != nil
+	if first {
+		if err := c.beginPod(ctx); err != nil {
+			return command, err
+		}
+	}
 	text, err := c.choose(ctx, withoutArchiving(string(before)), first)
 	if err != nil {
 		return command, err
@@ -96,7 +112,7 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 }
 
 // choose is the my.cnf to start with. A server that ran in this Pod before starts with what it had: what has changed since waits for
-// the Pod to be made anew, and may want another one, with more memory. Where that server does not answer the present specification is
+// the Pod to be made anew, and may want another one, with more memory. Where that server does not answer the instance's revision is
 // tried, unless the Cluster is not known or asks for what no server starts with.
 func (c *configurer) choose(ctx context.Context, before string, first bool) (string, error) {
 	switch {
@@ -123,7 +139,7 @@ func (c *configurer) choose(ctx context.Context, before string, first bool) (str
 	return text, err
 }
 
-// present is the my.cnf that the Cluster asks for. Where there is none of before that would do, and the Cluster has data, what is
+// present is the my.cnf of this instance's revision. Where there is none of before that would do, and the Cluster has data, what is
 // refused of it is left out.
 func (c *configurer) present(ctx context.Context, first bool) (string, error) {
 	cluster, err := c.known(ctx)
@@ -172,6 +188,7 @@ func forgetSocket(path string) error {
 func (c *configurer) started(hash string) {
 	c.mu.Lock()
 	c.now.Running, c.version, c.silent = hash, "", true
+	c.starts++
 	c.mu.Unlock()
 }
 
@@ -200,38 +217,70 @@ func (c *configurer) stage() provision.Stage {
 	return s.Stage
 }
 
-// configuration is of the my.cnf in use and of the one that the present Cluster wants; empty where not known.
+// configuration describes the my.cnf in use and the wanted one; empty where not known.
 func (c *configurer) configuration() report.Configuration {
+	now, target := c.judged()
+	if c.reloader != nil {
+		now.Reload = c.reloader.Report(target)
+	}
+	return now
+}
+
+// judged checks the Cluster if it has changed.
+func (c *configurer) judged() (report.Configuration, reload.Wanted) {
 	cluster := c.cluster()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cluster != nil && c.server != nil && c.version != cluster.ResourceVersion {
 		c.version = cluster.ResourceVersion
+		c.targetLocked(cluster)
 		c.judgeLocked(cluster)
 	}
-	return c.now
+	target := c.target
+	target.Start, target.Running, target.Hash = c.starts, c.now.Running, c.now.Wanted
+	return c.now, target
 }
 
-// judgeLocked finds what this Cluster wants and whether the server would start with it. c.mu is held.
+// targetLocked finds what the Cluster wants of this instance. c.mu is held.
+func (c *configurer) targetLocked(cluster *api.Cluster) {
+	own := cluster.ForInstance(c.Instance)
+	c.target = reload.Wanted{
+		Revision: own.Revision(), Manual: cluster.UpdateStrategy() == api.UpdateManual,
+		Request: reloadRequest(cluster), SemiSync: cluster.SemiSyncEnabled(),
+	}
+	var err error
+	if c.target.Text, c.now.Wanted, err = c.renderLocked(own); err != nil {
+		c.target.Invalid = err.Error()
+	}
+}
+
+// judgeLocked finds whether mysqld would start with the present spec. A rollout needs to know that before it gives the
+// spec to any instance. c.mu is held.
 func (c *configurer) judgeLocked(cluster *api.Cluster) {
-	input := c.input(*c.server, cluster)
-	text, err := mycnf.Render(input)
-	if err != nil {
-		c.now.Wanted, c.now.Refused, c.now.Generation = protocol.ConfigInvalid, err.Error(), cluster.Generation
-		return
-	}
-	c.now.Wanted, c.now.Refused = hash(text), ""
-	if c.lacksSemiSyncAlone(input) {
-		c.now.Wanted = c.now.Running
-	}
-	if c.now.Wanted != c.now.Running && c.trial.of != c.now.Wanted {
+	text, sum, err := c.renderLocked(cluster)
+	c.now.Refused, c.judgedHash = "", sum
+	switch {
+	case err != nil:
+		c.now.Refused = err.Error()
+	case c.trial.of == sum:
+		c.now.Refused = c.trial.refused
+	case sum != c.now.Running:
 		c.tryLocked(text)
 		return
 	}
-	if c.trial.of == c.now.Wanted {
-		c.now.Refused = c.trial.refused
-	}
 	c.now.Generation = cluster.Generation
+}
+
+// renderLocked returns a Cluster's my.cnf and the hash to compare with the running one. c.mu is held.
+func (c *configurer) renderLocked(cluster *api.Cluster) (text, sum string, err error) {
+	input := c.input(*c.server, cluster)
+	if text, err = mycnf.Render(input); err != nil {
+		return "", protocol.ConfigInvalid, err
+	}
+	if c.lacksSemiSyncAlone(input) {
+		return text, c.now.Running, nil
+	}
+	return text, hash(text), nil
 }
 
 // lacksSemiSyncAlone reports whether the running server was started with all that is wanted but what semi-synchronous replication adds. That
@@ -245,7 +294,7 @@ func (c *configurer) lacksSemiSyncAlone(wanted mycnf.Input) bool {
 	return err == nil && hash(text) == c.now.Running
 }
 
-// wanted is what the Cluster asks for of the server in the image.
+// wanted is what this instance's revision asks of the server in the image.
 func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.Input, error) {
 	c.mu.Lock()
 	server := c.server
@@ -260,7 +309,7 @@ func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.In
 		c.server = server
 		c.mu.Unlock()
 	}
-	return c.input(*server, cluster), nil
+	return c.input(*server, cluster.ForInstance(c.Instance)), nil
 }
 
 // detect asks the program in the image what it is.
@@ -331,7 +380,11 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 // retryOn tells the instance to start a server that does not come up again at once when the Cluster gives it
 // another configuration.
 func (c *configurer) retryOn(instance *agent.Instance) {
-	if now := c.configuration(); now.Wanted != "" && now.Refused == "" && now.Running != now.Wanted {
+	now, _ := c.judged()
+	c.mu.Lock()
+	refused := now.Wanted == protocol.ConfigInvalid || now.Refused != "" && c.judgedHash == now.Wanted
+	c.mu.Unlock()
+	if now.Wanted != "" && !refused && now.Running != now.Wanted {
 		instance.Retry()
 	}
 }

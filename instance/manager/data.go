@@ -138,7 +138,7 @@ func (d *data) database(ctx context.Context) (provision.Database, error) {
 		return provision.Database{}, errors.New("spec.bootstrap.initdb was replaced by spec.bootstrap.recovery")
 	}
 	out := provision.Database{Name: i.Database, CharacterSet: i.CharacterSet, Collation: i.Collation, PostInitSQL: i.PostInitSQL, Heartbeat: c.HeartbeatEnabled()}
-	out.Components = c.Spec.MySQL.Components
+	out.Components = c.ForInstance(d.Instance).Spec.MySQL.Components
 	user, password, err := d.account("app")
 	if err != nil {
 		return out, err

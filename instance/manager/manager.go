@@ -110,7 +110,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
-	m.settings = m.newSettingsWatcher()
+	m.settings, m.configurer.reloader = m.newSettingsWatcher(), m.newReloader()
 	m.instance = agent.NewInstance(m.supervisor, m.wake)
 	m.certificates = certs.New(certs.Options{
 		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.Paths.trusted(""),
@@ -125,6 +125,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, func() {
 		m.wake()
 		m.configurer.retryOn(m.instance)
+		m.configurer.reloader.Wake()
 	}, log.WithName("watcher"))
 	m.assembleArchiving(client, others)
 	m.reporter = report.New(m.withAsyncState(report.Options{
@@ -196,6 +197,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	for _, part := range append(m.asyncParts(),
 		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
+		m.configurer.reloader.Run,
 	) {
 		group.Go(func() error { return part(ctx) })
 	}

@@ -95,7 +95,8 @@ func archivingOptions(c *api.Cluster) mycnf.Archiving {
 // has not had them.
 func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
 	options := archivingOptions(c)
-	want := mycnf.Retention(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles, options)
+	own := c.ForInstance(p.Instance).Spec.MySQL
+	want := mycnf.Retention(own.Parameters, own.AdditionalConfigFiles, options)
 	if p.applied.server.Equal(since) && p.applied.retention == want {
 		return nil
 	}

@@ -22,13 +22,15 @@ const ReadTimeout = pace.AskTimeout - 500*time.Millisecond
 
 // Configuration describes the server's my.cnf.
 type Configuration struct {
-	// Running is the hash of the file that mysqld runs with. Wanted is the hash of the file for the current spec, or
-	// protocol.ConfigInvalid if none can be rendered.
+	// Running is the hash of the file that mysqld runs with. Wanted is the hash of the file for this instance's
+	// revision, or protocol.ConfigInvalid if none can be rendered.
 	Running, Wanted string
-	// Refused is why mysqld rejects the wanted file. Generation is the latest Cluster generation that was checked, or
+	// Refused is why mysqld rejects the current spec. Generation is the latest Cluster generation that was checked, or
 	// 0.
 	Refused    string
 	Generation int64
+	// Reload is the outcome of applying the wanted file without a restart.
+	Reload *protocol.Reload
 }
 
 // Server is the mysqld process and its provisioning stage.
@@ -304,6 +306,7 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	out.Server.ConfigHash, out.Server.WantedConfigHash = config.Running, config.Wanted
 	out.Server.ConfigError, out.Server.ConfigGeneration = config.Refused, config.Generation
+	out.Server.Reload = config.Reload
 	out.Server.LoginRefused = r.o.LoginRefused != nil && out.Server.State == protocol.ServerStarting && r.o.LoginRefused()
 	if out.Role.Name == "" {
 		out.Role.Name = role.None

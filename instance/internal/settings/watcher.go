@@ -36,6 +36,10 @@ type Watcher struct {
 	report atomic.Pointer[protocol.Settings]
 	once   sync.Once
 	wake   chan struct{}
+
+	mu sync.Mutex
+	// reloaded are the variables of the reloads since the last reading; nil if there was none.
+	reloaded []string
 }
 
 func (w *Watcher) wakeups() chan struct{} {
@@ -46,6 +50,32 @@ func (w *Watcher) wakeups() chan struct{} {
 // Refresh discards the latest result and reads again at once.
 func (w *Watcher) Refresh() {
 	w.report.Store(nil)
+	w.readSoon()
+}
+
+// Reloaded reports that my.cnf has been replaced, and that these variables were set to match it.
+func (w *Watcher) Reloaded(variables []string) {
+	w.mu.Lock()
+	w.reloaded = append(append([]string{}, w.reloaded...), variables...)
+	w.mu.Unlock()
+	w.readSoon()
+}
+
+// forgetReloaded removes what a reload has outdated. It precedes a reading, which might otherwise be older than the
+// reload.
+func (w *Watcher) forgetReloaded(p *process) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.reloaded != nil {
+		p.options = nil
+	}
+	for _, name := range w.reloaded {
+		delete(p.baseline, name)
+	}
+	w.reloaded = nil
+}
+
+func (w *Watcher) readSoon() {
 	select {
 	case w.wakeups() <- struct{}{}:
 	default:
@@ -91,16 +121,20 @@ func (w *Watcher) Run(ctx context.Context) error {
 }
 
 func (w *Watcher) read(ctx context.Context, p *process) error {
+	w.forgetReloaded(p)
 	now, err := w.Read(ctx)
 	if err != nil {
 		return err
 	}
-	if p.baseline == nil {
+	if p.options == nil {
 		text, err := os.ReadFile(w.OptionFile)
 		if err != nil {
 			return fmt.Errorf("reading my.cnf: %w", err)
 		}
-		p.options, p.baseline = mycnf.UserOptions(string(text)), map[string]string{}
+		p.options = mycnf.UserOptions(string(text))
+	}
+	if p.baseline == nil {
+		p.baseline = map[string]string{}
 	}
 	// An extension that is installed later brings more variables.
 	for name, value := range now.Variables {

@@ -1,0 +1,67 @@
+package reload
+
+import (
+	"slices"
+	"strings"
+)
+
+// The tables cover all flavors and series. A name that a server lacks has no effect.
+
+// otherNames lists the variables that an option sets besides, or instead of, the one of its own name.
+var otherNames = map[string][]string{
+	"default_time_zone":     {"time_zone"},
+	"table_cache":           {"table_open_cache"},
+	"transaction_isolation": {"tx_isolation"},
+	"transaction_read_only": {"tx_read_only"},
+}
+
+// whenUnset is the value of a variable whose option is not set, unless that is the empty string.
+var whenUnset = map[string]string{"time_zone": "SYSTEM"}
+
+// restartOnly are variables that SET GLOBAL accepts without the effect that they have at startup. A trailing * matches
+// any suffix.
+var restartOnly = []string{
+	// The replication threads read these when they start.
+	"replica_*", "slave_*",
+	// The TLS context reads these when it is created.
+	"ssl_*", "tls_*", "admin_ssl_*", "admin_tls_*",
+	// These are also the defaults of the client, connection and database character sets.
+	"character_set_*", "collation_*",
+	// The number of pool instances, the chunk size and the upper limit are fixed at startup and depend on the size.
+	"innodb_buffer_pool_size",
+	// Setting these starts an action.
+	"innodb_buffer_pool_dump_now", "innodb_buffer_pool_load_now", "innodb_buffer_pool_load_abort", "innodb_monitor_*",
+}
+
+// derived maps a variable to those that the server computes from it after it has listed its options. Such a variable
+// can change live only if my.cnf sets the others.
+var derived = map[string][]string{
+	"innodb_io_capacity": {"innodb_io_capacity_max"},
+	"table_open_cache":   {"innodb_open_files"},
+}
+
+// automatic are the variables that the server computes after it has listed its options, unless they are set to a
+// positive number.
+var automatic = []string{"innodb_io_capacity_max"}
+
+// upperLimits maps a variable to the one that it may never exceed, not even during one statement.
+var upperLimits = map[string]string{
+	"innodb_io_capacity":             "innodb_io_capacity_max",
+	"innodb_max_dirty_pages_pct_lwm": "innodb_max_dirty_pages_pct",
+}
+
+// replicationState are the variables, besides flavor.Options.RoleVariables, that follow the role or the position.
+var replicationState = []string{"rpl_semi_sync_*", "gtid_executed", "gtid_purged", "gtid_owned", "gtid_binlog_*", "gtid_current_pos", "gtid_slave_pos"}
+
+// durability are the variables that the role logic sets to 1 while semi-sync is enabled. It leaves syncRelayLog alone
+// if the user sets it.
+var durability = []string{"sync_binlog", "innodb_flush_log_at_trx_commit"}
+
+const syncRelayLog = "sync_relay_log"
+
+func matches(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		stem, family := strings.CutSuffix(pattern, "*")
+		return name == stem || family && strings.HasPrefix(name, stem)
+	})
+}
