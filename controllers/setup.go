@@ -24,6 +24,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
+	rollout "cnmsql.co/operator/controllers/internal/rollout/reconciler"
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
 	"cnmsql.co/operator/controllers/internal/scope"
 	"cnmsql.co/operator/controllers/internal/settings"
@@ -122,6 +123,12 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return monitoring.SetupWithManager(mgr, monitoring.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
+		},
+		func() error {
+			return rollout.SetupWithManager(mgr, rollout.Options{
+				Instances: instances, Changes: instances.Changes(), OperatorImage: o.OperatorImage,
+				Backups: o.Rights.NoBackups == nil, MaxConcurrentReconciles: n,
+			})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

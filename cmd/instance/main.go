@@ -10,6 +10,7 @@
 //	instance query          answer the plugin's query about the archive
 //	instance store          serve a volume store; --read-only for a recovery source
 //	instance sidecar CMD... run a sidecar's command as process 1 of its container
+//	instance trial          try the image's server before a rollout, in the trial Pod
 //	instance version        print the version
 package main
 
@@ -56,6 +57,8 @@ func command(args []string, out io.Writer) error {
 		return watchdog.Run(board, os.Stderr)
 	case len(args) > 1 && args[0] == "sidecar":
 		os.Exit(sidecar.Run(args[1:], sidecar.Default, sidecar.Notify(), os.Stderr))
+	case len(args) == 1 && args[0] == "trial":
+		return task(tryImage).run(out)
 	case len(args) == 1 && args[0] == "version":
 		_, err := fmt.Fprintln(out, program.Version())
 		return err

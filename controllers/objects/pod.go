@@ -43,8 +43,10 @@ const (
 // serverID is the user and group of the server in the published images.
 const serverID = int64(999)
 
-// Pod is the Pod of one instance. It carries no role: that is a label put on it later.
+// Pod is the Pod of one instance, built from the revision that the instance should run. It carries no role: that is a
+// label put on it later.
 func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
+	c = c.ForInstance(instance)
 	pod := &corev1.Pod{ObjectMeta: instanceMeta(c, instance, instance)}
 	spec := podSpec(c, instance, o)
 	spec.DeepCopyInto(&pod.Spec)
@@ -52,6 +54,7 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 		pod.Annotations = map[string]string{}
 	}
 	pod.Annotations[api.AnnotationTemplateHash] = hash(&pod.Spec)
+	pod.Annotations[api.AnnotationRevision] = c.Revision()
 	pod.Annotations[api.AnnotationRoleGeneration] = "0"
 	if len(spec.Containers)+len(spec.InitContainers) > 2 {
 		pod.Annotations[annotationDefaultContainer] = ContainerMySQL
@@ -74,7 +77,7 @@ func RoleGeneration(pod *corev1.Pod) int64 {
 
 // TemplateHash is what the instance's Pod would carry as AnnotationTemplateHash if it were made now.
 func TemplateHash(c *api.Cluster, instance string, o Options) string {
-	spec := podSpec(c, instance, o)
+	spec := podSpec(c.ForInstance(instance), instance, o)
 	return hash(&spec)
 }
 

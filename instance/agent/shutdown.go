@@ -189,10 +189,11 @@ func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, 
 	return readOnly
 }
 
-// unrelieved reports whether no switchover will come: the Cluster is deleted or hibernated, or a failover waits.
+// unrelieved reports whether no switchover will come: the Cluster is deleted or hibernated, a rollout restarts the
+// primary in place, or a failover waits.
 func (s *Shutdown) unrelieved() bool {
 	c := s.o.Watcher.Cluster()
-	return s.o.Watcher.Deleted() || c != nil && (c.Hibernated() || failoverWaits(c))
+	return s.o.Watcher.Deleted() || c != nil && (c.Hibernated() || c.RestartsInPlace(s.o.Name) || failoverWaits(c))
 }
 
 // failoverWaits reports whether the operator has declared the primary failed and waits to replace it, as it does when

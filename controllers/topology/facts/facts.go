@@ -221,6 +221,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 		i.Pod = podFacts(pod, objects.TemplateHash(f.Cluster, name, f.Objects), w)
 		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName]
 		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.Spec.ImageName
+		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
 		sight := f.Sights[name]
 		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.
 		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
@@ -245,7 +246,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 	return i
 }
 
-// Replaced is an instance whose Pod a person wants replaced, to restart it or to make it anew; empty when there is none, and while
+// Replaced is an instance whose Pod is to be replaced for a restart, a rollout or a re-clone; empty when there is none, and while
 // the primary changes: then nothing is replaced.
 func (f *Facts) Replaced() string {
 	c := f.Cluster
@@ -253,7 +254,9 @@ func (f *Facts) Replaced() string {
 	for _, name := range c.Status.InstanceNames {
 		pod := f.pods[name]
 		outdated := pod != nil && restart.Means(name) && pod.Annotations[api.AnnotationRestart] != restart.Value
-		if c.Status.PendingTransition() == nil && (outdated || slices.Contains(reinit, name)) {
+		step := c.RecreateStep(name)
+		due := step != nil && pod != nil && step.PodUID == string(pod.UID) && pod.DeletionTimestamp == nil
+		if c.Status.PendingTransition() == nil && (outdated || due || slices.Contains(reinit, name)) {
 			return name
 		}
 	}

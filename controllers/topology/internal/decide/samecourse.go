@@ -18,5 +18,6 @@ func SameCourse(a, b *api.Cluster) bool {
 func own(s *api.ClusterStatus) api.ClusterStatus {
 	o := *s
 	o.Conditions, o.PrimaryLease, o.SemiSync, o.Certificates = nil, nil, nil, nil
+	o.Rollout = nil
 	return o
 }

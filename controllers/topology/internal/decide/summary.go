@@ -47,6 +47,7 @@ func summarize(p *plan.Plan) {
 		p.Event(api.EventEstablished, "all %d instances are ready; the primary is %s", st.ReadyInstances, st.CurrentPrimary)
 	}
 	explainBypassedReadOnly(p)
+	explainRollout(p)
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
 		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem
 	}
@@ -67,7 +68,7 @@ func reportIncomplete(p *plan.Plan, lacking []string, making bool) {
 	problem := firstProblem(p)
 	// Scaling a healthy Cluster is progress, and a new replica has to catch up. Replacing a lost one is a repair.
 	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag) &&
-		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover}, p.Cluster.Status.Phase)
+		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover, api.PhaseUpgrading, api.PhaseWaitingForUser}, p.Cluster.Status.Phase)
 	if making {
 		p.Outcome.Reason, p.Outcome.Creating = api.ReasonProvisioning, true
 	}
@@ -223,8 +224,8 @@ func ifSo(so bool, message, otherwise string) string {
 func setConditions(p *plan.Plan) {
 	phase := p.Status.Phase
 	message := p.Status.PhaseReason
-	p.SetCondition(api.ConditionReady, phase == api.PhaseReady, p.Outcome.Reason, cmp.Or(message, "a writable primary and every replica are ready"))
-	progressing := phase == api.PhaseProvisioning || phase == api.PhaseSwitchover || phase == api.PhaseFailingOver || p.Outcome.Creating
+	p.SetCondition(api.ConditionReady, serving(p), p.Outcome.Reason, cmp.Or(message, "a writable primary and every replica are ready"))
+	progressing := phase == api.PhaseProvisioning || phase == api.PhaseSwitchover || phase == api.PhaseFailingOver || phase == api.PhaseUpgrading || p.Outcome.Creating
 	p.SetCondition(api.ConditionProgressing, progressing, p.Outcome.Reason, ifSo(progressing, message, "no change is in progress"))
 	degraded := phase == api.PhaseDegraded || phase == api.PhaseBlocked || phase == api.PhaseFailingOver
 	p.SetCondition(api.ConditionDegraded, degraded, p.Outcome.Reason, ifSo(degraded, message, "the Cluster is not degraded"))

@@ -49,6 +49,9 @@ func knowsCluster(i *snapshot.Instance) bool {
 
 // ReportUpToDate sets the condition UpToDate: whether every Pod and volume matches the current spec.
 func ReportUpToDate(p *plan.Plan) {
+	if reportRollout(p) {
+		return
+	}
 	var small, why []string
 	for _, i := range p.Snapshot.Instances {
 		for _, v := range i.Volumes {

@@ -138,10 +138,15 @@ func replace(p *plan.Plan, i *snapshot.Instance) {
 	if i.Stopping() || p.Disrupted {
 		return
 	}
+	problem, _ := health.Problem(i)
 	switch {
 	case i.Pod.Ended != "":
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it is " + i.Pod.Ended,
 			Done: plan.OnDone(api.EventInstanceReplaced, "recreating Pod %s: it has terminated (%s)", i.Name, i.Pod.Ended)})
+	case i.Pod.Due != "" && p.Cluster.RecreateStep(i.Name) != nil && problem != "" && !i.Running() && RefusedSpec(p) == "":
+		// It serves no clients, so it need not wait for a healthy primary. It may be the primary.
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: i.Pod.Due,
+			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s is not running; recreating its Pod: %s", i.Name, i.Pod.Due)})
 	case i.Pod.Outdated && (i.Pod.Stuck || health.RetriesFail(i)) && RefusedSpec(p) == "":
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "its server is not running and the spec has changed",
 			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s is not running; recreating its Pod from the current spec", i.Name)})

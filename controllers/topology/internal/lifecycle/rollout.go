@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,9 +19,14 @@ func restartOrder(p *plan.Plan) api.RestartOrder {
 	return api.ParseRestart(p.Cluster.Annotations[api.AnnotationRestart])
 }
 
-// RestartPending reports whether a requested restart of an instance is outstanding. Each Pod carries the request that
-// was current at its creation, so a request is followed once, even if the operator restarts.
+// RestartPending reports whether an instance's Pod is to be recreated: the user has requested that, or it is due.
 func RestartPending(p *plan.Plan, i *snapshot.Instance) bool {
+	return restartRequested(p, i) || i != nil && i.Pod != nil && i.Pod.Due != "" && p.IsMember(i.Name)
+}
+
+// restartRequested reports whether a requested restart of an instance is outstanding. Each Pod carries the request that
+// was current at its creation, so a request is followed once, even if the operator restarts.
+func restartRequested(p *plan.Plan, i *snapshot.Instance) bool {
 	o := restartOrder(p)
 	return i != nil && i.Pod != nil && p.IsMember(i.Name) && o.Means(i.Name) && i.Pod.RestartOrder != o.Value
 }
@@ -50,7 +56,11 @@ func restart(p *plan.Plan) {
 	if len(left) > 0 {
 		why = restartNext(p, p.Instance(left[0]))
 	}
-	restartCondition(p, left, why)
+	requested := slices.DeleteFunc(slices.Clone(left), func(name string) bool { return !restartRequested(p, p.Instance(name)) })
+	if len(requested) == 0 && why != "" {
+		p.AddWait(fmt.Sprintf("the restart of %s is waiting: %s", left[0], why))
+	}
+	restartCondition(p, requested, why)
 }
 
 // restartNext returns what the restart waits for; empty when the Pod is being deleted.
@@ -64,14 +74,21 @@ func restartNext(p *plan.Plan, i *snapshot.Instance) string {
 	if handsOver(p, i) {
 		return p.Standing(i.Name).Handover()
 	}
-	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "a restart was requested",
-		Done: plan.OnDone(api.EventRestarting, "recreating Pod %s: a restart was requested%s", i.Name, p.Standing(i.Name).OutageWarning())})
+	cause := cmp.Or(i.Pod.Due, "a restart was requested")
+	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: cause,
+		Done: plan.OnDone(api.EventRestarting, "recreating Pod %s: %s%s", i.Name, cause, p.Standing(i.Name).OutageWarning())})
 	return ""
 }
 
 // handsOver reports whether an instance switches over before it is restarted.
 func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
-	return i.Name == p.Status.CurrentPrimary && len(p.Status.InstanceNames) > 1 && p.SwitchoverOnDrain()
+	if i.Name != p.Status.CurrentPrimary || len(p.Status.InstanceNames) == 1 {
+		return false
+	}
+	if UpdatesPrimary(p) {
+		return !p.Cluster.RestartsInPlace(i.Name)
+	}
+	return p.SwitchoverOnDrain()
 }
 
 // restartBlocker returns what blocks an instance's restart; empty when nothing does.
@@ -97,7 +114,7 @@ func anotherIsNotReady(p *plan.Plan, name string) string {
 	var away []string
 	for _, other := range p.Status.InstanceNames {
 		i, r := p.Instance(other), p.Standing(other).Replica()
-		if other == name || other == p.Status.CurrentPrimary || covers(i, r, restarted) || awaitsNewSeries(p, i) {
+		if other == name || other == p.Status.CurrentPrimary || covers(i, this, r, restarted) || awaitsNewSeries(p, i) {
 			continue
 		}
 		if p.Discarding(other) || !outOfService(p, other) || r.Disconnected {
@@ -111,11 +128,11 @@ func anotherIsNotReady(p *plan.Plan, name string) string {
 }
 
 // covers reports whether a replica serves reads and acknowledges commits, as far as the restarted instance does.
-func covers(i *snapshot.Instance, r, restarted plan.Replica) bool {
+func covers(i, this *snapshot.Instance, r, restarted plan.Replica) bool {
 	if !r.Following {
 		return false
 	}
-	reads := i.Pod.Ready || r.Lagging && restarted.Lagging
+	reads := i.Pod.Ready || r.Lagging && restarted.Lagging || this.Pod.TroubleReason == api.ReasonSidecarNotReady
 	acks := r.Acknowledging || r.NeedsRestart && restarted.NeedsRestart
 	return reads && acks
 }

@@ -61,6 +61,9 @@ func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if h := FailoverCooldown(p); h.Active() {
 		return "the failover cooldown: " + h.String(), h.Left
 	}
+	if p.Status.Rollout.Underway() {
+		return "the end of the rollout", 0
+	}
 	if len(p.Status.InstanceNames) < int(p.Cluster.Spec.Instances) {
 		return "all instances to be created", 0
 	}

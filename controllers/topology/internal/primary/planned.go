@@ -13,15 +13,19 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// podReady reports whether an instance's Pod is Ready.
-func podReady(i *snapshot.Instance) bool { return i.Pod.Ready }
+// mayTakeOver selects the successors of a primary that is restarted. In a rollout the successor must be updated, or a
+// second switchover would follow.
+func mayTakeOver(p *plan.Plan) func(*snapshot.Instance) bool {
+	rollout := lifecycle.UpdatesPrimary(p)
+	return func(i *snapshot.Instance) bool { return i.Pod.Ready && (!rollout || !i.Pod.Behind) }
+}
 
 // primaryRestarts switches over when the primary is the last instance left to restart.
 func primaryRestarts(p *plan.Plan) bool {
 	if !lifecycle.PrimaryRestartDue(p) {
 		return false
 	}
-	to, why := successor(p, podReady)
+	to, why := successor(p, mayTakeOver(p))
 	if why != "" {
 		return false
 	}
@@ -33,8 +37,8 @@ func primaryRestarts(p *plan.Plan) bool {
 
 // Handover returns what a primary that needs a restart waits for before a replica takes over, or "".
 func Handover(p *plan.Plan) string {
-	_, why := successor(p, podReady)
-	if why != "" && election.BestReplica(p.View, podReady) == "" {
+	_, why := successor(p, mayTakeOver(p))
+	if why != "" && !lifecycle.UpdatesPrimary(p) && election.BestReplica(p.View, mayTakeOver(p)) == "" {
 		// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.
 		why += " (repair a replica, or set spec.enableSwitchoverOnDrain to false to restart the primary in place, with downtime)"
 	}

@@ -96,6 +96,14 @@ var Rules = []Rule{
 		Does:   "Promotes no instance; after waking, waits up to 10 minutes for the primary.",
 		Phases: []api.Phase{api.PhaseHibernated, api.PhaseProvisioning},
 	},
+	// A rollout recreates the primary's Pod without a switchover: primaryUpdateMethod is restart, or there is no replica.
+	// Waits up to ten minutes for the primary. A Pod or server that cannot start ends the wait, and so does a request
+	// for another primary.
+	{
+		Code: "PrimaryUpdating", Name: "the primary is restarted in place", apply: primaryUpdating,
+		Does:   "Promotes no instance; waits up to 10 minutes for the primary's new Pod, unless that fails.",
+		Phases: []api.Phase{api.PhaseUpgrading},
+	},
 	// Waits for failoverDelay, for failoverPolicy.minTimeBetweenFailovers (unless the primary is fenced or the user
 	// requests another) and for the lease to be free (the operator releases it if the primary's container has exited).
 	// Then queries every instance again, elects, and writes a failover transition. Unless the primary is fenced, its
@@ -136,7 +144,7 @@ var Rules = []Rule{
 	{
 		Code: "SwitchoverRequested", Name: "a switchover is asked for", apply: switchoverRequested,
 		Does:   "Validates the target, then starts the switchover or refuses it.",
-		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning},
+		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser},
 	},
 	// The primary is writable, but its Pod has not been Ready for 15 s plus failoverDelay, as when its node is
 	// partitioned from the API server. Promotes an eligible replica whose Pod is Ready, unless
@@ -162,14 +170,15 @@ var Rules = []Rule{
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
 	// Once all replicas have restarted as requested and one has caught up, switches over to the best replica, unless
-	// enableSwitchoverOnDrain is false. After an aborted switchover it pauses as a failback does.
+	// enableSwitchoverOnDrain is false. A rollout switches over to an updated replica, if primaryUpdateMethod is
+	// switchover. After an aborted switchover it pauses as a failback does.
 	{
 		Code: "PrimaryRestart", Name: "the primary is to be restarted", apply: primaryRestarts,
-		Does:   "Switches over once the replicas have restarted, unless enableSwitchoverOnDrain is false.",
+		Does:   "Switches over once the replicas have restarted, unless the primary is to restart in place.",
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
 	// Switches over to the first eligible instance in failoverPolicy.preferredPrimary, but not while an instance is
-	// being cloned. After an aborted attempt it pauses for ten minutes, doubling each time.
+	// being cloned, nor during a rollout. After an aborted attempt it pauses for ten minutes, doubling each time.
 	{
 		Code: "Failback", Name: "another instance is preferred", apply: failBack,
 		Does:   "Switches over to the first eligible instance in failoverPolicy.preferredPrimary.",
@@ -178,6 +187,6 @@ var Rules = []Rule{
 	{
 		Code: "PrimaryHealthy", Name: "the primary is healthy", apply: primaryHealthy,
 		Does:   "Nothing.",
-		Phases: []api.Phase{api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning},
+		Phases: []api.Phase{api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser},
 	},
 }

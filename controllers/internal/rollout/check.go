@@ -1,0 +1,115 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// Intervals for what causes no event: the trial Pod is not in the operator's cache, and lag is no change of a report.
+const (
+	poll        = time.Second
+	pollBlocked = 10 * time.Second
+)
+
+// validationTimeout bounds the wait for a manager to validate the configuration.
+const validationTimeout = 45 * time.Second
+
+// check reports whether the next instance may get the target. If not, it has set the state.
+func (p *pass) check(pending []*Instance) bool {
+	switch {
+	case p.SpecProblem != "":
+		return p.block(api.ReasonInvalid, "the spec is invalid: "+p.SpecProblem)
+	case p.Cluster.WantedImage() == "":
+		return p.block(api.ReasonInvalid, "spec.imageCatalogRef is not resolved; see the condition SpecValid")
+	case !p.r.Checked && (!p.configAccepted() || !p.imageTried()):
+		return false
+	}
+	switch v := p.verdict(); {
+	case v.Blocked && v.Reason == api.ReasonUpgradeCheckPending:
+		p.set(api.RolloutChecking, v.Reason, "%s", v.Message)
+		return false
+	case v.Blocked:
+		return p.block(v.Reason, v.Message)
+	}
+	if p.r.Checked {
+		return true
+	}
+	p.d.DryRun = slices.ContainsFunc(pending, func(i *Instance) bool { return !api.SamePod(i.Revision, p.target) })
+	if p.PodRefused != "" {
+		return p.block(api.ReasonPodRefused, "the API server rejects a Pod with the changed spec: "+p.PodRefused)
+	}
+	p.r.Checked = true
+	p.event(api.EventRolloutStarted, "rolling out revision %s, one instance at a time", p.target)
+	return true
+}
+
+// block always returns false.
+func (p *pass) block(reason, message string) bool {
+	p.set(api.RolloutBlocked, reason, "the rollout is blocked: %s", message)
+	p.announce(api.EventRolloutBlocked, true)
+	p.recheck(pollBlocked)
+	return false
+}
+
+// configAccepted waits for one running server's validation of the present spec. A server of another image proves
+// nothing; the trial validates for a new image.
+func (p *pass) configAccepted() bool {
+	var answered, expected bool
+	for _, i := range p.members {
+		if i.Report == nil || i.Image != p.Cluster.WantedImage() || i.Report.Server.ConfigGeneration == 0 {
+			continue
+		}
+		expected = true
+		if s := i.Report.Server; s.ConfigGeneration == p.Cluster.Generation {
+			if s.ConfigError != "" {
+				p.halt(api.ReasonConfigurationRefused, configRejected(i.Name, s.ConfigError), nil)
+				return false
+			}
+			answered = true
+		}
+	}
+	if answered || !expected || p.r.StartedAt == nil || p.elapsed(p.r.StartedAt.Time, validationTimeout) {
+		return true
+	}
+	p.set(api.RolloutChecking, api.ReasonRollingOut, "validating the changed configuration with mysqld")
+	return false
+}
+
+func configRejected(where, text string) string {
+	return "mysqld on " + where + " rejected the configuration: " + strings.TrimSuffix(text, ".")
+}
+
+// imageTried finds the server version of an image that some instance lacks. A running server vouches for its own
+// image; any other image must pass the trial.
+func (p *pass) imageTried() bool {
+	image := p.Cluster.WantedImage()
+	stable, ok := p.Cluster.WithInputs(p.r.Stable)
+	changes := ok && stable.Spec.ImageName != image ||
+		slices.ContainsFunc(p.members, func(i *Instance) bool { return i.Pod != nil && i.Image != image })
+	if !changes || p.r.Version != "" {
+		return true
+	}
+	for _, i := range p.members {
+		if i.Image == image && i.Running() && i.Report.Server.Version != "" {
+			p.r.Version = i.Report.Server.Version
+			return true
+		}
+	}
+	switch t := p.Trial; {
+	case t == nil || t.Version == "" && t.Problem == "":
+		p.d.Trial = true
+		p.set(api.RolloutChecking, api.ReasonRollingOut, "trying the image %s in the Pod %s", image, TrialPodName(p.Cluster))
+		p.recheck(poll)
+	case t.Failed:
+		p.halt(t.Reason, t.Problem, nil)
+	case t.Problem != "":
+		p.d.Trial = true
+		p.block(t.Reason, "the trial Pod "+TrialPodName(p.Cluster)+" does not run: "+t.Problem)
+	default:
+		p.r.Version = t.Version
+	}
+	return p.r.Version != ""
+}

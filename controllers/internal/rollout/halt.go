@@ -1,0 +1,117 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/explain"
+)
+
+// How old a Pod that does not run must be before that halts the rollout.
+const (
+	// podTimeout lets the kubelet retry a pull or a mount.
+	podTimeout = time.Minute
+	// schedulingTimeout lets an autoscaler add a node.
+	schedulingTimeout = 5 * time.Minute
+)
+
+// haltOnFailure reports whether an updated instance has failed, in which case it has halted the rollout.
+func (p *pass) haltOnFailure() bool {
+	for _, name := range p.r.Instances {
+		i := p.instance(name)
+		if i.Pod == nil || i.Stopping() || i.Revision != p.target || slices.Contains(p.r.Unproven, name) {
+			continue
+		}
+		if reason, message := p.failure(i); message != "" {
+			p.halt(reason, message, i)
+			return true
+		}
+	}
+	return false
+}
+
+// failure is how an instance fails with the target; empty if it does not, or not yet.
+func (p *pass) failure(i *Instance) (reason, message string) {
+	problem, reason := explain.Problem(&i.Instance)
+	timeout := podTimeout
+	if i.Pod.TroubleReason == api.ReasonPodUnschedulable {
+		timeout = schedulingTimeout
+	}
+	switch {
+	case i.Pod.Trouble != "" && !i.Pod.Overdue && p.elapsed(i.CreatedAt, timeout):
+		return reason, problem
+	case problem != "" && i.Report != nil && i.Report.Provision == nil && i.Report.Server.FailedStarts > 0:
+		return reason, problem
+	case i.Running() && !p.isPrimary(i):
+		if fault := i.Report.MySQL.Replication.Fault(); fault != nil && fault.Applier {
+			return api.ReasonReplicationBroken, i.Name + ": " + fault.String()
+		}
+	}
+	if s := p.r.Step; s != nil && s.Instance == i.Name {
+		return api.ReasonServerDoesNotStart, p.stepFailure(i, problem)
+	}
+	return "", ""
+}
+
+// stepFailure covers the instance that is still proving the target: any crash counts, and so does a slow start.
+func (p *pass) stepFailure(i *Instance, problem string) string {
+	s, before := p.r.Step, int32(0)
+	if i.hasOldPod(s) {
+		before = s.Restarts
+	}
+	delay := time.Duration(p.Cluster.Spec.MaxStartDelay) * time.Second
+	switch {
+	case i.Report != nil && i.Report.Provision.Busy():
+	case i.restarts() > before:
+		cause := "see kubectl describe pod " + i.Name
+		if i.Report != nil {
+			cause = cmp.Or(i.Report.Server.LastError, i.Report.Server.LastExit, cause)
+		}
+		return cmp.Or(problem, i.Name+" crashed after its update: "+cause)
+	case !i.hasOldPod(s) && !i.Running() && !i.Pod.Ready && p.elapsed(i.CreatedAt, delay):
+		return cmp.Or(problem, fmt.Sprintf("%s did not start within maxStartDelay (%s)", i.Name, delay))
+	}
+	return ""
+}
+
+// halt stops the rollout and takes the target away from the failed instance. failed is nil if a check failed.
+func (p *pass) halt(reason, problem string, failed *Instance) {
+	upgraded := p.verdict().Upgraded
+	p.r.Step = nil
+	p.unlist(func(name string) bool {
+		i := p.instance(name)
+		return !slices.Contains(upgraded, name) && (i == failed || i.Pod != nil && i.Revision != p.target)
+	})
+	switch {
+	case failed == nil || failed.Revision != p.target:
+	case slices.Contains(upgraded, failed.Name):
+		problem += fmt.Sprintf("; %s keeps the new image, because its data were upgraded", failed.Name)
+	case p.want(failed.Name) != p.target:
+		problem += fmt.Sprintf("; %s is returned to the previous spec", failed.Name)
+		p.r.Step = p.newStep(failed)
+		p.restore()
+	}
+	p.set(api.RolloutHalted, reason, "the rollout is halted: %s; correct or revert the spec, or run kubectl cnmsql rollout retry %s", problem, p.Cluster.Name)
+	p.d.Events = append(p.d.Events, Event{Warning: true, Reason: api.EventRolloutHalted, Message: p.r.Message})
+}
+
+// restore returns the failed instance of a halted rollout to the stable revision. A primary is restarted in place: a
+// switchover would promote a replica that runs the failed revision.
+func (p *pass) restore() {
+	if p.r.Step == nil {
+		return
+	}
+	i := p.instance(p.r.Step.Instance)
+	switch stage := p.converge(i, p.want(i.Name)); {
+	case stage == needsPod && p.isPrimary(i):
+		p.recreate(api.UpdateByRestart)
+	case stage == needsPod:
+		p.recreate("")
+	case stage == arrived && i.Running() && i.Ready():
+		p.event(api.EventInstanceRestored, "%s runs the previous spec again", i.Name)
+		p.r.Step = nil
+	}
+}

@@ -1,0 +1,72 @@
+package rollout
+
+import (
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// Input is everything that Decide reads.
+type Input struct {
+	Now time.Time
+	// Cluster has its defaults filled in.
+	Cluster   *api.Cluster
+	Instances []Instance
+	// SpecProblem is why the spec is invalid; empty if it is valid.
+	SpecProblem string
+	// PodRefused is why the API server rejects an instance's Pod with the present spec; see Decision.DryRun.
+	PodRefused string
+	// Trial is the trial of the present spec's image; nil if there is none yet.
+	Trial *Trial
+	// Backups are needed only while a rollout is open.
+	Backups []api.Backup
+}
+
+// Instance is an instance as the topology sees it, with more facts about its Pod.
+type Instance struct {
+	snapshot.Instance
+	// Revision is the Pod's annotation, and Image the image of its server.
+	Revision, Image string
+	// Restarts counts the restarts of the server's container.
+	Restarts  int32
+	CreatedAt time.Time
+}
+
+// Trial is the state of the trial Pod. All fields are empty while it is starting or running.
+type Trial struct {
+	// Version is the server's version text, once the trial has passed.
+	Version string
+	// Reason and Problem are why it has not passed. Failed is set if waiting will not help.
+	Reason, Problem string
+	Failed          bool
+}
+
+// Decision is what to record and what to do. Status is committed first, conditional on the Cluster that was read.
+type Decision struct {
+	// Status is the new status.rollout.
+	Status   *api.RolloutStatus
+	Annotate []Annotation
+	// Trial is set while a trial Pod should exist.
+	Trial bool
+	// DryRun is set if the decision assumes that the API server accepts an instance's Pod with the present spec. If it
+	// does not, decide again with Input.PodRefused.
+	DryRun bool
+	// Events are emitted if Status was written.
+	Events []Event
+	// Recheck is when to decide again although nothing has changed; zero for never.
+	Recheck time.Duration
+}
+
+// Annotation changes the revision of a Pod that keeps running.
+type Annotation struct {
+	Instance, PodUID string
+	// From is the annotation's present value; empty if there is none.
+	From, To string
+}
+
+// Event is a Kubernetes event about the Cluster.
+type Event struct {
+	Warning         bool
+	Reason, Message string
+}

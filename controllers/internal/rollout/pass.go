@@ -1,0 +1,145 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/upgrade"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// pass is one decision under construction.
+type pass struct {
+	Input
+	// target is the revision of the present spec.
+	target string
+	// r is the status as decided so far.
+	r *api.RolloutStatus
+	// members are copies of the Cluster's instances, in the order of status.instanceNames.
+	members []*Instance
+	d       Decision
+}
+
+func newPass(in Input) *pass {
+	p := &pass{Input: in, target: in.Cluster.Revision(), r: in.Cluster.Status.Rollout.DeepCopy()}
+	if p.r == nil {
+		p.r = &api.RolloutStatus{State: api.RolloutComplete}
+	}
+	for _, name := range in.Cluster.Status.InstanceNames {
+		i := Instance{Instance: snapshot.Instance{Name: name}}
+		if at := slices.IndexFunc(in.Instances, func(i Instance) bool { return i.Name == name }); at >= 0 {
+			i = in.Instances[at]
+		}
+		if i.Pod == nil || i.Report != nil && i.Report.PodUID != "" && i.Report.PodUID != i.Pod.UID {
+			i.Report = nil
+		}
+		p.members = append(p.members, &i)
+	}
+	return p
+}
+
+// instance never returns nil.
+func (p *pass) instance(name string) *Instance {
+	if at := slices.IndexFunc(p.members, func(i *Instance) bool { return i.Name == name }); at >= 0 {
+		return p.members[at]
+	}
+	return &Instance{Instance: snapshot.Instance{Name: name}}
+}
+
+func (p *pass) primary() *Instance { return p.instance(p.Cluster.Status.CurrentPrimary) }
+
+func (p *pass) isPrimary(i *Instance) bool { return i.Name == p.Cluster.Status.CurrentPrimary }
+
+func (p *pass) manual() bool { return p.Cluster.UpdateStrategy() == api.UpdateManual }
+
+func (p *pass) now() metav1.Time { return metav1.NewTime(p.Now).Rfc3339Copy() }
+
+// want is the revision that an instance is built from, by the status as decided so far.
+func (p *pass) want(name string) string {
+	c := *p.Cluster
+	c.Status.Rollout = p.r
+	return c.ForInstance(name).Revision()
+}
+
+// pending lists the instances that still need a step.
+func (p *pass) pending() []*Instance {
+	return slices.DeleteFunc(slices.Clone(p.members), func(i *Instance) bool {
+		return (i.Pod == nil || i.Revision == p.target) && p.want(i.Name) == p.target
+	})
+}
+
+// verdict judges the change of image. It is empty if no server changes its version.
+func (p *pass) verdict() upgrade.Verdict {
+	in := upgrade.Input{
+		Cluster: p.Cluster, Version: p.r.Version, StableVersion: p.r.StableVersion, Backups: p.Backups,
+		Reports: map[string]*protocol.Report{},
+	}
+	if p.r.StartedAt != nil {
+		in.FirstSeen = p.r.StartedAt.Time
+	}
+	for _, i := range p.members {
+		if i.Report != nil {
+			in.Reports[i.Name] = i.Report
+		}
+	}
+	return upgrade.Check(in)
+}
+
+func (p *pass) unlist(is func(name string) bool) {
+	p.r.Instances, p.r.Unproven = slices.DeleteFunc(p.r.Instances, is), slices.DeleteFunc(p.r.Unproven, is)
+}
+
+func (p *pass) dropSuperseded(is func(name string) bool) {
+	for n := range p.r.Superseded {
+		p.r.Superseded[n].Instances = slices.DeleteFunc(p.r.Superseded[n].Instances, is)
+	}
+	p.r.Superseded = slices.DeleteFunc(p.r.Superseded, func(s api.SupersededRevision) bool { return len(s.Instances) == 0 })
+}
+
+func named(name string) func(string) bool { return func(other string) bool { return other == name } }
+
+// annotate also changes the copy of the instance, so that the rest of the pass sees the new revision.
+func (p *pass) annotate(i *Instance, revision string) {
+	p.d.Annotate = append(p.d.Annotate, Annotation{Instance: i.Name, PodUID: i.Pod.UID, From: i.Revision, To: revision})
+	i.Revision = revision
+}
+
+// set records the state. The message must not change while nothing happens, since each change is a write.
+func (p *pass) set(state api.RolloutState, reason, format string, args ...any) {
+	p.r.State, p.r.Reason, p.r.Message = state, reason, fmt.Sprintf(format, args...)
+}
+
+func (p *pass) wait(reason, format string, args ...any) {
+	p.set(api.RolloutProgressing, reason, format, args...)
+}
+
+// announce emits the state's message as an event if the stored status has another state or reason.
+func (p *pass) announce(event string, warning bool) {
+	if old := p.Cluster.Status.Rollout; old == nil || old.State != p.r.State || old.Reason != p.r.Reason || old.Target != p.r.Target {
+		p.d.Events = append(p.d.Events, Event{Warning: warning, Reason: event, Message: p.r.Message})
+	}
+}
+
+func (p *pass) event(reason, format string, args ...any) {
+	p.d.Events = append(p.d.Events, Event{Reason: reason, Message: fmt.Sprintf(format, args...)})
+}
+
+func (p *pass) recheck(after time.Duration) {
+	if p.d.Recheck == 0 || after < p.d.Recheck {
+		p.d.Recheck = after
+	}
+}
+
+// elapsed reports whether a timeout has passed since a time, and otherwise schedules the next decision.
+func (p *pass) elapsed(since time.Time, timeout time.Duration) bool {
+	left := timeout - p.Now.Sub(since)
+	if left > 0 {
+		p.recheck(left)
+	}
+	return left <= 0
+}

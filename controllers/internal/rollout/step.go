@@ -1,0 +1,260 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// reloadTimeout is how long a manager may take to apply a change or to ask for a restart. Then its Pod is recreated.
+const reloadTimeout = 2 * time.Minute
+
+// primaryDownAfter is how long a failed primary must stay the primary before it is updated out of turn. Until then a
+// failover is expected, and the primary must not meet a change that no replica has run.
+const primaryDownAfter = time.Minute
+
+// startNext starts the next step, or records what it waits for.
+func (p *pass) startNext(pending []*Instance) {
+	if p.Cluster.Status.PendingTransition() != nil {
+		p.wait(api.ReasonRollingOut, "waiting for the change of primary to finish")
+		return
+	}
+	if at := slices.IndexFunc(pending, p.tooNew); at >= 0 {
+		name := pending[at].Name
+		p.block(api.ReasonUnsupportedUpgrade, fmt.Sprintf("the data of %s were upgraded, and %s cannot open them: "+
+			"kubectl cnmsql reinit %s %s discards them and re-clones it", name, p.Cluster.WantedImage(), p.Cluster.Name, name))
+		return
+	}
+	slices.SortStableFunc(pending, func(a, b *Instance) int { return p.turn(a) - p.turn(b) })
+	i := pending[0]
+	if p.turn(i) > turnDown {
+		if why := p.whyNotNow(i); why != "" {
+			p.wait(api.ReasonInstancesNotReady, "%s is next; waiting: %s", i.Name, why)
+			return
+		}
+	}
+	p.unlist(named(i.Name))
+	p.dropSuperseded(named(i.Name))
+	p.r.Instances = append(p.r.Instances, i.Name)
+	if i.failing() || p.outOfService(i) {
+		p.r.Unproven = append(p.r.Unproven, i.Name)
+	}
+	p.r.Step = p.newStep(i)
+	if p.advance() {
+		p.wait(api.ReasonRollingOut, "%s is updated", i.Name)
+		p.recheck(poll)
+	}
+}
+
+func (p *pass) newStep(i *Instance) *api.RolloutStep {
+	s := &api.RolloutStep{Instance: i.Name, StartedAt: p.now(), Restarts: i.restarts()}
+	if i.Pod != nil {
+		s.PodUID = i.Pod.UID
+	}
+	return s
+}
+
+// The order of updates. Instances that serve no clients come first: updating them costs nothing, and the change may be
+// their repair.
+const (
+	turnDownPrimary = iota
+	turnDown
+	turnReplica
+	turnPrimary
+)
+
+func (p *pass) turn(i *Instance) int {
+	if p.isPrimary(i) {
+		since := p.Cluster.Status.PrimaryFailingSince
+		down := !i.Running() && (i.failing() || i.Pod == nil)
+		if down && (len(p.members) == 1 || since != nil && p.elapsed(since.Time, primaryDownAfter) && !p.verdict().SeriesChange) {
+			return turnDownPrimary
+		}
+		return turnPrimary
+	}
+	if i.DataGone() && p.verdict().SeriesChange && p.primary().Revision != p.target {
+		// It can be cloned only with the primary's series.
+		return turnReplica
+	}
+	if i.Pod == nil || i.failing() || p.outOfService(i) {
+		return turnDown
+	}
+	return turnReplica
+}
+
+// whyNotNow is what keeps a serving instance from being updated.
+func (p *pass) whyNotNow(next *Instance) string {
+	for _, i := range p.members {
+		if why := p.whyNotServing(i); why != "" && !p.outOfService(i) {
+			return why
+		}
+	}
+	if len(p.members) == 1 && p.Cluster.Spec.Instances > 1 && next.Ready() && !api.SamePod(next.Revision, p.target) && !p.verdict().SeriesChange {
+		return "a replica is being added, so that a switchover can replace the restart"
+	}
+	return ""
+}
+
+// yieldStep abandons a step that a change of primary has overtaken, so that the order is decided again.
+func (p *pass) yieldStep() {
+	s := p.r.Step
+	if s == nil {
+		return
+	}
+	i, pending := p.instance(s.Instance), p.pending()
+	untouched := i.hasOldPod(s) && !i.Stopping() && i.Revision != p.target && !i.reloaded(p.target)
+	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i })
+	stranded := !p.isPrimary(i) && slices.Contains(pending, p.primary()) && p.turn(p.primary()) == turnDownPrimary
+	if !promoted && !stranded {
+		return
+	}
+	p.r.Step = nil
+	if untouched && !slices.Contains(p.verdict().Upgraded, i.Name) {
+		p.unlist(named(i.Name))
+	}
+}
+
+// advance reports whether the step is done. If not, it has set the state.
+func (p *pass) advance() bool {
+	s := p.r.Step
+	i := p.instance(s.Instance)
+	if r := i.reload(p.target); r != nil && r.Outcome == protocol.ReloadFailed && i.hasOldPod(s) {
+		p.halt(api.ReasonConfigurationRefused, configRejected(i.Name, r.Error), i)
+		return false
+	}
+	switch p.converge(i, p.target) {
+	case applying:
+		p.wait(api.ReasonRollingOut, "updating %s: waiting for its manager to apply the change", i.Name)
+		return false
+	case needsPod:
+		p.requestPod(i)
+		return false
+	case replacing:
+		p.wait(api.ReasonRollingOut, "updating %s: recreating its Pod", i.Name)
+		return false
+	case arrived:
+	}
+	if !slices.Contains(p.r.Unproven, i.Name) && !p.proven(i) {
+		return false
+	}
+	p.event(api.EventInstanceUpdated, "%s runs revision %s", i.Name, p.target)
+	p.r.Step = nil
+	return true
+}
+
+// proven reports whether an updated instance has been healthy for minReadySeconds.
+func (p *pass) proven(i *Instance) bool {
+	s := p.r.Step
+	if i.Running() && i.Ready() {
+		// From now on a failure of this instance is no part of its restart.
+		s.Recreate, s.Method = false, ""
+	}
+	if p.outOfService(i) && !slices.Contains(p.Cluster.Status.ReplicationBrokenInstances, i.Name) {
+		// It was fenced, is being removed, or has diverged meanwhile.
+		p.r.Unproven = append(p.r.Unproven, i.Name)
+		return true
+	}
+	if why := p.whyNotHealthy(i); why != "" {
+		s.ReadySince = nil
+		p.wait(api.ReasonRollingOut, "updating %s: %s", i.Name, why)
+		p.recheck(poll)
+		return false
+	}
+	if s.ReadySince == nil || s.ReadySince.After(p.Now) {
+		s.ReadySince = new(p.now())
+	}
+	p.wait(api.ReasonRollingOut, "%s is updated, and must stay healthy for %s (minReadySeconds)", i.Name, p.Cluster.MinReady())
+	return p.elapsed(s.ReadySince.Time, p.Cluster.MinReady())
+}
+
+// stage is how far the step's instance is from a revision.
+type stage int
+
+const (
+	applying  stage = iota // its manager may still apply the revision to the running server
+	needsPod               // its Pod must be deleted
+	replacing              // its Pod is terminating or gone
+	arrived                // it has the revision
+)
+
+// converge brings the step's instance to a revision without a restart where it can, and returns how far it is.
+func (p *pass) converge(i *Instance, revision string) stage {
+	s := p.r.Step
+	switch {
+	case i.Pod == nil || i.Stopping():
+		return replacing
+	case !i.hasOldPod(s) && i.Revision == revision:
+		return arrived
+	case !i.hasOldPod(s):
+		// The Pod was created before the step was recorded.
+		*s = *p.newStep(i)
+	}
+	r := i.reload(revision)
+	switch {
+	case i.reloaded(revision):
+		s.Recreate, s.Method = false, ""
+		if i.Revision == revision {
+			return arrived
+		}
+		// The step continues once the annotation has been read back.
+		p.annotate(i, revision)
+		return applying
+	case i.Revision == revision && (s.ReadySince != nil || i.Running() && !i.Report.Can(protocol.CapabilityReload)):
+		return arrived
+	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(), slices.Contains(p.Cluster.Status.FencedInstances, i.Name),
+		i.Report != nil && !i.Report.Can(protocol.CapabilityReload), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
+		p.elapsed(s.StartedAt.Time, reloadTimeout):
+		return needsPod
+	}
+	return applying
+}
+
+// requestPod has the topology recreate the step's Pod. The primary's may have to wait for the user or for a replica.
+func (p *pass) requestPod(i *Instance) {
+	s, name := p.r.Step, p.Cluster.Name
+	if !p.isPrimary(i) {
+		p.recreate(s.Method)
+		p.wait(api.ReasonRollingOut, "updating %s: recreating its Pod", i.Name)
+		return
+	}
+	method := api.UpdateBySwitchover
+	if len(p.members) == 1 || i.failing() || p.Cluster.Spec.PrimaryUpdateMethod == api.UpdateByRestart && !p.verdict().SeriesChange {
+		method = api.UpdateByRestart
+	}
+	switch {
+	case p.Cluster.UpdateStrategy() == api.UpdateSupervised && !i.failing():
+		s.Recreate, s.Method = false, ""
+		remedy := fmt.Sprintf("kubectl cnmsql restart %s %s", name, i.Name)
+		if len(p.members) > 1 {
+			remedy = fmt.Sprintf("kubectl cnmsql promote %s INSTANCE, or %s", name, remedy)
+		}
+		p.set(api.RolloutWaitingForUser, api.ReasonWaitingForUser, "only the primary %s is left, and it needs a restart: run %s", i.Name, remedy)
+		p.announce(api.EventWaitingForUser, false)
+	case method == api.UpdateByRestart:
+		p.recreate(method)
+		p.wait(api.ReasonRollingOut, "updating the primary %s: recreating its Pod; writes stop until it is back", i.Name)
+	case p.Cluster.Status.PendingTransition() == nil && !slices.ContainsFunc(p.members, p.canTakeOver):
+		s.Recreate, s.Method = false, ""
+		p.wait(api.ReasonNoSwitchoverTarget, "the primary %s needs a restart, and no updated replica can take over: repair or add a replica, "+
+			"or set spec.primaryUpdateMethod to restart, which stops writes until the primary is back", i.Name)
+	default:
+		p.recreate(method)
+		p.wait(api.ReasonRollingOut, "updating the primary %s: switching over to an updated replica", i.Name)
+	}
+}
+
+func (p *pass) recreate(method api.PrimaryUpdateMethod) {
+	s := p.r.Step
+	if !s.Recreate {
+		s.StartedAt = p.now()
+	}
+	s.Recreate, s.Method, s.ReadySince = true, method, nil
+}
+
+// canTakeOver is a first test only. The topology chooses the target, and waits for it to catch up.
+func (p *pass) canTakeOver(i *Instance) bool {
+	return !p.isPrimary(i) && i.Revision == p.target && !p.outOfService(i) && p.whyNotServing(i) == ""
+}

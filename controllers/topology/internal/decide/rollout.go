@@ -1,0 +1,43 @@
+package decide
+
+import (
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// explainRollout shows an open rollout in the phase. A fault takes precedence, but the instance that is being updated
+// is none.
+func explainRollout(p *plan.Plan) {
+	r := p.Status.Rollout
+	if !r.Open() {
+		return
+	}
+	healthy := p.Outcome.Phase == api.PhaseReady
+	switch {
+	case r.State == api.RolloutWaitingForUser && healthy:
+		p.Outcome.Phase = api.PhaseWaitingForUser
+	case r.State == api.RolloutProgressing && healthy:
+		p.Outcome.Phase = api.PhaseUpgrading
+	case r.State == api.RolloutProgressing && onlyStepIsAway(p, r.Step):
+		p.Outcome.Phase, p.Outcome.Reason, p.Outcome.Message = api.PhaseUpgrading, api.ReasonRollingOut, ""
+	}
+	p.AddNote(r.Message)
+}
+
+func onlyStepIsAway(p *plan.Plan, step *api.RolloutStep) bool {
+	if step == nil || p.Outcome.Phase != api.PhaseDegraded || p.Outcome.Reason != api.ReasonInstancesNotReady || !p.PrimaryWritable() {
+		return false
+	}
+	return !slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool {
+		i := p.Instance(name)
+		return withheld(p, i) != "" || name != step.Instance && (!i.Ready() || i.Stopping())
+	})
+}
+
+// serving reports whether the primary is writable and every instance is Ready, during a rollout too.
+func serving(p *plan.Plan) bool {
+	rolling := p.Status.Phase == api.PhaseUpgrading || p.Status.Phase == api.PhaseWaitingForUser
+	return p.Status.Phase == api.PhaseReady || rolling && p.Outcome.Reason == api.ReasonHealthy
+}

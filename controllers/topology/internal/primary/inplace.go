@@ -1,0 +1,41 @@
+package primary
+
+import (
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// primaryUpdating waits for a primary whose Pod a rollout recreates without a switchover. Anything known to keep the
+// primary from returning ends the wait, and a failover follows.
+func primaryUpdating(p *plan.Plan) bool {
+	name := p.Status.CurrentPrimary
+	if !p.Cluster.RestartsInPlace(name) || p.Pending() != nil || p.RequestedPrimary() != "" || p.Fenced(name) {
+		return false
+	}
+	step := p.Cluster.RecreateStep(name)
+	left := lifecycle.WakeTimeout - p.Snapshot.Now.Sub(step.StartedAt.Time).Abs()
+	if left <= 0 || !returning(p, p.Primary(), step.PodUID) {
+		return false
+	}
+	p.SetOutcome(api.PhaseUpgrading, api.ReasonRollingOut, "%s resumes as the primary once its new Pod is up", name)
+	p.Recheck(min(left, plan.PollInterval))
+	return true
+}
+
+// returning reports whether the primary is between the deletion of its old Pod and accepting writes in the new one.
+func returning(p *plan.Plan, i *snapshot.Instance, oldPod string) bool {
+	if problem, _ := health.Problem(i); i.DataGone() || problem != "" {
+		return false
+	}
+	switch {
+	case i.Pod == nil:
+		return true
+	case i.Pod.UID == oldPod:
+		// A Pod on a lost node stays Terminating.
+		return i.Stopping() && (i.Report != nil || i.Unread < snapshot.ReturnTimeout)
+	}
+	return !i.Writable(p.Status.CurrentPrimaryGeneration) && (i.Report == nil || i.Report.Role.ResumeRefused == "")
+}
