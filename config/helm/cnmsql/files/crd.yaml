@@ -2673,6 +2673,12 @@ spec:
                                 maxItems: 64
                                 minItems: 1
                                 type: array
+                              "true":
+                                description: |-
+                                  UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
+                                  as true. Without this field the target would be lost, and the grant would apply to *.*.
+                                maxLength: 300
+                                type: string
                             required:
                             - privileges
                             type: object

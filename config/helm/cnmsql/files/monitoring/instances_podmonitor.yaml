@@ -11,6 +11,8 @@ spec:
     matchExpressions:
     - {key: mysql.cnmsql.co/cluster, operator: Exists}
     - {key: mysql.cnmsql.co/instance, operator: Exists}
+    # These have their Cluster's own PodMonitor, or require its client certificate.
+    - {key: mysql.cnmsql.co/own-scrape, operator: DoesNotExist}
   podMetricsEndpoints:
   - port: metrics
     path: /metrics
