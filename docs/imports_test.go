@@ -36,6 +36,7 @@ var pure = []string{
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
 	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
 	"controllers/internal/claims",
+	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

@@ -80,7 +80,7 @@ func TestOnlyValidationNamesMariaDB(t *testing.T) {
 		selector, _ := n.(*ast.SelectorExpr)
 		named := flavorName(n) == "MariaDB" || selector != nil && selector.Sel.Name == "FlavorMariaDB"
 		// The simulator is test code.
-		if named && !strings.HasPrefix(path, "webhooks/validate/") && !strings.HasPrefix(path, "controllers/topology/sim/") {
+		if named && !strings.HasPrefix(path, "instance/flavor/") && !strings.HasPrefix(path, "webhooks/validate/") && !strings.HasPrefix(path, "controllers/topology/sim/") {
 			t.Errorf("%s names the MariaDB flavor: add a field to flavor.Dialect instead", path)
 		}
 	})

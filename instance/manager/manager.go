@@ -22,6 +22,7 @@ import (
 	"cnmsql.co/operator/instance/internal/accounts"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/declared"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/report"
@@ -47,6 +48,7 @@ type manager struct {
 	instance     *agent.Instance
 	server       *mysql.Server
 	accounts     *accounts.Keeper
+	declared     *declared.Applier
 	configurer   *configurer
 	settings     *settings.Watcher
 	data         *data
@@ -106,6 +108,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
 		Log:       log.WithName("mysql"),
 	})
+	m.declared = m.newApplier()
 	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
@@ -197,6 +200,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	for _, part := range append(m.asyncParts(),
 		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
+		m.declared.Run,
 		m.configurer.reloader.Run,
 	) {
 		group.Go(func() error { return part(ctx) })
@@ -289,7 +293,7 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
-		Binlogs: m.archiving, Copies: m.copies.handler(),
+		Binlogs: m.archiving, Copies: m.copies.handler(), Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()

@@ -50,6 +50,8 @@ type Control struct {
 	Queries Queries
 	// Passwords may be nil; protocol.PathPasswords is then not served.
 	Passwords Passwords
+	// Accounts may be nil; protocol.PathAccounts is then not served.
+	Accounts *Accounts
 	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
 	Refused error
 	// Done ends the streams.
@@ -73,6 +75,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Copies != nil {
 		mux.HandleFunc("GET "+protocol.PathCopy, c.copy)
+	}
+	if c.Accounts != nil {
+		mux.HandleFunc("PUT "+protocol.PathAccounts, c.operator(c.Accounts.put))
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		problem(w, http.StatusNotFound, "unknown path or method")

@@ -1,0 +1,67 @@
+package grantsql
+
+import (
+	"cmp"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Dialect is the table of one flavor. It is shared and must not be modified.
+type Dialect struct {
+	// Name is the product's name in messages.
+	Name string
+	// PartialRevokes: a global privilege can be revoked for one schema.
+	PartialRevokes bool
+	// Bypass is the privilege that lets an account write on a read-only server, if there is one. It is never granted.
+	Bypass string
+	// RevokesRolesByReset: only an administrator of a role may revoke it, but RevokeEverything removes it too.
+	RevokesRolesByReset bool
+	// Writer returns the local account that writes for the control account. It is nil if that writes itself.
+	Writer func(controlUser string) string
+	// Probe is a logged statement that changes nothing of a user's. It is set if an account statement blocks all logins
+	// while it waits for a semi-sync acknowledgement, and shows beforehand that replicas acknowledge.
+	Probe string
+	// Session prepares a session that changes accounts.
+	Session []string
+
+	// ReadSettings returns one row: partial_revokes and lower_case_table_names, as numbers.
+	ReadSettings string
+	// ReadAccount returns no row, or one for ParseAccount.
+	ReadAccount  func(Name) string
+	ParseAccount func(row []string) (Account, error)
+	// ReadDeadlines returns the user, the host and Mark.DiscardAt of each account that has one.
+	ReadDeadlines string
+	// Marks is nil if the account itself stores its Mark.
+	Marks *MarkTable
+
+	// Create creates a locked account.
+	Create func(n Name, password string, a Annotation) []string
+	// SetPassword replaces the current password. If retain is not nil, that password stays valid and retain is stored.
+	SetPassword func(n Name, password string, current Credential, retain *Annotation) []string
+	// DiscardOld leaves only the current password valid.
+	DiscardOld func(n Name, current Credential) string
+	Annotate   func(n Name, a Annotation) []string
+
+	privileges map[string]Privilege
+	aliases    map[string]string
+	// dynamic: components register further global privileges.
+	dynamic bool
+}
+
+// MarkTable stores the Annotation of each account. It is created when it is first needed.
+type MarkTable struct {
+	// Find returns a row if the table exists.
+	Find   string
+	Create []string
+	// Read returns no row, or the text for ParseAnnotation.
+	Read   func(Name) string
+	Delete func(Name) string
+}
+
+// For returns the table of a flavor, or nil if the flavor is unknown. Empty means the default.
+func For(f flavor.Flavor) *Dialect {
+	return map[flavor.Flavor]*Dialect{flavor.MySQL: &mysql, flavor.MariaDB: &mariadb}[cmp.Or(f, flavor.MySQL)]
+}
+
+// Dialects returns the tables of all flavors, the default first.
+func Dialects() []*Dialect { return []*Dialect{&mysql, &mariadb} }

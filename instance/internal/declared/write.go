@@ -1,0 +1,148 @@
+package declared
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor/grantsql"
+	"cnmsql.co/operator/instance/internal/accountplan"
+	"cnmsql.co/operator/instance/mysql"
+)
+
+// transient are the errors for a server that shuts down, a lock wait timeout, a deadlock, and a killed query or session.
+var transient = []uint16{1053, 1205, 1213, 1317, 1927}
+
+// classify adds ErrBusy to every error except the server's verdict on a statement.
+func classify(err error) error {
+	refused, ok := errors.AsType[*driver.MySQLError](err)
+	if err == nil || errors.Is(err, ErrBusy) || ok && !slices.Contains(transient, refused.Number) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrBusy, err)
+}
+
+// write runs steps in one session, and returns the changes of those that completed.
+func (a *Applier) write(ctx context.Context, generation int64, steps []accountplan.Step) (changes []string, err error) {
+	if err := a.mayWrite(generation); err != nil {
+		return nil, err
+	}
+	preamble, err := a.prepare(ctx)
+	if err != nil {
+		return nil, err
+	}
+	detached := context.WithoutCancel(ctx)
+	err = mysql.WriteLogged(detached, a.o.Server, steps[0].Long, func(exec func(string) error) error {
+		run := func(statements []string) error {
+			for _, statement := range statements {
+				if err := a.mayWrite(generation); err != nil {
+					return err
+				}
+				if err := a.guarded(detached, func() error { return exec(statement) }); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		if err := run(preamble); err != nil {
+			return err
+		}
+		for _, s := range steps {
+			err := run(s.SQL)
+			if mysql.MissingTable(err) && s.IfNoTable != nil {
+				err = run(s.IfNoTable)
+			}
+			if err != nil {
+				return fmt.Errorf("step %q: %w", s.Change, err)
+			}
+			changes = append(changes, s.Change)
+		}
+		return nil
+	})
+	return changes, classify(err)
+}
+
+// prepare gives the writer its privileges, and returns the statements that precede a change.
+func (a *Applier) prepare(ctx context.Context) ([]string, error) {
+	m, err := a.o.Server.Read(ctx)
+	if err != nil {
+		return nil, classify(err)
+	}
+	if !m.SemiSync.CanAcknowledge() {
+		return nil, classify(mysql.ErrUnacknowledged)
+	}
+	if err := a.empowerWriter(ctx); err != nil {
+		return nil, fmt.Errorf("granting privileges to the account that writes: %w", classify(err))
+	}
+	preamble := slices.Clone(a.d.Session)
+	if m.SemiSync.SourceEnabled && a.d.Probe != "" {
+		preamble = append(preamble, a.d.Probe)
+	}
+	missing, err := a.marksMissing(ctx)
+	if missing {
+		preamble = append(preamble, a.d.Marks.Create...)
+	}
+	return preamble, err
+}
+
+// empowerWriter gives the writer every privilege that it may have to grant, which excludes Dialect.Bypass. The grant is
+// not logged, so it is no transaction, and each primary makes its own when it first changes an account.
+func (a *Applier) empowerWriter(ctx context.Context) error {
+	if a.d.Writer == nil {
+		return nil
+	}
+	writer := grantsql.Name{User: a.d.Writer(a.o.ControlUser), Host: "localhost"}
+	server, err := a.readServer(ctx)
+	if err != nil {
+		return err
+	}
+	shown, err := a.readGrants(ctx, writer)
+	if err != nil {
+		return err
+	}
+	var global grantsql.Target
+	var missing []string
+	for _, p := range server.Privileges {
+		if p.Name != a.d.Bypass && p.Name != grantsql.Usage && !shown.Grants.Has(global, p.Name) {
+			missing = append(missing, p.Name)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	if err := a.o.Server.ChangeAccountsLocally(ctx, grantsql.Grant(writer, global, missing, true)); err != nil {
+		return err
+	}
+	return a.o.Server.Reconnect(ctx)
+}
+
+// guarded runs a statement, and kills the server if logins hang for as long as it does. KILL would not end its wait.
+func (a *Applier) guarded(ctx context.Context, exec func() error) error {
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for {
+			select {
+			case <-running.Done():
+				return
+			case <-time.After(a.o.StuckAfter):
+			}
+			if a.loginHangs(running) {
+				a.o.Log.Info("killing mysqld: an account statement is waiting, probably for a semi-sync acknowledgement, and blocks all logins")
+				a.o.Kill()
+				return
+			}
+		}
+	}()
+	return exec()
+}
+
+func (a *Applier) loginHangs(running context.Context) bool {
+	ctx, cancel := context.WithTimeout(running, a.o.StuckAfter)
+	defer cancel()
+	return errors.Is(a.o.Server.Login(ctx), context.DeadlineExceeded) && running.Err() == nil
+}

@@ -1,0 +1,68 @@
+package mysql
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Rows returns the result of a query of the manager's own. NULL is empty.
+func Rows(ctx context.Context, s *Server, query string) ([][]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	rows, err := s.db.QueryContext(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	var all [][]string
+	for err == nil && rows.Next() {
+		values, into, texts := make([]sql.NullString, len(names)), make([]any, len(names)), make([]string, len(names))
+		for i := range values {
+			into[i] = &values[i]
+		}
+		err = rows.Scan(into...)
+		for i, v := range values {
+			texts[i] = v.String
+		}
+		all = append(all, texts)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return all, rows.Err()
+}
+
+// WriteLogged lends do a session whose statements replicate. The session cannot write on a read-only server, waits at
+// most a second for a lock, and is killed by a step-down. No error contains a statement. It returns ErrUnacknowledged if
+// too few replicas are connected. Unless long is set, heartbeat writes and enabling semi-sync may wait for do.
+func WriteLogged(ctx context.Context, s *Server, long bool, do func(exec func(statement string) error) error) error {
+	leave, err := s.acknowledgeable(ctx)
+	if err != nil {
+		return err
+	}
+	if long {
+		leave()
+	} else {
+		defer leave()
+	}
+	conn, _, end, err := s.heartbeat.begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
+	if err := run(ctx, conn, s.d.Sessions.BriefLocks); err != nil {
+		return err
+	}
+	return do(func(statement string) error {
+		err := run(ctx, conn, statement)
+		if number(err) == flavor.ErrnoOptionPrevents && s.confirmReadOnly(ctx) == nil {
+			return ErrReadOnly
+		}
+		return withheld(err)
+	})
+}
