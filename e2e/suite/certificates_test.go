@@ -221,6 +221,7 @@ func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key clien
 		}
 	})
 	g := NewWithT(t)
+	rolloutIsManual(t, e, key)
 	change := func(certificates string) { patch(`{"spec":{"certificates":`+certificates+`}}`)(t, e, key) }
 	ok := func() string { reason, _ := certificatesReady(t, e, key); return reason }
 	applied := func(signer string) {

@@ -15,6 +15,7 @@ func TestScalingUpWithAChangedCollationAndRestartingEndsReady(t *testing.T) {
 	key := create(t, e, newCluster("collation", 1))
 	explainFailure(t, e, key)
 	ready(t, e, key)
+	rolloutIsManual(t, e, key)
 
 	patch(`{"spec":{"instances":2,"mysql":{"parameters":{"collation_server":"utf8mb4_unicode_ci"}}}}`)(t, e, key)
 	g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "200ms").Should(HaveLen(2))

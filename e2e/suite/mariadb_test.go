@@ -86,6 +86,7 @@ func theOldestMariaDBFailsOverAndIsUpgraded(t *testing.T) {
 	whileWriting(t, e, key, func() { failOver(t, e, key) })
 
 	t.Log("upgrading")
+	rolloutIsManual(t, e, key)
 	newest := framework.MariaDB(framework.NewestMariaDB)
 	must(t, loadServer(e, newest))
 	whileWritingInPeace(t, e, key, func() {
@@ -221,6 +222,7 @@ func aRenewedCertificateLeavesThePositionUnchanged(t *testing.T, e *framework.En
 // The tag reveals no flavor, so admission accepts it. The restart stops at the replica.
 func aMySQLImageDoesNotTouchMariaDBData(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	const neutral = "lab.local/database:stable"
+	rolloutIsManual(t, e, key)
 	g := NewWithT(t)
 	c, name := status(t, e, key), replica(t, e, key)
 	for _, instance := range c.Status.InstanceNames {

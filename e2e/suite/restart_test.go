@@ -16,6 +16,7 @@ import (
 // and one replica where only its start shows it: what runs takes writes, and the corrected specification is all that it needs to go on.
 // The role moves once, before the primary's Pod is deleted.
 func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	rolloutIsManual(t, e, key)
 	generation := status(t, e, key).Status.CurrentPrimaryGeneration
 	g := NewWithT(t)
 	before := podUIDs(t, e, key)
@@ -59,6 +60,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 // A parameter that is in effect after a restart needs no more than the order: the replica comes first, and the primary's Pod is deleted
 // when the replica has the role.
 func aRestartMovesTheRoleBeforeItTakesThePrimarysPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	rolloutIsManual(t, e, key)
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
 	whileWritingInPeace(t, e, key, func() {
 		patch(`{"spec":{"mysql":{"parameters":{"max_connections":"123"}}}}`)(t, e, key)

@@ -11,14 +11,16 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The oldest release creates a Cluster. The checkout's operator takes it over under writes without restarting a server,
-// fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
+// The oldest release creates a Cluster. The checkout's operator takes it over under writes without restarting a server
+// or changing a password, although a change is pending and root's Secret is stale; opting in to rollouts does neither
+// (UP-02). It fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
 func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	extended(featureOperator).require(t)
 	onlyMySQL(t, "the oldest release has no other flavor")
@@ -33,11 +35,15 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	writeMore(t, w)
 	g.Expect(managerImages(t, e, key)).To(And(HaveLen(3), HaveEach(oldImage)))
 
+	patch(`{"spec":{"logLevel":"debug","mysql":{"parameters":{"max_connections":"123"}}}}`)(t, e, key)
+	keepsRootPassword, servers := staleRootSecret(t, e, key), rolloutServerPIDs(t, e, key)
+
 	t.Log("upgrading the operator")
 	before, pods, notRestarted := status(t, e, key).Status, podUIDs(t, e, key), watchUptimes(t, e, key)
 	begin := time.Now()
 	must(t, installCheckout(ctx, e))
-	// Only the new operator finds the Pods outdated, so it is now the leader and has reconciled the Cluster.
+	// Only the new operator sets this condition, so it is now the leader.
+	becomesTrue(t, e, key, api.ConditionVolumesReady)
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "2m", "200ms").Should(HavePrefix(api.ReasonPodsOutdated))
 	g.Consistently(func() map[string]string { return managerImages(t, e, key) }, "10s", "500ms").Should(And(HaveLen(3), HaveEach(oldImage)))
 	ready(t, e, key)
@@ -47,6 +53,20 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration), "the upgrade keeps the primary")
 	g.Expect(plugin(t, e, key, "status", key.Name)).To(ContainSubstring(before.CurrentPrimary))
 	t.Logf("longest write gap during the upgrade: %s", w.Ledger.Gap(begin, time.Now()))
+	keepsRootPassword()
+	g.Expect(status(t, e, key).Spec.PrimaryUpdateStrategy).To(BeEmpty(), "an existing Cluster stays manual")
+
+	t.Log("opting in to rollouts")
+	patch(`{"spec":{"primaryUpdateStrategy":"unsupervised","minReadySeconds":0}}`)(t, e, key)
+	target := rolloutReaches(t, e, key, api.RolloutComplete).Target
+	for name := range pods {
+		g.Eventually(func() string { return pod(t, e, key, name).Annotations[api.AnnotationRevision] }, "1m", "200ms").Should(Equal(target), name)
+	}
+	g.Consistently(func() []string { return madeAgain(t, e, key, pods) }, "5s", "500ms").Should(BeEmpty())
+	g.Expect(rolloutServerPIDs(t, e, key)).To(Equal(servers))
+	g.Expect(status(t, e, key).Status.Rollout.State).To(Equal(api.RolloutComplete))
+	g.Expect(told(status(t, e, key), api.ConditionUpToDate)).To(HavePrefix(api.ReasonPodsOutdated))
+	keepsRootPassword()
 
 	t.Log("failing over with the old instance managers")
 	promoted, err := e.ForceFailover(ctx, key, before.CurrentPrimary, readyWithin)
@@ -60,6 +80,8 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	must(t, e.AwaitUnharmed(ctx, key, readyWithin, nil))
 	becomesTrue(t, e, key, api.ConditionUpToDate)
 	g.Expect(managerImages(t, e, key)).To(And(HaveLen(3), HaveEach(Not(Equal(oldImage)))))
+	g.Expect(asked(t, e, key, promoted, "SELECT @@global.max_connections")).To(Equal("123"), "the restart applies the pending change")
+	keepsRootPassword()
 	writeMore(t, w)
 	w.Stop()
 	rightSides(t, e, key, db)
@@ -70,6 +92,27 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 		g.Expect(invented).To(BeEmpty(), "rows on %s that were never written", name)
 	}
 	t.Logf("all %d acknowledged writes are on every instance", w.Ledger.Count())
+}
+
+// staleRootSecret changes root's Secret, which the oldest release ignores. It returns a check that every server still
+// has the original password.
+func staleRootSecret(t *testing.T, e *framework.Environment, key client.ObjectKey) (keepsPassword func()) {
+	t.Helper()
+	secret := &corev1.Secret{}
+	must(t, e.Client.Get(t.Context(), named(key, key.Name+"-root"), secret))
+	original := string(secret.Data[api.SecretKeyPassword])
+	secret.Data[api.SecretKeyPassword] = []byte("never-applied")
+	must(t, e.Client.Update(t.Context(), secret))
+	return func() {
+		t.Helper()
+		for _, name := range status(t, e, key).Status.InstanceNames {
+			_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "exec", name, "-c", "mysql", "--",
+				"env", "MYSQL_PWD="+original, tested.Client, "--socket", "/run/cnmsql/mysql.sock", "-u", "root", "-e", "SELECT 1")
+			if err != nil {
+				t.Errorf("root cannot log in to %s with its original password: %v", name, err)
+			}
+		}
+	}
 }
 
 // removeAllClusters deletes the suite's Clusters; later tests create the shared ones again. It skips the test if the
