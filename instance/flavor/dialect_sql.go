@@ -202,6 +202,9 @@ type AccountsSQL struct {
 	LiteralGrants string
 	// PreparedXA lists the prepared XA transactions.
 	PreparedXA string
+	// Plugins lists the plugin, user and host of each account that is not locked, sorted in that order. It is empty if
+	// no series of the flavor disables an authentication plugin.
+	Plugins string
 }
 
 // MetricsSQL has the queries of package exporter.

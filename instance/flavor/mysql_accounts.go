@@ -51,6 +51,7 @@ var mysqlAccounts = AccountsSQL{
 	},
 	LiteralGrants: "SELECT @@global.partial_revokes",
 	PreparedXA:    "XA RECOVER",
+	Plugins:       "SELECT plugin, User, Host FROM mysql.user WHERE account_locked = 'N' ORDER BY 1, 2, 3",
 }
 
 func mysqlCreateAccount(a InternalAccount) []string {

@@ -137,6 +137,19 @@ func ForImage(image string) (Server, error) {
 	return s, nil
 }
 
+// ForSeries returns the newest server of a series such as "8.4". Its errors are those of ForImage.
+func ForSeries(f Flavor, series string) (Server, error) {
+	d, err := DialectOf(f)
+	if err != nil {
+		return Server{}, err
+	}
+	v, err := parseNumbers(series, 2)
+	if err != nil || !d.versions.released(v) {
+		return Server{}, ErrUnknownVersion
+	}
+	return For(d.Flavor, v)
+}
+
 // DialectOfImage guesses the flavor from the repository of an image, whatever its tag. It is nil if that is unknown.
 func DialectOfImage(image string) *Dialect {
 	d, _ := splitImage(image)

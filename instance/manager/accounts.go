@@ -30,6 +30,9 @@ func (m *manager) newAccountKeeper() *accounts.Keeper {
 // prepare implements mysqld.SupervisorOptions.Prepare.
 func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	command, err := m.configurer.prepare(ctx)
+	if err == nil {
+		err = m.checkVersion(ctx)
+	}
 	if err != nil {
 		return command, err
 	}

@@ -28,6 +28,7 @@ import (
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/internal/settings"
+	"cnmsql.co/operator/instance/internal/upgrade"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -51,6 +52,8 @@ type manager struct {
 	declared     *declared.Applier
 	configurer   *configurer
 	settings     *settings.Watcher
+	versions     *upgrade.Guard
+	inspector    *upgrade.Inspector
 	data         *data
 	watcher      *kube.Watcher
 	certificates *certs.Reloader
@@ -136,6 +139,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.guarded(), Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
+		Upgrade: m.upgradeReport,
 		Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	}))
 	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
@@ -200,6 +204,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	for _, part := range append(m.asyncParts(),
 		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
+		m.inspector.Run,
 		m.declared.Run,
 		m.configurer.reloader.Run,
 	) {
@@ -262,6 +267,7 @@ func (m *manager) provision(ctx context.Context) {
 		return
 	}
 	m.volume = volume
+	m.versions.Record()
 	m.loadRecovered()
 	m.settings.Refresh() // provisioning installs components
 	m.instance.Provisioned()

@@ -94,14 +94,7 @@ func commitsWouldWait(m *protocol.MySQL, waited time.Duration) bool {
 
 // version is that of the server in the image.
 func (c *copies) version(ctx context.Context) (flavor.Version, error) {
-	configurer := c.m.configurer
-	configurer.mu.Lock()
-	known := configurer.server
-	configurer.mu.Unlock()
-	if known != nil {
-		return known.Version, nil
-	}
-	found, err := configurer.detect(ctx)
+	found, err := c.m.configurer.imageServer(ctx)
 	return found.Version, err
 }
 

@@ -48,6 +48,7 @@ func (m *manager) recoveryOptions(ctx context.Context) ([]string, error) {
 // answered is called when the server that was started last accepts connections.
 func (m *manager) answered() {
 	m.configurer.answered()
+	m.versions.Answered()
 	if m.relayLog != nil {
 		m.relayLog.Answered()
 	}

@@ -28,6 +28,8 @@ type State struct {
 	Instance   string    `json:"instance"`
 	Stage      Stage     `json:"state"`
 	Since      time.Time `json:"since"`
+	// ServerVersion is that of the server that last ran on the data. Older managers do not record it.
+	ServerVersion string `json:"serverVersion,omitempty"`
 }
 
 const stateFile = "state.json"

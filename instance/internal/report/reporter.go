@@ -82,6 +82,8 @@ type Options struct {
 	Queries func() *protocol.Queries
 	// Settings returns Report.Settings; nil for none.
 	Settings func() *protocol.Settings
+	// Upgrade returns Report.Upgrade; nil for none.
+	Upgrade func() *protocol.Upgrade
 	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
 	LoginRefused func() bool
 	// Reasserts counts how often the server was made writable again after an external change; nil for never.
@@ -297,6 +299,9 @@ func (r *Reporter) Report() protocol.Report {
 	}
 	if r.o.Queries != nil {
 		out.Queries = r.o.Queries()
+	}
+	if r.o.Upgrade != nil {
+		out.Upgrade = r.o.Upgrade()
 	}
 	if r.o.Settings != nil {
 		out.Settings = r.o.Settings()

@@ -1,0 +1,74 @@
+package upgrade
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/provision"
+)
+
+// Guard compares the image's server with the version in the volume's state file. Set the exported fields before use.
+// The volume must be locked.
+type Guard struct {
+	// StateDir returns the directory of the state file.
+	StateDir func() string
+	Log      logr.Logger
+
+	recorded atomic.Pointer[string]
+
+	// mu is held across file access, which may hang. DataVersion does not take it.
+	mu       sync.Mutex
+	server   flavor.Server
+	answered bool
+}
+
+// BeforeStart returns an error with the remedy if the server must not open the data.
+func (g *Guard) BeforeStart(server flavor.Server) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.server, g.answered = server, false
+	state, err := provision.ReadState(g.StateDir())
+	if err != nil || state == nil || state.Stage != provision.Complete {
+		return err
+	}
+	g.recorded.Store(&state.ServerVersion)
+	if data, unknown := flavor.Detect(state.ServerVersion); unknown == nil && server.OnDataOf(data) != "" {
+		return fmt.Errorf("the image cannot start on this volume: %s; or, for a replica, re-clone it with kubectl cnmsql reinit", server.OnDataOf(data))
+	}
+	return nil
+}
+
+// Answered records the version of the server that was started last, which now accepts connections.
+func (g *Guard) Answered() {
+	g.mu.Lock()
+	g.answered = true
+	g.mu.Unlock()
+	g.Record()
+}
+
+// Record writes the version if the server has answered and the data are complete. Call it when provisioning ends: the
+// server that served new data answered before they were complete.
+func (g *Guard) Record() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.answered {
+		return
+	}
+	version := g.server.Version.String() + "-" + g.server.Dialect().Name
+	g.recorded.Store(&version)
+	if err := provision.RecordServerVersion(g.StateDir(), version); err != nil {
+		g.Log.Error(err, "cannot record the server version; it is tried again at the next start")
+	}
+}
+
+// DataVersion is the version of the server that last answered on the data; empty if unknown.
+func (g *Guard) DataVersion() string {
+	if version := g.recorded.Load(); version != nil {
+		return *version
+	}
+	return ""
+}
