@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/fencing"
 	"cnmsql.co/operator/controllers/internal/archive"
 	"cnmsql.co/operator/controllers/internal/backup"
+	"cnmsql.co/operator/controllers/internal/catalog"
 	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
@@ -129,6 +130,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Changes: instances.Changes(), OperatorImage: o.OperatorImage,
 				Backups: o.Rights.NoBackups == nil, MaxConcurrentReconciles: n,
 			})
+		},
+		func() error {
+			return catalog.SetupWithManager(mgr, catalog.Options{Rights: o.Rights, MaxConcurrentReconciles: n})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

@@ -96,7 +96,7 @@ var clusterChanged = predicate.Or[client.Object](
 func othersStatus(s *api.ClusterStatus) any {
 	looked := []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PromotionGTIDExecuted, s.CurrentPrimaryServerUUID,
-		s.TargetPrimary, s.FencedInstances, s.Rollout,
+		s.TargetPrimary, s.FencedInstances, s.Catalog, s.Rollout,
 	}
 	if s.SemiSync != nil {
 		looked = append(looked, s.Acknowledgements(), s.SemiSync.Lapse != nil)

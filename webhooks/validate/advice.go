@@ -145,7 +145,7 @@ func smallVolume(c *api.Cluster) string {
 
 // unknownOptions: the server will not start, unless it is of another series that has them. Percona Server has many more.
 func unknownOptions(c *api.Cluster) string {
-	if strings.Contains(c.Spec.ImageName, "percona") {
+	if strings.Contains(c.WantedImage(), "percona") {
 		return ""
 	}
 	var names []string

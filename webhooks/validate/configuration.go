@@ -1,7 +1,6 @@
 package validate
 
 import (
-	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -62,44 +61,13 @@ func configFiles(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// target is the server that parameters are for, of the version that the image's name tells, if it does.
+// target is the server that parameters are for, of the version that the image's name or the catalog series shows.
 func target(c *api.Cluster) mycnf.Target {
-	server, err := flavor.ForImage(c.Spec.ImageName)
+	server, err := wantedServer(c)
 	if d := dialect(c); err != nil || server.Flavor != d.Flavor {
 		server = flavor.Server{Flavor: d.Flavor}
 	}
 	return mycnf.Target{Server: server, SemiSync: c.SemiSyncEnabled(), BinlogFormat: c.Spec.MySQL.BinlogFormat}
-}
-
-// image refuses what is no name of one, and what its name says is no server that can be run.
-func image(c *api.Cluster) field.ErrorList {
-	if !imageName.MatchString(c.Spec.ImageName) {
-		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, "is not a valid image name: write it "+
-			"like registry.example.com/mysql:9.7, without https:// or spaces")}
-	}
-	if errs := imageFlavor(c); len(errs) > 0 {
-		return errs
-	}
-	if _, err := flavor.ForImage(c.Spec.ImageName); errors.Is(err, flavor.ErrNotSupported) {
-		return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, err.Error())}
-	}
-	return nil
-}
-
-// imageChange: a server does not start on the data of any other version. Nobody is kept from going back to what still runs.
-func imageChange(before, after *api.Cluster) field.ErrorList {
-	data, err := flavor.Detect(before.Status.ServerVersion)
-	if err != nil || before.Spec.ImageName == after.Spec.ImageName {
-		return nil
-	}
-	next, err := flavor.ForImage(after.Spec.ImageName)
-	if err != nil || len(imageFlavor(after)) > 0 {
-		return nil
-	}
-	if why := next.OnDataOf(data); why != "" {
-		return field.ErrorList{field.Invalid(spec.Child("imageName"), after.Spec.ImageName, why)}
-	}
-	return nil
 }
 
 // certificates: what would be issued by nobody, or trusted by nobody.

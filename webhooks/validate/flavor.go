@@ -24,16 +24,6 @@ func dialect(c *api.Cluster) *flavor.Dialect {
 
 func isMariaDB(c *api.Cluster) bool { return dialect(c).Flavor == flavor.MariaDB }
 
-// imageFlavor refuses an image whose name shows that it is of another flavor.
-func imageFlavor(c *api.Cluster) field.ErrorList {
-	if image := flavor.DialectOfImage(c.Spec.ImageName); image != nil {
-		if err := dialect(c).CheckImage(image); err != nil {
-			return field.ErrorList{field.Invalid(spec.Child("imageName"), c.Spec.ImageName, err.Error())}
-		}
-	}
-	return nil
-}
-
 // mariadbCharacters refuses a character set or collation that only MySQL has. MariaDB 11.4.5 added the _0900_
 // collations as aliases.
 func mariadbCharacters(c *api.Cluster) field.ErrorList {
@@ -67,8 +57,9 @@ func targetFlavor(c *api.Cluster, t protocol.Target) error {
 
 func untestedSeries(c *api.Cluster) string {
 	if s := target(c).Server; s.Untested() {
-		return fmt.Sprintf("spec.imageName: %s %s is newer than any series that the operator is tested with. Use %s for production",
-			s.Dialect().Name, s.Version, target(c).Product())
+		path, _ := imageField(c)
+		return fmt.Sprintf("%s: %s %s is newer than any series that the operator is tested with. Use %s for production",
+			path, s.Dialect().Name, s.Version, target(c).Product())
 	}
 	return ""
 }

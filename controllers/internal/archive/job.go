@@ -27,8 +27,12 @@ func (p *pass) start(ctx context.Context, name string, job protocol.Job) error {
 		}
 	}
 	job.Destination = p.destination(store)
-	return p.Jobs.Start(ctx, jobs.Spec{Name: name, Owner: c, Cluster: c, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job})
+	return p.Jobs.Start(ctx, jobs.Spec{Name: name, Owner: c, Cluster: asPrimary(c), Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job})
 }
+
+// asPrimary is the Cluster with the primary's image and options. A Job must not depend on a change that a rollout has
+// not proven, or on a series that no backup has yet.
+func asPrimary(c *api.Cluster) *api.Cluster { return c.ForInstance(c.Status.CurrentPrimary) }
 
 // needsStart also holds for a Job whose Pod is waiting: an interrupted start may have left it without its Secret.
 func needsStart(s jobs.State) bool { return !s.Exists || s.Result == nil && s.Waiting != "" }

@@ -102,7 +102,7 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 }
 
 func verifyJob(c *api.Cluster) *protocol.VerifyJob {
-	job := &protocol.VerifyJob{Server: jobs.ServerSettings(c)}
+	job := &protocol.VerifyJob{Server: jobs.ServerSettings(asPrimary(c))}
 	if v := c.Spec.Backup.Verification; v != nil {
 		job.SQL = v.SQL
 	}

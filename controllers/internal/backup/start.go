@@ -144,11 +144,12 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 	if err != nil {
 		return jobs.Spec{}, err
 	}
-	// A clone needs the donor's server version, which differs from the spec's until the donor has restarted.
+	// A clone needs the donor's server version and options, which differ from the spec's until the donor is updated.
 	pod := &corev1.Pod{}
 	if err := r.client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: donor.Instance}, pod); client.IgnoreNotFound(err) != nil {
 		return jobs.Spec{}, fmt.Errorf("reading Pod %s: %w", donor.Instance, err)
 	}
+	c = c.ForInstance(donor.Instance)
 	if image := objects.ServerImage(pod); image != "" {
 		c = c.DeepCopy()
 		c.Spec.ImageName = image

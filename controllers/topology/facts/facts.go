@@ -188,6 +188,9 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 // notReadyYet says what instances need before their Pods can be made and is not there. The first server of a Cluster is made
 // with all passwords, and none of them is corrected afterwards.
 func (f *Facts) notReadyYet() string {
+	if ref := f.Cluster.Spec.ImageCatalogRef; ref != nil && f.Cluster.WantedImage() == "" {
+		return "an image of series " + ref.Series + " in " + string(ref.Kind) + " " + ref.Name + " (see the condition SpecValid)"
+	}
 	conditions := f.Cluster.Status.Conditions
 	ready := meta.FindStatusCondition(conditions, api.ConditionCredentialsReady)
 	if !f.Cluster.Established() && (ready == nil || ready.Status != metav1.ConditionTrue) {
@@ -220,7 +223,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 	if pod != nil {
 		i.Pod = podFacts(pod, objects.TemplateHash(f.Cluster, name, f.Objects), w)
 		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName]
-		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.Spec.ImageName
+		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.WantedImage()
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
 		sight := f.Sights[name]
 		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.

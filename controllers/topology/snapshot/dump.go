@@ -78,6 +78,7 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 		EnablePrimaryLease: s.EnablePrimaryLease, EnablePDB: s.EnablePDB, EnableSwitchoverOnDrain: s.EnableSwitchoverOnDrain, NodeMaintenanceWindow: s.NodeMaintenanceWindow, FailoverPolicy: s.FailoverPolicy,
 	}
 	kept.Spec.VolumeRetention = s.VolumeRetention
+	kept.Spec.ImageCatalogRef = s.ImageCatalogRef
 	return kept
 }
 

@@ -21,7 +21,7 @@ import (
 func summarize(p *plan.Plan) {
 	st := p.Status
 	st.ObservedGeneration = p.Cluster.Generation
-	st.Flavor, st.Image = p.Cluster.Spec.Flavor, p.Cluster.Spec.ImageName
+	st.Flavor, st.Image = p.Cluster.Spec.Flavor, p.Cluster.WantedImage()
 	recordVersion(p)
 	st.Instances = int32(len(st.InstanceNames)) // #nosec G115 -- at most 100
 	st.LabelSelector = api.LabelCluster + "=" + p.Cluster.Name
@@ -241,15 +241,20 @@ func setConditions(p *plan.Plan) {
 
 // specValid sets the condition SpecValid, by the same checks as admission.
 func specValid(p *plan.Plan) {
-	if p.Snapshot.SpecProblem == "" {
+	problem := p.Snapshot.SpecProblem
+	// A catalog's problem blocks nothing: the Cluster keeps its last image.
+	if s := p.Status.Catalog; problem == "" && s != nil && p.Cluster.Spec.ImageCatalogRef != nil {
+		problem = s.Problem
+	}
+	if problem == "" {
 		p.SetCondition(api.ConditionSpecValid, true, api.ReasonValid, "the spec is valid")
 		return
 	}
 	old := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionSpecValid)
-	if old == nil || old.Status != metav1.ConditionFalse || old.Message != p.Snapshot.SpecProblem {
-		p.Warn(api.EventInvalidSpec, "%s", p.Snapshot.SpecProblem)
+	if old == nil || old.Status != metav1.ConditionFalse || old.Message != problem {
+		p.Warn(api.EventInvalidSpec, "%s", problem)
 	}
-	p.SetCondition(api.ConditionSpecValid, false, api.ReasonInvalid, p.Snapshot.SpecProblem)
+	p.SetCondition(api.ConditionSpecValid, false, api.ReasonInvalid, problem)
 }
 
 // laggingMembers are the replicas that maxReadyLag keeps from being Ready.

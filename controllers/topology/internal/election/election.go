@@ -36,6 +36,8 @@ type candidate struct {
 	lag *time.Duration
 	// late reports whether its backlog would make it writable much later than the others.
 	late bool
+	// otherSeries reports whether it runs another server series than the primary.
+	otherSeries bool
 	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
 	unarchived bool
 	// unfit is why it cannot be promoted; empty when it can.
@@ -190,6 +192,7 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 		return c
 	}
 	m := i.Report.MySQL
+	c.otherSeries = otherSeries(view, i)
 	c.held, c.backlog = m.Held().Minus(view.Errant(i.Name)), m.Unapplied().Count()
 	c.missing, c.unarchived = known.Minus(c.held).Count(), health.PurgedUnarchived(view, i)
 	if lag, known := health.LagAtFailure(view, i); known {

@@ -153,6 +153,12 @@ var Preferences = []Preference{
 		}
 		return falseFirst(a.late, b.late)
 	}},
+	{"it runs the primary's server series", func(a, b *candidate) int {
+		if min(a.preference, b.preference) < 0 {
+			return 0 // the user requested one of them
+		}
+		return falseFirst(a.otherSeries, b.otherSeries)
+	}},
 	{"it is preferred", func(a, b *candidate) int { return a.preference - b.preference }},
 	{"its purged binary logs are archived", func(a, b *candidate) int { return falseFirst(a.unarchived, b.unarchived) }},
 	{"it has less to apply", func(a, b *candidate) int { return cmp.Compare(a.backlog, b.backlog) }},

@@ -93,7 +93,7 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 }
 
 // BestReplica returns the eligible instance with the least lag among those that may accepts, or "". Instances on
-// cordoned nodes rank last.
+// cordoned nodes rank last, and before them those of another series than the primary's.
 func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 	var best *snapshot.Instance
 	var least uint64
@@ -118,6 +118,8 @@ func betterTarget(view *plan.View, i *snapshot.Instance, behind uint64, than *sn
 	switch {
 	case i.Pod.Cordoned != than.Pod.Cordoned:
 		return than.Pod.Cordoned
+	case otherSeries(view, i) != otherSeries(view, than):
+		return otherSeries(view, than)
 	case behind != least:
 		return behind < least
 	}

@@ -139,7 +139,7 @@ func covers(i, this *snapshot.Instance, r, restarted plan.Replica) bool {
 
 // awaitsNewSeries reports whether an instance cannot be cloned until the primary runs the MySQL series of the spec.
 func awaitsNewSeries(p *plan.Plan, i *snapshot.Instance) bool {
-	return i.DataGone() && OtherSeries(p, "") != ""
+	return i.DataGone() && OtherSeries(p, i.Name) != ""
 }
 
 // restartCondition reports the progress of the restart request.

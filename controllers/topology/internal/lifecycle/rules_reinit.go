@@ -130,15 +130,24 @@ func sourceProblem(p *plan.Plan) string {
 	return ""
 }
 
-// OtherSeries returns why cloning is impossible while the servers move to another series.
-func OtherSeries(p *plan.Plan, _ string) string {
-	next, unknown := flavor.ForImage(p.Cluster.Spec.ImageName)
+// OtherSeries returns why an instance cannot be cloned while the servers move to another series. An empty name stands
+// for a new instance.
+func OtherSeries(p *plan.Plan, name string) string {
+	image := p.Cluster.ForInstance(name).Spec.ImageName
+	next, unknown := flavor.ForImage(image)
+	if s := p.Status.Catalog; s != nil && s.Image == image {
+		next, unknown = flavor.ForSeries(flavor.Flavor(p.Cluster.Spec.Flavor), s.Series)
+	}
 	now, unread := flavor.Detect(p.Status.ServerVersion)
 	if unknown != nil || unread != nil || next.Version.ClonesFrom(now.Version) {
 		return ""
 	}
-	return fmt.Sprintf("%s %s of spec.imageName cannot be cloned from the primary %s, which runs %s: apply the new image first (kubectl cnmsql restart %s), or revert spec.imageName",
-		next.Dialect().Name, next.Version, p.Status.CurrentPrimary, now.Version, p.Cluster.Name)
+	remedy := fmt.Sprintf("apply the new image first (kubectl cnmsql restart %s), or revert spec.imageName", p.Cluster.Name)
+	if p.Status.Rollout.Open() {
+		remedy = "let the rollout finish, or revert the image"
+	}
+	return fmt.Sprintf("%s %s of spec.imageName cannot be cloned from the primary %s, which runs %s: %s",
+		next.Dialect().Name, next.Version, p.Status.CurrentPrimary, now.Version, remedy)
 }
 
 func cannotRecreate(p *plan.Plan, name string) string {

@@ -1,0 +1,18 @@
+package election
+
+import (
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// otherSeries reports whether an instance is known to run another series than the primary. Promoting it would make an
+// upgrade irreversible before its time, or turn one back that can only go forward.
+func otherSeries(view *plan.View, i *snapshot.Instance) bool {
+	if i.Report.Server.Version == view.Status.ServerVersion {
+		return false
+	}
+	_, own, unknown := flavor.Parse(i.Report.Server.Version)
+	_, primary, unread := flavor.Parse(view.Status.ServerVersion)
+	return unknown == nil && unread == nil && !own.ClonesFrom(primary)
+}
