@@ -7,11 +7,11 @@ const (
 	ReasonUnsupportedUpgrade = "UnsupportedUpgrade"
 	// ReasonSeriesMismatch: a catalog's image has a server of another series than the catalog declares.
 	ReasonSeriesMismatch = "SeriesMismatch"
-	// ReasonUpgradeCheckPending: a change of series is waiting for every instance to report what could block it.
+	// ReasonUpgradeCheckPending: a change of series is waiting for the primary to report what could block it.
 	ReasonUpgradeCheckPending = "UpgradeCheckPending"
 	// ReasonAuthenticationPluginDisabled: accounts use an authentication plugin that the new series disables.
 	ReasonAuthenticationPluginDisabled = "AuthenticationPluginDisabled"
-	// ReasonPreparedTransactions: an instance has prepared XA transactions, with which the new series does not start.
+	// ReasonPreparedTransactions: prepared XA transactions must be ended before a change of series.
 	ReasonPreparedTransactions = "PreparedTransactions"
 	// ReasonBackupRequired: a change of series is waiting for a Backup that is newer than the change.
 	ReasonBackupRequired = "BackupRequired"

@@ -4,7 +4,7 @@ package protocol
 type Upgrade struct {
 	// DataVersion is the version of the server that last ran on the data. It is empty if that was never recorded.
 	DataVersion string `json:"dataVersion,omitempty"`
-	// Facts are read only while a rollout is open and the server runs.
+	// Facts are read only on the primary, while a rollout is open.
 	Facts *UpgradeFacts `json:"facts,omitempty"`
 	// Error is why the facts could not be read.
 	Error string `json:"error,omitempty"`
@@ -14,7 +14,7 @@ type Upgrade struct {
 type UpgradeFacts struct {
 	// Authentication lists the authentication plugins of the accounts that are not locked, sorted by plugin.
 	Authentication []PluginAccounts `json:"authentication,omitempty"`
-	// PreparedXA is the number of prepared XA transactions.
+	// PreparedXA is the number of XA transactions that stayed prepared between two readings.
 	PreparedXA int `json:"preparedXA,omitempty"`
 }
 

@@ -21,7 +21,7 @@ var blockers = []struct {
 	{always, change.unsupported},
 	{beforeFirstUpgrade, change.factsMissing},
 	{beforeFirstUpgrade, change.disabledPlugins},
-	{func(v Verdict) bool { return v.SeriesChange }, change.preparedXA},
+	{beforeFirstUpgrade, change.preparedXA},
 	{beforeFirstUpgrade, change.backupMissing},
 }
 
@@ -49,38 +49,32 @@ func (c change) unsupported() (reason, message string) {
 	return "", ""
 }
 
+// factsMissing waits for the primary's facts. The replicas have the same accounts and transactions, or soon will.
 func (c change) factsMissing() (reason, message string) {
-	for _, name := range c.Cluster.Status.InstanceNames {
-		switch r := c.Reports[name]; {
-		case r != nil && !r.Can(protocol.CapabilityUpgradeCheck):
-			return api.ReasonManagerOutdated, fmt.Sprintf("the manager of %s is too old to check the upgrade to %s: revert the image, "+
-				"run kubectl cnmsql restart %s, then change the image again", name, series(c.target), c.Cluster.Name)
-		case r != nil && r.Upgrade != nil && r.Upgrade.Error != "":
-			return api.ReasonUpgradeCheckPending, fmt.Sprintf("%s cannot check the upgrade to %s: %s", name, series(c.target), r.Upgrade.Error)
-		case c.facts(name) == nil:
-			return api.ReasonUpgradeCheckPending, fmt.Sprintf("waiting for the server of %s to report what could block the upgrade to %s", name, series(c.target))
-		}
+	name := c.Cluster.Status.CurrentPrimary
+	switch r := c.Reports[name]; {
+	case r != nil && !r.Can(protocol.CapabilityUpgradeCheck):
+		return api.ReasonManagerOutdated, fmt.Sprintf("the manager of %s is too old to check the upgrade to %s: revert the image, "+
+			"run kubectl cnmsql restart %s, then change the image again", name, series(c.target), c.Cluster.Name)
+	case r != nil && r.Upgrade != nil && r.Upgrade.Error != "":
+		return api.ReasonUpgradeCheckPending, fmt.Sprintf("%s cannot check the upgrade to %s: %s", name, series(c.target), r.Upgrade.Error)
+	case r == nil || r.Upgrade == nil || r.Upgrade.Facts == nil:
+		return api.ReasonUpgradeCheckPending, "waiting for the primary to report what could block the upgrade to " + series(c.target)
 	}
 	return "", ""
 }
 
-func (c change) facts(instance string) *protocol.UpgradeFacts {
-	if r := c.Reports[instance]; r != nil && r.Upgrade != nil {
-		return r.Upgrade.Facts
-	}
-	return nil
+// facts must be called only after factsMissing has passed.
+func (c change) facts() *protocol.UpgradeFacts {
+	return c.Reports[c.Cluster.Status.CurrentPrimary].Upgrade.Facts
 }
 
 const nativePassword = "mysql_native_password"
 
-// disabledPlugins reads the primary's accounts. The replicas have the same, or soon will.
 func (c change) disabledPlugins() (reason, message string) {
-	facts := c.facts(c.Cluster.Status.CurrentPrimary)
-	if facts == nil || c.target.NativePassword {
-		return "", ""
-	}
+	facts := c.facts()
 	at := slices.IndexFunc(facts.Authentication, func(p protocol.PluginAccounts) bool { return p.Plugin == nativePassword })
-	if at < 0 {
+	if at < 0 || c.target.NativePassword {
 		return "", ""
 	}
 	remedy := fmt.Sprintf("run ALTER USER ... IDENTIFIED WITH %s BY '...' for each, or lock or drop them", flavor.AuthPlugin)
@@ -102,14 +96,14 @@ func listed(p protocol.PluginAccounts) string {
 	return list
 }
 
+// preparedXA is a precaution. The tested servers do upgrade such data, but the transactions keep their locks
+// meanwhile, and a server that is still starting offers no way to end them.
 func (c change) preparedXA() (reason, message string) {
-	for _, name := range c.instances(func(data flavor.Server) bool { return !sameSeries(data, c.target) }) {
-		if facts := c.facts(name); facts != nil && facts.PreparedXA > 0 {
-			return api.ReasonPreparedTransactions, fmt.Sprintf("%s has prepared XA transactions, and %s %s does not upgrade such data: "+
-				"list them with XA RECOVER on the primary, and end each with XA COMMIT or XA ROLLBACK", name, c.target.Dialect().Name, series(c.target))
-		}
+	if c.facts().PreparedXA == 0 {
+		return "", ""
 	}
-	return "", ""
+	return api.ReasonPreparedTransactions, fmt.Sprintf("prepared XA transactions would hold their locks during the upgrade to %s: "+
+		"list them with XA RECOVER on %s, and end each with XA COMMIT or XA ROLLBACK", series(c.target), c.Cluster.Status.CurrentPrimary)
 }
 
 func (c change) backupMissing() (reason, message string) {

@@ -4,6 +4,6 @@
 // Invariants:
 //
 //   - An image that skips a series or downgrades the primary's data is never allowed.
-//   - A change of series starts only after every instance has reported that nothing blocks it.
-//   - Once the primary has upgraded data, only a server that cannot start is blocked: old replicas must follow it.
+//   - A change of series starts only after the primary has reported that nothing blocks it.
+//   - Once an instance has upgraded data, only an image that cannot run is blocked: a mix of series must not last.
 package upgrade
