@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/controllers/certificates"
 	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/fencing"
+	"cnmsql.co/operator/controllers/internal/accounts"
 	"cnmsql.co/operator/controllers/internal/archive"
 	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/catalog"
@@ -133,6 +134,11 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return catalog.SetupWithManager(mgr, catalog.Options{Rights: o.Rights, MaxConcurrentReconciles: n})
+		},
+		func() error {
+			return accounts.SetupWithManager(ctx, mgr, accounts.Options{
+				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
+			})
 		},
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -22,16 +23,18 @@ const (
 	PathValidate = "/validate-mysql-cnmsql-co-v1alpha1-cluster"
 )
 
-// SetupWithManager serves the webhooks of Clusters, Backups and ScheduledBackups on the manager's webhook server.
+// SetupWithManager serves all webhooks on the manager's webhook server.
 func SetupWithManager(mgr manager.Manager) {
-	register(mgr.GetWebhookServer(), mgr.GetScheme())
+	register(mgr.GetWebhookServer(), mgr.GetScheme(), mgr.GetAPIReader())
 }
 
-func register(server webhook.Server, scheme *runtime.Scheme) {
+func register(server webhook.Server, scheme *runtime.Scheme, clusters client.Reader) {
 	server.Register(PathDefault, oneRequestEach(defaults()))
 	server.Register(PathValidate, oneRequestEach(validation(scheme)))
 	server.Register(PathValidateBackup, oneRequestEach(backupValidation(scheme)))
 	server.Register(PathValidateScheduledBackup, oneRequestEach(scheduledBackupValidation(scheme)))
+	server.Register(PathValidateDatabase, oneRequestEach(databaseValidation(scheme, clusters)))
+	server.Register(PathValidateDatabaseUser, oneRequestEach(databaseUserValidation(scheme, clusters)))
 }
 
 func validation(scheme *runtime.Scheme) *admission.Webhook {

@@ -12,7 +12,7 @@ import (
 // An operator that ends must not cut short what an API server is sending: it never has a connection to send it on.
 func TestAConnectionEndsWithItsAnswer(t *testing.T) {
 	hooks := webhook.NewServer(webhook.Options{})
-	register(hooks, scheme(t))
+	register(hooks, scheme(t), twoClusters())
 	server := httptest.NewServer(hooks.WebhookMux())
 	defer server.Close()
 	for _, path := range []string{PathDefault, PathValidate} {

@@ -48,6 +48,7 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	failoverPolicy,
 	maintenance,
 	managedServices,
+	managedRoles,
 	backupConfiguration,
 	archiving,
 	externalClusters,

@@ -1,0 +1,190 @@
+package accounts
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// snapshot is everything that a decision depends on.
+type snapshot struct {
+	now         time.Time
+	clusterName string
+	// cluster is nil if it does not exist or is being deleted.
+	cluster *api.Cluster
+	// primary is the report of status.currentPrimary, or nil if there is no recent one.
+	primary *protocol.Report
+	// application is the name of the Cluster's application account, if it has one.
+	application string
+	// foldSchemas is set if the server ignores case in schema names.
+	foldSchemas bool
+	subjects    []*subject
+	// secrets has the subjects' Secrets that exist.
+	secrets  map[string]secretState
+	attempts map[id]attempt
+}
+
+type secretState struct {
+	version string
+	// foreign is set if the Secret belongs to another Cluster or controller.
+	foreign bool
+}
+
+// step is what to do about one subject, in the order of the fields.
+type step struct {
+	*subject
+	// finalizer is whether the object should have it. A deleted object loses it once its drop has succeeded.
+	finalizer bool
+	generate  bool
+	// request is the declaration to send, without passwords, or nil. inputs identifies it.
+	request *protocol.Declaration
+	inputs  digest
+	// result is what the status shows unless the request gives a newer one. Nil leaves the status as it is.
+	result *result
+	// due is when to decide again without an event; zero for never.
+	due time.Time
+	// heir is the Database for which a deleted Database's schema is kept.
+	heir *subject
+}
+
+// decide returns a step for each subject. Changes come before drift checks and retries.
+func decide(s *snapshot) []step {
+	duplicates := s.duplicates()
+	steps := make([]step, 0, len(s.subjects))
+	for _, sub := range s.subjects {
+		steps = append(steps, s.step(sub, duplicates[sub.id]))
+	}
+	repeated := func(st step) int {
+		if st.result != nil {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(repeated(a), repeated(b)) })
+	return steps
+}
+
+func (s *snapshot) step(sub *subject, duplicate string) step {
+	st := step{subject: sub}
+	switch {
+	case s.cluster == nil:
+		st.result = failure(api.ReasonAccountClusterNotFound,
+			"Cluster %s does not exist in this namespace or is being deleted: create it, or correct spec.cluster.name in a new object", s.clusterName)
+	case sub.deleting() && !sub.dropOnDelete:
+	case duplicate != "" && len(sub.invalid) == 0:
+		st.result = failure(api.ReasonDuplicate, "%s", duplicate)
+	case len(sub.invalid) > 0:
+		st.finalizer = sub.finalized() && sub.dropOnDelete && !sub.deleting() && duplicate == ""
+		st.result = failure(api.ReasonInvalid, "%s", sub.invalid.ToAggregate())
+	case sub.generated && s.secrets[sub.passwords[0].Name].foreign:
+		st.result = failure(api.ReasonForeignObject,
+			"Secret %s belongs to another Cluster or controller: set passwordSecret, or rename the role", sub.passwords[0].Name)
+	default:
+		st.finalizer, st.generate = sub.dropOnDelete, s.needsSecret(sub)
+		s.schedule(&st)
+	}
+	return st
+}
+
+// needsSecret reports whether to generate a role's Secret. One that was in use is not generated again, because a new
+// password would lock out the role's clients.
+func (s *snapshot) needsSecret(sub *subject) bool {
+	if !sub.generated {
+		return false
+	}
+	name := sub.passwords[0].Name
+	if _, exists := s.secrets[name]; exists {
+		return false
+	}
+	if status := s.cluster.Status.ManagedRolesStatus; status != nil {
+		for _, p := range status.PasswordStatus {
+			if p.SecretName == name {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// schedule decides whether to send a valid subject now.
+func (s *snapshot) schedule(st *step) {
+	request := st.declaration
+	if st.deleting() {
+		if st.heir = s.heir(st.subject); st.heir != nil {
+			request.Schema = nil
+		}
+	}
+	st.inputs = s.inputs(st.subject, request)
+	last, sent := s.attempts[st.id]
+	sent = sent && last.inputs == st.inputs
+	switch {
+	case sent:
+		st.result = &last.result
+	case st.stored.applied && maps.Equal(st.stored.versions, s.versions(st.subject)):
+		st.result = &result{reason: api.ReasonApplied}
+	}
+	if st.deleting() && st.result.applied() {
+		return
+	}
+	if wait := s.unavailable(); wait != nil {
+		if !st.result.applied() {
+			st.result = wait
+		}
+		return
+	}
+	request.Generation = s.cluster.Status.CurrentPrimaryGeneration
+	if sent && last.generation == request.Generation {
+		if st.due = last.next(st.drift); st.due.IsZero() || st.due.After(s.now) {
+			return
+		}
+	}
+	if grace := s.cluster.Spec.PasswordGracePeriod; grace != nil {
+		request.GracePeriod = grace.Duration
+	}
+	st.request, st.due = &request, time.Time{}
+}
+
+// unavailable tells why nothing can be sent, or nil.
+func (s *snapshot) unavailable() *result {
+	c, report := s.cluster, s.primary
+	switch {
+	case c.Hibernated():
+		return failure(api.ReasonHibernated, "waiting until Cluster %s is woken from hibernation", c.Name)
+	case report == nil || c.Status.PendingTransition() != nil || !report.MySQL.Writable() || report.Role.Generation != c.Status.CurrentPrimaryGeneration:
+		return failure(api.ReasonNoPrimary, "waiting for a writable primary of Cluster %s", c.Name)
+	case !report.Can(protocol.CapabilityAccounts):
+		return failure(api.ReasonAccountManagerOutdated,
+			"the primary %s runs an older instance manager: run kubectl cnmsql restart %s", c.Status.CurrentPrimary, c.Name)
+	}
+	return nil
+}
+
+// versions has the resourceVersion of each present account's Secret, by name@host. It is empty for a missing Secret.
+func (s *snapshot) versions(sub *subject) map[string]string {
+	out := map[string]string{}
+	for n, ref := range sub.passwords {
+		if ref.Name != "" {
+			out[sub.account(n)] = s.secrets[ref.Name].version
+		}
+	}
+	return out
+}
+
+type digest [sha256.Size]byte
+
+// inputs covers everything whose change makes a subject's last result obsolete.
+func (s *snapshot) inputs(sub *subject, request protocol.Declaration) digest {
+	object := ""
+	if sub.object != nil {
+		object = fmt.Sprint(sub.object.GetUID(), "/", sub.object.GetGeneration())
+	}
+	raw, _ := json.Marshal([]any{s.cluster.UID, object, request, sub.passwords, s.versions(sub)}) // these types always encode
+	return sha256.Sum256(raw)
+}

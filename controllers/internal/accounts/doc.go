@@ -1,0 +1,12 @@
+// Package accounts applies Databases, DatabaseUsers and managed roles. It sends each one's desired state to the
+// primary's instance manager, which runs only the difference.
+//
+// One pass handles all of a Cluster's declarations, because they compete for names. It reads from caches, and remembers
+// what the primary last answered for each. A declaration is sent again when it or its Secret changes, to a new primary,
+// for drift detection, and after a failure. A restarted operator sends each once.
+//
+// What must stay true:
+//   - Only the oldest declaration of a name is sent. Deleting another one drops nothing.
+//   - A declaration that is applied keeps its status while there is no primary, so a failover causes no writes here.
+//   - Passwords exist only between reading a Secret and sending the request. User-provided Secrets are never written.
+package accounts

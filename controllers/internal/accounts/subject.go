@@ -1,0 +1,126 @@
+package accounts
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/webhooks/validate/accountspec"
+)
+
+const kindRole = "managed role"
+
+// id identifies a subject within its Cluster.
+type id struct{ kind, name string }
+
+func (i id) String() string { return i.kind + " " + i.name }
+
+// subject is a Database, a DatabaseUser or a managed role.
+type subject struct {
+	id
+	// object is nil for a role.
+	object client.Object
+	// declaration has no passwords. passwords selects one for each of its accounts, and is zero for an absent account.
+	declaration protocol.Declaration
+	passwords   []api.SecretKeySelector
+	// generated is set if the operator creates the Secret.
+	generated           bool
+	invalid             field.ErrorList
+	drift, dropOnDelete bool
+	stored              stored
+}
+
+// stored is what the status records about a subject.
+type stored struct {
+	// applied is set if the present spec was applied. reason is that of the condition, for any generation.
+	applied bool
+	reason  string
+	// versions has the resourceVersion of each account's applied Secret, by name@host.
+	versions map[string]string
+}
+
+func (s *subject) deleting() bool { return s.object != nil && s.object.GetDeletionTimestamp() != nil }
+
+func (s *subject) finalized() bool {
+	return s.object != nil && slices.Contains(s.object.GetFinalizers(), api.FinalizerDrop)
+}
+
+// account is the name@host of the declaration's nth account.
+func (s *subject) account(n int) string {
+	return grants.AccountName(s.declaration.Accounts[n].Name, s.declaration.Accounts[n].Host)
+}
+
+func (s *subject) addPassword(ref *api.SecretKeySelector) {
+	if ref == nil || s.declaration.Accounts[len(s.passwords)].Absent {
+		ref = &api.SecretKeySelector{}
+	}
+	s.passwords = append(s.passwords, *ref)
+}
+
+// databaseSubject turns a deleted Database into one that declares its names absent. c may be nil.
+func databaseSubject(d *api.Database, c *api.Cluster) *subject {
+	s := objectSubject(protocol.OwnerDatabase, d, &d.Status.AppliedStatus, d.Spec.DriftDetection, d.Spec.ReclaimPolicy)
+	if s.deleting() {
+		d = d.DeepCopy()
+		d.Spec.Ensure, d.Annotations = api.EnsureAbsent, nil // it drops only the accounts that it owns
+	}
+	s.declaration, s.invalid, s.stored.versions = accountspec.FromDatabase(d), accountspec.Database(d, c), d.Status.PasswordStatus
+	for _, u := range d.Spec.Users {
+		s.addPassword(u.PasswordSecret)
+	}
+	return s
+}
+
+// userSubject is databaseSubject for a DatabaseUser.
+func userSubject(u *api.DatabaseUser, c *api.Cluster) *subject {
+	s := objectSubject(protocol.OwnerDatabaseUser, u, &u.Status.AppliedStatus, u.Spec.DriftDetection, u.Spec.ReclaimPolicy)
+	if s.deleting() {
+		u = u.DeepCopy()
+		u.Spec.Ensure, u.Annotations = api.EnsureAbsent, nil
+	}
+	s.declaration, s.invalid = accountspec.FromUser(u), accountspec.User(u, c)
+	s.addPassword(u.Spec.PasswordSecret)
+	if v := u.Status.PasswordSecretResourceVersion; v != "" {
+		s.stored.versions = map[string]string{s.account(0): v}
+	}
+	return s
+}
+
+func objectSubject(kind string, o client.Object, status *api.AppliedStatus, drift *bool, policy api.DropPolicy) *subject {
+	s := &subject{id: id{kind, o.GetName()}, object: o, drift: drift == nil || *drift, dropOnDelete: policy == api.DropPolicyDelete}
+	if c := meta.FindStatusCondition(status.Conditions, api.ConditionApplied); c != nil {
+		s.stored.reason = c.Reason
+		s.stored.applied = c.Reason == api.ReasonApplied && c.ObservedGeneration == o.GetGeneration() && !s.deleting()
+	}
+	return s
+}
+
+func roleSubjects(c *api.Cluster) []*subject {
+	status := cmp.Or(c.Status.ManagedRolesStatus, &api.ManagedRolesStatus{})
+	roles, invalid := c.ManagedRoles(), accountspec.Roles(c)
+	var out []*subject
+	byKey := map[string]*subject{}
+	for i := range roles {
+		r, key := &roles[i], roles[i].StatusKey()
+		if first := byKey[key]; first != nil { // listed twice; both entries share one status
+			first.invalid = append(first.invalid, invalid[i]...)
+			continue
+		}
+		s := &subject{id: id{kindRole, key}, declaration: accountspec.FromRole(c, r), invalid: invalid[i], drift: true}
+		s.addPassword(new(c.RolePassword(r)))
+		s.generated = r.PasswordSecret == nil && r.Ensure != api.EnsureAbsent
+		s.stored.applied = status.ObservedGeneration == c.Generation && slices.Contains(status.ByStatus[api.RolesReconciled], key)
+		if p, ok := status.PasswordStatus[key]; ok {
+			s.stored.versions = map[string]string{s.account(0): p.SecretResourceVersion}
+		}
+		byKey[key] = s
+		out = append(out, s)
+	}
+	return out
+}

@@ -1,0 +1,200 @@
+package accountspec
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+var spec = field.NewPath("spec")
+
+// Database returns what is wrong with a Database. c is its Cluster, or nil if that is unknown.
+func Database(d *api.Database, c *api.Cluster) field.ErrorList {
+	errs := clusterName(d.Spec.Cluster.Name)
+	rules := rulesOf(c)
+	if err := grants.CheckSchema(d.SchemaName()); err != nil {
+		// The default target of the grants is unusable, so their errors would only repeat this one.
+		return append(errs, nameError(spec, d.Spec.Name, d.SchemaName(), err.Error()))
+	}
+	rules.Schema = d.SchemaName()
+	seen := map[string]bool{}
+	for i, a := range FromDatabase(d).Accounts {
+		at := location{account: spec.Child("users").Index(i), grants: "grants", name: a.Name}
+		errs = append(errs, at.check(rules, a, c)...)
+		errs = append(errs, at.password(a, d.Spec.Users[i].PasswordSecret)...)
+		errs = append(errs, at.unique(a, seen)...)
+	}
+	return errs
+}
+
+// User returns what is wrong with a DatabaseUser. c is its Cluster, or nil if that is unknown.
+func User(u *api.DatabaseUser, c *api.Cluster) field.ErrorList {
+	a, at := FromUser(u).Accounts[0], location{account: spec, grants: "grants", name: u.Spec.Name}
+	errs := append(clusterName(u.Spec.Cluster.Name), at.check(rulesOf(c), a, c)...)
+	return append(errs, at.password(a, u.Spec.PasswordSecret)...)
+}
+
+// Roles returns what is wrong with each entry of spec.managed.roles.
+func Roles(c *api.Cluster) []field.ErrorList {
+	rules := rulesOf(c)
+	rules.Administrative = true
+	roles, seen := c.ManagedRoles(), map[string]bool{}
+	out := make([]field.ErrorList, len(roles))
+	for i := range roles {
+		r := &roles[i]
+		a, at := FromRole(c, r).Accounts[0], location{account: spec.Child("managed", "roles").Index(i), grants: "privileges", name: r.Name}
+		out[i] = append(at.check(rules, a, c), at.unique(a, seen)...)
+		switch {
+		case r.PasswordSecret != nil:
+			out[i] = append(out[i], at.password(a, r.PasswordSecret)...)
+		case !a.Absent && len(out[i]) == 0:
+			out[i] = generatedSecret(c, r, at.account)
+		}
+	}
+	return out
+}
+
+func rulesOf(c *api.Cluster) grants.Rules {
+	if c == nil {
+		return grants.Rules{}
+	}
+	return grants.Rules{Flavor: flavor.Flavor(cmp.Or(c.Spec.Flavor, api.FlavorMySQL))}
+}
+
+func clusterName(name string) field.ErrorList {
+	if name == "" {
+		return field.ErrorList{field.Required(spec.Child("cluster", "name"), "name a Cluster in this namespace")}
+	}
+	return nil
+}
+
+// nameError adds a remedy if the name is the default, which the user did not write in this field.
+func nameError(parent *field.Path, written, name, message string) *field.Error {
+	if written == "" && name != "" {
+		message += "; it defaults to the object's name, so set spec.name"
+	}
+	return field.Invalid(parent.Child("name"), name, message)
+}
+
+// location is where an account is declared.
+type location struct {
+	account *field.Path
+	// grants is the name of the field with the grants, and name the value of the name field.
+	grants, name string
+}
+
+func (at location) check(rules grants.Rules, a protocol.DeclaredAccount, c *api.Cluster) field.ErrorList {
+	var errs field.ErrorList
+	for _, p := range rules.Check(a) {
+		switch p.Field {
+		case "name":
+			errs = append(errs, nameError(at.account, at.name, a.Name, p.Message))
+		case "grants":
+			errs = append(errs, field.Invalid(grantPath(at.account.Child(at.grants), p), p.Value, p.Message))
+		case "revokes":
+			errs = append(errs, field.Invalid(grantPath(at.account.Child("revokes"), p), p.Value, p.Message))
+		case "limits":
+			errs = append(errs, field.Invalid(at.account, p.Value, p.Message))
+		default:
+			errs = append(errs, field.Invalid(at.account.Child(p.Field), p.Value, p.Message))
+		}
+	}
+	if c == nil {
+		return errs
+	}
+	if app, _ := Application(c); app != "" && grants.AccountName(a.Name, a.Host) == grants.AccountName(app, "") {
+		errs = append(errs, nameError(at.account, at.name, a.Name, fmt.Sprintf(
+			"is the application account of Cluster %s, whose password is in Secret %s: use another name", c.Name, c.AppSecretName())))
+	}
+	return errs
+}
+
+func grantPath(list *field.Path, p grants.Problem) *field.Path {
+	if p.Child == "" {
+		return list
+	}
+	return list.Index(p.Index).Child(p.Child)
+}
+
+func (at location) password(a protocol.DeclaredAccount, ref *api.SecretKeySelector) field.ErrorList {
+	path := at.account.Child("passwordSecret")
+	switch {
+	case a.Absent:
+		return nil
+	case ref == nil:
+		return field.ErrorList{field.Required(path, "set name and key to a Secret with the password")}
+	}
+	var errs field.ErrorList
+	if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
+		errs = append(errs, field.Invalid(path.Child("name"), ref.Name, "is not a Secret name: use lower-case letters, digits, - and ."))
+	}
+	if len(validation.IsConfigMapKey(ref.Key)) > 0 {
+		errs = append(errs, field.Invalid(path.Child("key"), ref.Key, "is not a Secret key: use letters, digits, -, _ and ."))
+	}
+	return errs
+}
+
+func (at location) unique(a protocol.DeclaredAccount, seen map[string]bool) field.ErrorList {
+	name := grants.AccountName(a.Name, a.Host)
+	if seen[name] {
+		return field.ErrorList{field.Invalid(at.account.Child("name"), a.Name, "is listed twice with the same host: remove one entry")}
+	}
+	seen[name] = true
+	return nil
+}
+
+// generatedSecret checks that the Secret for a role's generated password can have the name <cluster>-<name>.
+func generatedSecret(c *api.Cluster, r *api.ManagedRole, path *field.Path) field.ErrorList {
+	name, problem := c.RolePassword(r).Name, ""
+	switch {
+	case len(validation.IsDNS1123Subdomain(name)) > 0:
+		problem = "is not a valid Secret name: set passwordSecret, or use only lower-case letters, digits and - in the name"
+	case operatorSecret(c, name):
+		problem = "is reserved for the operator: set passwordSecret, or use another name"
+	default:
+		return nil
+	}
+	return field.ErrorList{field.Invalid(path.Child("name"), r.Name, fmt.Sprintf("its password would be generated into Secret %q, which %s", name, problem))}
+}
+
+// operatorSecret reports whether the operator uses a Secret name for this Cluster, or may later.
+func operatorSecret(c *api.Cluster, name string) bool {
+	switch name {
+	case c.Name + "-app", c.AppSecretName(), c.RootSecretName(), c.ControlSecretName(), c.ReplicationSecretName(),
+		c.CASecretName(), c.TrustSecretName(), c.StoreSecretName():
+		return true
+	}
+	// Certificates end in -tls. The Secrets of instances and of the volume store start with a number.
+	first, _, _ := strings.Cut(strings.TrimPrefix(name, c.Name+"-"), "-")
+	return strings.HasSuffix(name, "-tls") || strings.Trim(first, "0123456789") == ""
+}
+
+// Introduced returns the errors of after that before did not have, wherever in a list they are. An update need not fix
+// an object that was stored invalid, so that its reclaimPolicy can always be changed.
+func Introduced(before, after field.ErrorList) field.ErrorList {
+	identity := func(e *field.Error) string {
+		return fmt.Sprint(listIndex.ReplaceAllString(e.Field, ""), e.BadValue, e.Detail)
+	}
+	known := map[string]int{}
+	for _, e := range before {
+		known[identity(e)]++
+	}
+	var errs field.ErrorList
+	for _, e := range after {
+		if known[identity(e)]--; known[identity(e)] < 0 {
+			errs = append(errs, e)
+		}
+	}
+	return errs
+}
+
+var listIndex = regexp.MustCompile(`\[\d+\]`)
