@@ -26,6 +26,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/namespaces"
 	"cnmsql.co/operator/controllers/internal/observer"
+	"cnmsql.co/operator/controllers/internal/passwords"
 	rollout "cnmsql.co/operator/controllers/internal/rollout/reconciler"
 	"cnmsql.co/operator/controllers/internal/scheduledbackup"
 	"cnmsql.co/operator/controllers/internal/scope"
@@ -111,6 +112,11 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return credentials.SetupWithManager(ctx, mgr, credentials.Options{Secrets: secrets, MaxConcurrentReconciles: n})
+		},
+		func() error {
+			return passwords.SetupWithManager(ctx, mgr, passwords.Options{
+				Instances: instances, Changes: instances.Changes(), Secrets: secrets, MaxConcurrentReconciles: n,
+			})
 		},
 		func() error {
 			return semisync.SetupWithManager(mgr, semisync.Options{

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -56,9 +57,8 @@ func (r *Reconciler) step(ctx context.Context, c *api.Cluster, now *corev1.Secre
 		made := &corev1.Secret{Type: corev1.SecretTypeBasicAuth}
 		made.Namespace, made.Name = c.Namespace, s.secret
 		made.Labels, made.Annotations = objects.Labels(c, ""), objects.Annotations(c)
-		made.OwnerReferences = []metav1.OwnerReference{objects.Owner(c)}
-		made.Data = map[string][]byte{}
-		r.fill(made, s)
+		objects.SetRetention(c, made)
+		made.Data = secretData(c, s.account, s.username, r.Password())
 		if err := r.Client.Create(ctx, made, client.FieldOwner(Manager)); err != nil {
 			return fmt.Errorf("creating Secret %s: %w", s.secret, err)
 		}
@@ -77,6 +77,7 @@ func (r *Reconciler) step(ctx context.Context, c *api.Cluster, now *corev1.Secre
 }
 
 func (r *Reconciler) fill(secret *corev1.Secret, s step) {
+	maps.Copy(secret.Data, s.address)
 	if s.needUsername {
 		secret.Data[api.SecretKeyUsername] = []byte(s.username)
 	}

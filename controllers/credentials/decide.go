@@ -77,6 +77,8 @@ type step struct {
 	account
 	create                     bool
 	needUsername, needPassword bool
+	// address has the keys host, port and uri that are to be written.
+	address map[string][]byte
 }
 
 // plan is what is to be done, and what a person has to do.
@@ -91,6 +93,9 @@ func decide(c *api.Cluster, seen []found) plan {
 	var p plan
 	for i, a := range accounts(c) {
 		p.account(a, seen[i], c.Established())
+		if address := outdatedAddress(c, a, seen[i]); len(address) > 0 {
+			p.steps = append(p.steps, step{account: a, address: address})
+		}
 	}
 	return p
 }
@@ -130,11 +135,9 @@ func missing(a account, established bool) string {
 	text := fmt.Sprintf("Secret %s%s does not exist: create it with %s", a.secret, where, keys(a))
 	switch {
 	case established && a.kept:
-		text += fmt.Sprintf("; every running instance still has the values in %s/%s. A new password is not generated, "+
-			"because the servers would reject it", objects.PathCredentials, a.name)
+		text += fmt.Sprintf("; every running instance still has the values in %s/%s. A new password is not generated", objects.PathCredentials, a.name)
 	case established:
-		text += ", using the password that the servers know (or one that you set with ALTER USER). A new password is not " +
-			"generated, because the servers would reject it"
+		text += ", using the password that the servers know. A new password is not generated, because it would lock out clients"
 	}
 	return text
 }

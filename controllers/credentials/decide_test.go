@@ -69,7 +69,7 @@ func TestDecide(t *testing.T) {
 		{
 			"a deleted Secret of an established Cluster",
 			func(c *api.Cluster, f []found) { c.Status.CurrentPrimary = "c1-1"; f[root] = found{} },
-			nil, api.ReasonSecretMissing, []string{"c1-root", "create it", "that the servers know", "ALTER USER"},
+			nil, api.ReasonSecretMissing, []string{"c1-root", "create it", "that the servers know", "not generated"},
 		},
 		{
 			"a deleted Secret whose files running Pods keep",

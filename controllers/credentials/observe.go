@@ -29,12 +29,12 @@ func (f found) value(key string) string {
 }
 
 // observe reads the Secret of each account, in the order of accounts.
-func (r *Reconciler) observe(ctx context.Context, c *api.Cluster) ([]found, error) {
+func observe(ctx context.Context, live client.Reader, c *api.Cluster) ([]found, error) {
 	wanted := accounts(c)
 	seen := make([]found, len(wanted))
 	for i, a := range wanted {
 		s := &corev1.Secret{}
-		err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.secret}, s)
+		err := live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.secret}, s)
 		if apierrors.IsNotFound(err) {
 			continue
 		}

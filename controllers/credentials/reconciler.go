@@ -64,7 +64,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if c == nil {
 		return ctrl.Result{}, err
 	}
-	seen, err := r.observe(ctx, c)
+	seen, err := observe(ctx, r.Live, c)
 	if err != nil {
 		return ctrl.Result{}, err
 	}

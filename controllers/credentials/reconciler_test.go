@@ -71,7 +71,10 @@ func stored(name string, data map[string]string) *corev1.Secret {
 func TestSecretsAreMadeOnceAndThenNothingIsWritten(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
-	want := map[string]string{"username": api.AccountReplication, "password": "generated"}
+	want := map[string]string{
+		"username": api.AccountReplication, "password": "generated", "host": "c1-rw.shop.svc", "port": "3306",
+		"uri": "mysql://cnmsql_replication:generated@c1-rw.shop.svc:3306/",
+	}
 	if got := b.data(t, "c1-replication"); !maps.Equal(got, want) {
 		t.Errorf("c1-replication holds %v", got)
 	}
@@ -88,6 +91,7 @@ func TestSecretsAreMadeOnceAndThenNothingIsWritten(t *testing.T) {
 	}
 }
 
+// SE-01
 func TestOnlyMissingKeysAreFilled(t *testing.T) {
 	b := newBench(t, aCluster(),
 		stored("c1-replication", map[string]string{"username": "x", "note": "keep"}),
@@ -105,6 +109,7 @@ func TestOnlyMissingKeysAreFilled(t *testing.T) {
 	}
 }
 
+// SE-02
 func TestEstablishedClusterNeverGetsANewPassword(t *testing.T) {
 	c := aCluster()
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", 1

@@ -14,8 +14,8 @@ import (
 // newAccountKeeper creates the part that checks and repairs the internal accounts.
 func (m *manager) newAccountKeeper() *accounts.Keeper {
 	return accounts.NewKeeper(accounts.Options{
-		Server: m.server, Accounts: m.data.internalAccounts, Reaper: m.reaper, RunDir: m.Paths.Run,
-		RootPassword: func() (string, error) { return m.data.secrets.value("root", api.SecretKeyPassword) },
+		Server: m.server, Accounts: m.data.internalAccounts, Reaper: m.reaper, RunDir: m.Paths.Run, Awaiting: m.awaitsPasswords(),
+		RootPassword: func() (string, error) { return m.data.keyring.Local(api.BuiltinRoot) },
 		Running:      func() bool { return m.instance.Running() },
 		Primary: func() bool {
 			r := m.reporter.Report()
@@ -51,12 +51,16 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	return command, cmp.Or(err, ctx.Err())
 }
 
-// internalAccounts reads only the mounted Secrets, so a repair works while the API server is down.
+// internalAccounts needs no API server: without a request of the operator, the passwords are the mounted ones.
 func (d *data) internalAccounts() (control, replication accounts.Account, err error) {
 	control = accounts.Account{User: api.AccountControl}
 	replication = accounts.Account{Replication: true, Subject: "/CN=" + api.SubjectReplication}
-	if control.Password, err = d.secrets.value("control", api.SecretKeyPassword); err == nil {
-		replication.User, replication.Password, err = d.account("replication")
+	var errs [3]error
+	control.Password, control.Changing, errs[0] = d.keyring.Wanted(api.BuiltinControl)
+	replication.Password, replication.Changing, errs[1] = d.keyring.Wanted(api.BuiltinReplication)
+	replication.User, errs[2] = d.secrets.value(api.BuiltinReplication, api.SecretKeyUsername)
+	if c := d.cluster(); !d.keyring.Received() && (c == nil || len(c.Status.Passwords) > 0) {
+		control.Changing, replication.Changing = true, true // this manager may have started during a rotation
 	}
-	return control, replication, err
+	return control, replication, cmp.Or(errs[:]...)
 }

@@ -71,8 +71,8 @@ func (m *manager) assembleRole(client kube.API, others peers.Asker) {
 		},
 	})
 	m.loop = agent.NewLoop(agent.LoopOptions{
-		Name: m.Instance, Instance: m.instance, Server: m.guarded(), Watcher: m.watcher, Keeper: m.holder, Peers: others,
-		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, Publish: m.publish,
+		Name: m.Instance, Instance: m.instance, Server: channelRecorder{m.guarded(), m.data.keyring}, Watcher: m.watcher, Keeper: m.holder, Peers: others,
+		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: m.publish,
 		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
 	})
 	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/provision"
 )
@@ -36,6 +37,7 @@ type data struct {
 	Config
 	cluster func() *api.Cluster
 	secrets *secrets
+	keyring *rotation.Keyring
 }
 
 // origin waits until the Cluster says where the data come from: empty or recovered only as the first primary of a
@@ -87,12 +89,14 @@ func (d *data) donor(ctx context.Context) (mysql.Source, error) {
 
 // source is how to replicate from, or clone, an instance.
 func (d *data) source(instance string) (mysql.Source, error) {
-	user, password, err := d.account("replication")
-	if err != nil {
+	host := api.InstanceHost(d.Namespace, instance)
+	user, userErr := d.secrets.value(api.BuiltinReplication, api.SecretKeyUsername)
+	password, err := d.keyring.Remote(host)
+	if err = errors.Join(userErr, err); err != nil {
 		return mysql.Source{}, err
 	}
 	return mysql.Source{
-		Host: api.InstanceHost(d.Namespace, instance), Port: api.PortMySQL, User: user, Password: password,
+		Host: host, Port: api.PortMySQL, User: user, Password: password,
 		CA:   d.Paths.trusted(certs.TrustedServers),
 		Cert: filepath.Join(d.Paths.Replication, "tls.crt"),
 		Key:  filepath.Join(d.Paths.Replication, "tls.key"),

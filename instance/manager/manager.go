@@ -26,6 +26,7 @@ import (
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/internal/settings"
 	"cnmsql.co/operator/instance/internal/upgrade"
@@ -102,10 +103,11 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m := &manager{Config: c, boot: uuid.NewString(), log: log, reaper: reaper}
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
+	m.data.keyring = rotation.NewKeyring(c.Instance, m.data.secrets.value)
 	m.configurer = &configurer{Config: c, reaper: reaper, cluster: cluster, changed: func() { m.reporter.Wake() }, log: log}
 	m.server = mysql.Open(mysql.Options{
 		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
-		Password:  func() (string, error) { return m.data.secrets.value("control", api.SecretKeyPassword) },
+		Password: m.data.controlPassword, OtherPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinControl) },
 		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   m.mayOpen,
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
@@ -140,8 +142,8 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.guarded(), Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
-		Upgrade: m.upgradeReport,
-		Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
+		Upgrade:   m.upgradeReport,
+		Passwords: m.data.keyring.Report, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	}))
 	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
 	m.eventSwitch = scheduler.NewSwitch(m.server, m.reporter.Report, log.WithName("events"))
@@ -206,7 +208,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	for _, part := range append(m.asyncParts(),
 		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
 		m.inspector.Run,
-		m.declared.Run,
+		m.declared.Run, m.runRotation,
 		m.configurer.reloader.Run,
 	) {
 		group.Go(func() error { return part(ctx) })
@@ -300,7 +302,8 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
-		Binlogs: m.archiving, Copies: m.copies.handler(), Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
+		Passwords: m.data.keyring,
+		Binlogs:   m.archiving, Copies: m.copies.handler(), Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()

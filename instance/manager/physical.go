@@ -106,7 +106,7 @@ func (c *copies) runningVersion(ctx context.Context) (flavor.Version, error) {
 }
 
 func (c *copies) login() (physical.Login, error) {
-	password, err := c.m.data.secrets.value("control", api.SecretKeyPassword)
+	password, err := c.m.data.controlPassword()
 	return physical.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, err
 }
 

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/passwords"
 	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/flavor"
@@ -195,5 +197,8 @@ func (r *reconciler) donor(ctx context.Context, c *api.Cluster, instance string)
 		}
 	}
 	d.CA += "\n" + otherCAs
-	return d, nil
+	// During a rotation the servers may not have the Secret's password yet.
+	inUse, err := passwords.InUse(ctx, r.live, c, api.BuiltinReplication, d.User)
+	d.Password = cmp.Or(inUse, d.Password)
+	return d, err
 }

@@ -1,0 +1,55 @@
+package credentials
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+)
+
+// Login is the content of the Secret of one built-in account.
+type Login struct {
+	// Account is root, app, replication or control, and Secret the name of its Secret.
+	Account, Secret string
+	// Usable is false if CredentialsReady names a problem with the Secret. The other fields are then empty.
+	Usable                          bool
+	User, Password, ResourceVersion string
+	// Generated reports whether the operator created the Secret for this very Cluster, not for an earlier one.
+	Generated bool
+}
+
+// Logins reads the Secrets of a Cluster's built-in accounts. The Cluster must have its defaults.
+func Logins(ctx context.Context, live client.Reader, c *api.Cluster) ([]Login, error) {
+	seen, err := observe(ctx, live, c)
+	if err != nil {
+		return nil, err
+	}
+	logins := make([]Login, len(seen))
+	for i, a := range accounts(c) {
+		f := seen[i]
+		logins[i] = Login{Account: a.name, Secret: a.secret}
+		if !usable(a, f) {
+			continue
+		}
+		logins[i] = Login{
+			Account: a.name, Secret: a.secret, Usable: true,
+			User: a.user(f), Password: f.value(api.SecretKeyPassword), ResourceVersion: f.secret.ResourceVersion,
+			Generated: a.field == "" && objects.BelongsTo(f.secret, c) && !f.secret.CreationTimestamp.Before(&c.CreationTimestamp),
+		}
+	}
+	return logins, nil
+}
+
+func usable(a account, f found) bool {
+	return a.user(f) != "" && f.value(api.SecretKeyPassword) != "" && len(faults(a, f)) == 0
+}
+
+// user returns the user name of an account, given its Secret.
+func (a account) user(f found) string {
+	if a.anonymous {
+		return a.username
+	}
+	return f.value(api.SecretKeyUsername)
+}
