@@ -46,10 +46,15 @@ spec:
     primaryStabilityWindow: 2m
   storage:
     size: 2Gi
+    maxSize: 20Gi
+    resizeInUseVolumes: true
     pvcTemplate:
       accessModes: [ReadWriteOnce]
   binlogStorage:
     size: 1Gi
+    maxSize: 10Gi
+    resizeInUseVolumes: true
+  volumeRetention: delete
   bootstrap:
     initdb:
       database: orders

@@ -204,6 +204,7 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		}, "spec.mysql.additionalConfigFiles[x.cnf]", ""},
 		{"file of another name", func(c *api.Cluster) { c.Spec.MySQL.AdditionalConfigFiles = map[string]string{"x.txt": ""} }, "spec.mysql.additionalConfigFiles[x.txt]", ".cnf"},
 		{"no size", func(c *api.Cluster) { c.Spec.Storage.Size = resource.Quantity{} }, "spec.storage.size", "10Gi"},
+		{"maxSize below size", func(c *api.Cluster) { c.Spec.Storage.MaxSize = new(resource.MustParse("512Mi")) }, "spec.storage.maxSize", "at least size (1Gi)"},
 		{"block volume", func(c *api.Cluster) {
 			c.Spec.Storage.PVCTemplate = &corev1.PersistentVolumeClaimSpec{VolumeMode: new(corev1.PersistentVolumeBlock)}
 		}, "spec.storage.pvcTemplate.volumeMode", "Filesystem"},
