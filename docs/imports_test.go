@@ -37,6 +37,7 @@ var pure = []string{
 	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
 	"controllers/internal/claims",
 	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
+	"webhooks/validate/accountspec",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

@@ -29,6 +29,10 @@ func TestTheReferenceListsEveryField(t *testing.T) {
 		{"Backup status", "backups", "status", reflect.TypeFor[api.BackupStatus](), 10},
 		{"ScheduledBackup spec", "scheduledbackups", "spec", reflect.TypeFor[api.ScheduledBackupSpec](), 10},
 		{"ScheduledBackup status", "scheduledbackups", "status", reflect.TypeFor[api.ScheduledBackupStatus](), 4},
+		{"Database spec", "databases", "spec", reflect.TypeFor[api.DatabaseSpec](), 4},
+		{"Database status", "databases", "status", reflect.TypeFor[api.DatabaseStatus](), 4},
+		{"DatabaseUser spec", "databaseusers", "spec", reflect.TypeFor[api.DatabaseUserSpec](), 4},
+		{"DatabaseUser status", "databaseusers", "status", reflect.TypeFor[api.DatabaseUserStatus](), 4},
 	} {
 		r := reference{t: t, listed: listed}
 		r.fields(table.part, table.of, schemaOf(t, table.plural).Properties[table.part])

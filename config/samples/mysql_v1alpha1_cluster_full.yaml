@@ -63,6 +63,13 @@ spec:
       collation: utf8mb4_0900_ai_ci
       postInitSQL:
       - CREATE TABLE orders.welcome (id INT PRIMARY KEY)
+  managed:
+    roles:
+    - name: reports # its password is generated into the Secret <cluster>-reports
+      requireTLS: ssl
+      privileges:
+      - privileges: [SELECT]
+        "on": orders.*
   enableSuperuserAccess: false
   certificates:
     serverAltDNSNames: [orders.example.com]

@@ -63,6 +63,7 @@ var Fields = map[string]string{
 	"grownStorage":               `{size: 1Ti}`,
 	"adoptedFrom":                `other`,
 	"adoption":                   `{primary: c1-2}`,
+	"managedRolesStatus":         `{byStatus: {reconciled: [reports]}}`,
 	"phase":                      `Ready`,
 	"phaseReason":                `""`,
 	"conditions":                 `[]`,
