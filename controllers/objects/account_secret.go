@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"net"
 	"net/url"
 	"strconv"
 	"strings"
@@ -13,7 +12,7 @@ import (
 // and a connection URI. database may be empty.
 func AccountSecretData(c *api.Cluster, user, password, database string) map[string][]byte {
 	host, port := c.ServiceName("rw")+"."+c.Namespace+".svc", strconv.Itoa(api.PortMySQL)
-	uri := "mysql://" + percentEncode(user) + ":" + percentEncode(password) + "@" + net.JoinHostPort(host, port) + "/" + percentEncode(database)
+	uri := "mysql://" + percentEncode(user) + ":" + percentEncode(password) + "@" + host + ":" + port + "/" + percentEncode(database)
 	return map[string][]byte{
 		api.SecretKeyUsername: []byte(user),
 		api.SecretKeyPassword: []byte(password),

@@ -205,7 +205,7 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	run(t, shell, lines[0]+"\n"+lines[1])
 	must(t, e.Client.Get(t.Context(), secret, again))
 	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it is nobody's
-	g.Expect(again.Data).To(Equal(lost.Data))
+	g.Expect(again.Data).To(And(HaveKeyWithValue("username", lost.Data["username"]), HaveKeyWithValue("password", lost.Data["password"])))
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -279,6 +279,7 @@ func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 // awkward are passwords that break option files, connection strings, shells and statements.
 var awkward = []string{"a#b", "a'b", `a"b`, `a\\b`, `a\`, "a;b", "a b", " a ", "%p@/:?", "é", "日本", "a\tb", "--x", "`a`", "${a}$(b)", strings.Repeat("x", 32)}
 
+// SE-04
 func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 	t.Parallel()
 	g := gomega.NewWithT(t)

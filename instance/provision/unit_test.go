@@ -176,6 +176,7 @@ func TestTheAccountsOfANewServer(t *testing.T) {
 	}
 }
 
+// SE-04
 func TestPasswordsThatCannotWorkAreNamedAndNotShown(t *testing.T) {
 	if err := healthy.Validate(); err != nil {
 		t.Fatal(err)
