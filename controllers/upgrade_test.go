@@ -25,7 +25,7 @@ import (
 )
 
 // Helm does not upgrade CRDs, and a namespaced installation may get its ClusterRole from an administrator later.
-func TestAnOperatorWithoutTheBackupCRDsOrPermissionsStillManagesClusters(t *testing.T) {
+func TestAnOperatorWithoutTheNewerCRDsOrPermissionsStillManagesClusters(t *testing.T) {
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
@@ -41,13 +41,18 @@ func TestAnOperatorWithoutTheBackupCRDsOrPermissionsStillManagesClusters(t *test
 	}
 	g.Eventually(missing).Should(Succeed())
 
-	g.Expect(s.Client.Delete(t.Context(), &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: "backups.mysql.cnmsql.co"}})).To(Succeed())
+	for _, plural := range []string{"backups", "databases", "imagecatalogs", "clusterimagecatalogs"} {
+		g.Expect(s.Client.Delete(t.Context(), &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: plural + ".mysql.cnmsql.co"}})).To(Succeed())
+	}
 	role := &rbacv1.ClusterRole{}
 	g.Expect(s.Client.Get(t.Context(), client.ObjectKey{Name: "operator"}, role)).To(Succeed())
 	role.Rules = slices.DeleteFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return r.APIGroups[0] == "batch" || r.APIGroups[0] == "apps" })
 	g.Expect(s.Client.Update(t.Context(), role)).To(Succeed())
 	explains := And(ContainSubstring("CRD backups.mysql.cnmsql.co"), ContainSubstring("may not list jobs.batch"))
-	g.Eventually(missing).Should(MatchError(explains))
+	g.Eventually(func(g Gomega) {
+		g.Expect(missing(g)).To(MatchError(explains))
+		g.Expect([]error{rights.NoAccounts, rights.NoCatalogs, rights.NoClusterCatalogs}).To(HaveEach(MatchError(ContainSubstring("is not installed"))))
+	}).Should(Succeed())
 
 	cache, err := controllers.CacheFor(rights)
 	g.Expect(err).NotTo(HaveOccurred())
@@ -64,11 +69,13 @@ func TestAnOperatorWithoutTheBackupCRDsOrPermissionsStillManagesClusters(t *test
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "c1"}}
 	c.Spec.Instances, c.Spec.ImageName, c.Spec.Storage.Size = 1, "mysql:8.4", resource.MustParse("1Gi")
 	c.Spec.Backup = &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "nfs"}}}
+	c.Spec.Managed = &api.ManagedConfiguration{Roles: &[]api.ManagedRole{{Name: "reports"}}}
 	s.Create(t, c)
 	g.Eventually(func(g Gomega) {
 		g.Expect(s.Client.Get(t.Context(), client.ObjectKeyFromObject(c), c)).To(Succeed())
 		g.Expect(c.Status.Phase).NotTo(BeEmpty(), "the controller that performs failovers runs")
 		g.Expect(s.Client.Get(t.Context(), client.ObjectKey{Namespace: ns, Name: "c1-rw"}, &corev1.Service{})).To(Succeed())
+		g.Expect(c.Status.ManagedRolesStatus).NotTo(BeNil(), "managed roles need no CRD of their own")
 		var events eventsv1.EventList
 		g.Expect(s.Client.List(t.Context(), &events, client.InNamespace(ns))).To(Succeed())
 		g.Expect(events.Items).To(ContainElement(And(HaveField("Reason", api.EventBackupsUnavailable), HaveField("Note", explains))))

@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
-// subjects lists a Cluster's roles, Databases and DatabaseUsers, in this order: a grant may need its schema.
+// subjects lists a Cluster's roles, Databases and DatabaseUsers.
 func (r *reconciler) subjects(ctx context.Context, key types.NamespacedName, c *api.Cluster) ([]*subject, error) {
 	var out []*subject
 	if c != nil {
