@@ -36,7 +36,7 @@ var ReinitRules = []ReinitRule{
 	{"PrimaryChanging", "the primary is being changed", "Continues after the change.", false, primaryChanges},
 	{"NoCloneSource", "there is no primary, and none is about to come", "This may be the last copy of the data. Restore a primary, then retry.", true, noSource},
 	{"PrimaryUnhealthy", "the primary is not well", "Continues once the primary is writable and has disk space.", false, sourceUnhealthy},
-	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Cloning does not work across series. Restart the Cluster so that the primary runs the new image, or revert `imageName`.", false, OtherSeries},
+	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Cloning does not work across series. Finish the upgrade so that the primary runs the new image, or revert the image.", false, OtherSeries},
 	{"CannotRecreate", "it could not be made anew", "Continues once the spec, credentials and certificates are valid and the API server would accept its Pod.", false, cannotRecreate},
 	{"OtherDisruption", "a Pod is being deleted in this very moment", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
 	{"ReplicaCatchingUp", "another has much to receive", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
@@ -133,6 +133,9 @@ func sourceProblem(p *plan.Plan) string {
 // OtherSeries returns why an instance cannot be cloned while the servers move to another series. An empty name stands
 // for a new instance.
 func OtherSeries(p *plan.Plan, name string) string {
+	if r := p.Status.Rollout; r != nil && !slices.Contains(r.Instances, name) {
+		name = "" // an instance of a reverted upgrade is re-cloned with the stable revision, as a new one is
+	}
 	image := p.Cluster.ForInstance(name).Spec.ImageName
 	next, unknown := flavor.ForImage(image)
 	if s := p.Status.Catalog; s != nil && s.Image == image {
