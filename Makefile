@@ -28,6 +28,9 @@ endif
 # Of make demo, e2e, test-mysql, chaos and bench-failover: mysql or mariadb, and MariaDB's series (11.8 or 10.11).
 FLAVOR          ?= $(if $(filter mariadb,$(FEATURE)),mariadb,mysql)
 MARIADB_VERSION ?= 11.8
+# Of make demo, e2e, test-mysql and chaos: 8.0 or 8.4 instead of the lab's 9.7; for test-mysql also an exact version such as 8.4.2.
+MYSQL_VERSION   ?=
+older-mysql     := $(filter-out 9.7,$(MYSQL_VERSION))
 ifneq ($(filter-out mysql mariadb,$(FLAVOR))$(words $(FLAVOR)),1)
 $(error FLAVOR must be mysql or mariadb)
 endif
@@ -56,6 +59,7 @@ help: ## Show this list
 	@echo
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES) (of the demo; three for e2e, chaos and bench-failover)"
 	@echo "  FLAVOR=mariadb runs demo, e2e, test-mysql, chaos and bench-failover on MariaDB (MARIADB_VERSION=10.11 for e2e, test-mysql and chaos)"
+	@echo "  MYSQL_VERSION=8.0 or 8.4 runs demo, e2e, test-mysql and chaos on that series (needs micromamba)"
 	@echo "  Of the lab: KUBERNETES_VERSION=1.33 (or 1.34, 1.36) CNMSQL_LAB_DNS_TTL=30"
 
 ##@ See it
@@ -64,7 +68,7 @@ demo: ## Install, replicate, move and kill the primary, recover a dropped table:
 	@$(LAB) launcher >/dev/null
 	@$(MAKE) -j2 demo-programs demo-downloads
 	@$(if $(CONTEXT),$(if $(filter bin/kubectl,$(KUBECTL)),$(MAKE) bin/kubectl),$(MAKE) bin/kubectl)
-	@bin/demo -flavor $(FLAVOR) -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
+	@bin/demo -flavor $(FLAVOR) -mysql-version '$(MYSQL_VERSION)' -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
 
 demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT, delete what the demo created there
 	@$(if $(CONTEXT),bin/demo -down -context '$(CONTEXT)')
@@ -78,7 +82,7 @@ demo-programs: image
 
 demo-downloads:
 	@$(if $(CONTEXT),,$(LAB) build --download-only)
-	@$(if $(CONTEXT),,$(if $(mariadb),$(LAB) mariadb-image 11.8 >/dev/null))
+	@$(if $(CONTEXT),,$(if $(mariadb),$(LAB) mariadb-image 11.8 >/dev/null,$(if $(older-mysql),$(LAB) mysql-image $(older-mysql) >/dev/null)))
 	@if command -v micromamba >/dev/null; then e2e/s3/server.sh >/dev/null; fi
 
 ##@ Change it
@@ -159,15 +163,18 @@ backups = ./instance/internal/% ./instance/job ./instance/query ./instance/volum
 ordered = $(longest) $(filter-out $(longest),$(real))
 chosen  = $(if $(filter backup,$(FEATURE)),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
 
-server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root))
+server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root))
+# The series that lead to the newest, one root filesystem a line.
+older-roots = $(if $(mariadb),$(if $(filter 11.8,$(MARIADB_VERSION)),$(LAB) mariadb-root 10.11),$(if $(older-mysql),,for v in 8.0 8.4; do e2e/lab/versions/rootfs.sh $$v; done))
 
 test-mariadb: ## make test-mysql on MariaDB 11.8 and 10.11
 	@for v in 11.8 10.11; do $(MAKE) test-mysql FLAVOR=mariadb MARIADB_VERSION=$$v; done
 
-test-mysql: ## Tests against a real mysqld and MinIO (FLAVOR=mariadb; MYSQL_VERSION=8.4.2 for another than the lab has; that and MinIO need micromamba)
+test-mysql: ## Tests against a real mysqld and MinIO (FLAVOR=mariadb; MYSQL_VERSION=8.0, 8.4 or an exact version; that, MinIO and the upgrade test need micromamba)
 	@root=$$($(server-root)); toolkit=$$($(LAB) percona-toolkit); \
 	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} || echo "the tests against MinIO are skipped"; \
-	CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout 1h $(chosen)
+	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
+	CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout 1h $(chosen)
 
 test-demo: bin/kubectl ## The demonstration on the lab, as a test: no acknowledged write may be missing
 	@.ci/with-lab $(MAKE) demo
@@ -176,13 +183,13 @@ e2e: ## The whole end-to-end suite on the lab (FEATURE=backup or E2E="-run TestS
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
 
 test-e2e: build image bin/kubectl ## One end-to-end path through each feature
-	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) \
+	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) \
 	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
 	  ../.ci/with-lab go test -count=1 -timeout 3h -v ./suite $(E2E)
 
 chaos: build image bin/kubectl ## Random faults on the lab while clients write, in rounds; nothing may be lost (SEED= DURATION= CHAOS="-kinds ..."; ARCHIVE=1 archives and ends in a recovery)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
 
 comma := ,
 bench-failover: build image bin/kubectl ## How long writes stand still, beside a script's steps and Group Replication (RUNS=10; BENCH="-ways kill,node -sides ours,gr -trace")
@@ -193,7 +200,7 @@ bench-failover: build image bin/kubectl ## How long writes stand still, beside a
 bench-backup: ## Backup, restore, replay and archiving beside the standard tools, on real mysqld and MinIO without Kubernetes (SIZE=2GiB; needs zstd)
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
 	@go build -o bin/bench-instance ./cmd/instance && go test -c -o bin/bench-backup ./instance/job
-	@root=$$($(if $(MYSQL_VERSION),e2e/lab/versions/rootfs.sh $(MYSQL_VERSION),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
+	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE=$(CURDIR)/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
 	  bin/bench-backup -test.run '^TestBenchmark$$'
 

@@ -46,9 +46,10 @@ func main() {
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
+	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
 	flag.Parse()
 	var err error
-	if o.flavor, err = framework.ParseFlavor(*flavor, *series); err == nil {
+	if o.flavor, err = framework.ParseFlavor(*flavor, *series, *mysqlSeries); err == nil {
 		err = o.choose(*kinds)
 	}
 	if err == nil {

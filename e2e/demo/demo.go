@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -93,7 +94,6 @@ func (d *demo) install(ctx context.Context) error {
 }
 
 func (d *demo) create(ctx context.Context) error {
-	sample := filepath.Join(d.root, d.flavor.Sample)
 	return d.say.step("cluster: kubectl apply -f "+d.flavor.Sample, func() error {
 		if c, err := d.env.Cluster(ctx, d.cluster); err == nil && cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name {
 			return fmt.Errorf("an earlier demo left a Cluster of another flavor: run make demo-down, or kubectl delete mysql %s -n %s", c.Name, c.Namespace)
@@ -101,11 +101,31 @@ func (d *demo) create(ctx context.Context) error {
 		if err := d.env.LoadServer(ctx, d.flavor); err != nil {
 			return err
 		}
-		if _, err := d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "apply", "-f", sample); err != nil {
+		if err := d.applySample(ctx); err != nil {
 			return err
 		}
 		return d.env.AwaitReady(ctx, d.cluster, 10*time.Minute, d.say.detail)
 	})
+}
+
+// applySample applies the flavor's sample, with the image of the chosen series.
+func (d *demo) applySample(ctx context.Context) error {
+	sample, err := os.ReadFile(filepath.Join(d.root, d.flavor.Sample))
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "demo")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	path := filepath.Join(dir, "cluster.yaml")
+	manifest := strings.Replace(string(sample), "imageName: "+framework.ServerImage, "imageName: "+d.flavor.Image, 1)
+	if err := os.WriteFile(path, []byte(manifest), 0o600); err != nil {
+		return err
+	}
+	_, err = d.env.Kubectl(ctx, "-n", d.cluster.Namespace, "apply", "-f", path)
+	return err
 }
 
 // firstData starts the application, and reads what it wrote through the Service for reading.

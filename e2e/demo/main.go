@@ -29,10 +29,11 @@ func main() {
 	flag.StringVar(&d.load, "load", "", "the `command` that imports an image archive into the nodes of -context; not needed for kind")
 	down := flag.Bool("down", false, "only delete what an earlier demo created on -context")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
+	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var err error
-	if d.flavor, err = framework.ParseFlavor(*flavor, ""); err == nil {
+	if d.flavor, err = framework.ParseFlavor(*flavor, "", *mysqlSeries); err == nil {
 		err = d.start(ctx, *down)
 	}
 	stop()

@@ -56,6 +56,13 @@ func MySQL() Flavor {
 	}
 }
 
+// MySQLSeries is MySQL 8.0 or 8.4, which the lab builds on demand.
+func MySQLSeries(series string) Flavor {
+	f := MySQL()
+	f.Image, f.series = "mysql:"+series, series
+	return f
+}
+
 // The series of MariaDB that the lab has.
 const (
 	NewestMariaDB = "11.8"
@@ -87,20 +94,30 @@ func clientDomain(text string) (gtid.Set, error) {
 	return gtid.Set{}, nil
 }
 
-// ParseFlavor reads FLAVOR and MARIADB_VERSION of the Makefile. Either may be empty.
-func ParseFlavor(name, series string) (Flavor, error) {
+// ParseFlavor reads FLAVOR, MARIADB_VERSION and MYSQL_VERSION of the Makefile. Each may be empty.
+func ParseFlavor(name, series, mysqlSeries string) (Flavor, error) {
 	series = cmp.Or(series, NewestMariaDB)
 	if series != NewestMariaDB && series != OldestMariaDB {
 		return Flavor{}, fmt.Errorf("unknown MariaDB version %q: use %s or %s", series, NewestMariaDB, OldestMariaDB)
 	}
 	switch api.Flavor(name) {
 	case "", api.FlavorMySQL:
-		return MySQL(), nil
+		return parseMySQL(mysqlSeries)
 	case api.FlavorMariaDB:
 		return MariaDB(series), nil
 	default:
 		return Flavor{}, fmt.Errorf("unknown flavor %q: use %s or %s", name, api.FlavorMySQL, api.FlavorMariaDB)
 	}
+}
+
+func parseMySQL(series string) (Flavor, error) {
+	switch {
+	case series == "" || "mysql:"+series == ServerImage:
+		return MySQL(), nil
+	case series == "8.0" || series == "8.4":
+		return MySQLSeries(series), nil
+	}
+	return Flavor{}, fmt.Errorf("the lab has no image of MySQL %q: use 8.0 or 8.4, or leave it empty for %s", series, ServerImage)
 }
 
 // flavorOf is for talking to the servers of a Cluster, which is the same in every series.
@@ -138,7 +155,7 @@ func (e *Environment) LoadServer(ctx context.Context, f Flavor) error {
 	if f.series == "" || e.existing != nil {
 		return nil
 	}
-	archive, err := run(ctx, nil, e.Lab.Script, "mariadb-image", f.series)
+	archive, err := run(ctx, nil, e.Lab.Script, string(f.Name)+"-image", f.series)
 	if err != nil {
 		return err
 	}

@@ -8,15 +8,18 @@ import (
 )
 
 func TestParseFlavor(t *testing.T) {
-	for _, tc := range []struct{ name, series, image, refusal string }{
+	for _, tc := range []struct{ name, series, mysql, image, refusal string }{
 		{image: "mysql:9.7"},
 		{name: "mysql", series: "11.8", image: "mysql:9.7"},
+		{mysql: "9.7", image: "mysql:9.7"},
+		{mysql: "8.0", image: "mysql:8.0"},
+		{mysql: "8.4.2", refusal: "use 8.0 or 8.4"},
 		{name: "mariadb", image: "mariadb:11.8"},
 		{name: "mariadb", series: "10.11", image: "mariadb:10.11"},
 		{name: "maria", refusal: "use mysql or mariadb"},
 		{name: "mariadb", series: "11.4", refusal: "use 11.8 or 10.11"},
 	} {
-		f, err := ParseFlavor(tc.name, tc.series)
+		f, err := ParseFlavor(tc.name, tc.series, tc.mysql)
 		if f.Image != tc.image || (err == nil) != (tc.refusal == "") || err != nil && !strings.Contains(err.Error(), tc.refusal) {
 			t.Errorf("%+v: image %q, error %v", tc, f.Image, err)
 		}

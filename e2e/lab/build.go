@@ -79,6 +79,15 @@ func mysqlRoot(ctx context.Context, l lab, _ []string) error {
 	return nil
 }
 
+func mysqlImage(ctx context.Context, l lab, args []string) error {
+	archive, err := build.MySQLImage(ctx, l.quietly(), args[0])
+	if err != nil {
+		return err
+	}
+	fmt.Println(archive)
+	return nil
+}
+
 func perconaToolkit(ctx context.Context, l lab, _ []string) error {
 	dir, err := build.Toolkit(ctx, l.quietly())
 	if err != nil {

@@ -24,6 +24,7 @@ func commands() []command {
 		{"image", "[--user U[:G]] [--label K=V]... OUT.tar TAG ENTRYPOINT DEST=SRC|DEST->TARGET...", "write a docker archive", 3, -1, imageCommand},
 		{"programs", "", "print the directory of kubectl, etcd and the other programs; builds what is missing", 0, 0, programs},
 		{"mysql-root", "", "print the path of MySQL's root filesystem", 0, 0, mysqlRoot},
+		{"mysql-image", "SERIES", "print the path of the archive of mysql:8.0 or mysql:8.4, for lab load; builds it if it is missing", 1, 1, mysqlImage},
 		{"mariadb-root", "SERIES", "print the path of the root filesystem of MariaDB 11.8 or 10.11; builds it if it is missing", 1, 1, mariadbRoot},
 		{"mariadb-image", "SERIES", "print the path of the archive of mariadb:SERIES, for lab load; builds it if it is missing", 1, 1, mariadbImage},
 		{"percona-toolkit", "", "print the path of an unpacked percona-toolkit", 0, 0, perconaToolkit},

@@ -76,24 +76,27 @@ func timelineEndsWithThePrimary(t *testing.T, e *framework.Environment, key clie
 
 func theOldestMariaDBFailsOverAndIsUpgraded(t *testing.T) {
 	e, g := environment(t), NewWithT(t)
-	key := createReady(t, e, newMariaDB(t, e, framework.OldestMariaDB, "maria-old", 3))
-	allRun := func(series string) {
-		for _, name := range status(t, e, key).Status.InstanceNames {
-			g.Expect(asked(t, e, key, name, "SELECT VERSION()")).To(HavePrefix(series+"."), name)
-		}
-	}
-	allRun(framework.OldestMariaDB)
+	c := newMariaDB(t, e, framework.OldestMariaDB, "maria-old", 3)
+	c.Spec.MinReadySeconds = new(int32(1))
+	key := createReady(t, e, c)
+	serverUpgradeSQL(t, e, key, serverUpgradeData)
+	allRun := serverUpgradeCheck(t, e, key)
 	whileWriting(t, e, key, func() { failOver(t, e, key) })
+	allRun(t, framework.OldestMariaDB)
 
 	t.Log("upgrading")
-	rolloutIsManual(t, e, key)
 	newest := framework.MariaDB(framework.NewestMariaDB)
 	must(t, loadServer(e, newest))
+	before := status(t, e, key).Status.CurrentPrimaryGeneration
 	whileWritingInPeace(t, e, key, func() {
 		changeSpec(t, e, key, "/spec/imageName", newest.Image)
-		plugin(t, e, key, "restart", key.Name, "--yes", "--wait")
+		serverUpgradeBlocked(t, e, key, api.ReasonBackupRequired)
+		changeSpec(t, e, key, "/spec/upgrade", api.UpgradeConfiguration{BackupBeforeUpgrade: new(false)})
+		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
-	allRun(framework.NewestMariaDB)
+	allRun(t, framework.NewestMariaDB)
+	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before+1), "exactly one switchover")
+	g.Expect(tryPatch(t, e, key, `{"spec":{"imageName":"`+c.Spec.ImageName+`"}}`)).To(MatchError(ContainSubstring("cannot downgrade")))
 }
 
 // By sequence numbers alone, the former primary looks like a replica that lags. Replication is asynchronous, so that

@@ -20,7 +20,7 @@ const atOnce = 3
 func TestMain(m *testing.M) {
 	flag.Parse()
 	var err error
-	if tested, err = framework.ParseFlavor(os.Getenv("CNMSQL_FLAVOR"), os.Getenv("CNMSQL_MARIADB_VERSION")); err != nil {
+	if tested, err = framework.ParseFlavor(os.Getenv("CNMSQL_FLAVOR"), os.Getenv("CNMSQL_MARIADB_VERSION"), os.Getenv("CNMSQL_MYSQL_VERSION")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
