@@ -182,6 +182,13 @@ func TestCompletionOffersTheNamesThatAVerbTakes(t *testing.T) {
 		"promote": {"c1", all}, "accept-loss": {"c1", all}, "fence on": {"c1", all}, "fence off": {"c1", all}, "destroy": {"c1", "c1-4"},
 		"backup": {"find list verify c1"}, "backup find": {"c1"}, "backup list": {"c1"}, "backup verify": {"c1"}, "recover": {"c1"},
 		"cluster": {"create"}, "debug": {"snapshot"}, "fence": {"off on"}, "cluster create": {}, "version": {},
+		"metrics": {"c1", all}, "reload": {"c1"}, "upgrade": {"c1"}, "resize": {"c1"},
+		"rollout": {"retry status"}, "rollout retry": {"c1"}, "rollout status": {"c1"},
+		"maintenance": {"set unset"}, "maintenance set": {"c1"}, "maintenance unset": {"c1"},
+		"password": {"rotate"}, "password rotate": {"c1"},
+		"database": {"create drop list"}, "database create": {"c1"}, "database drop": {"c1"}, "database list": {"c1"},
+		"databaseuser": {"create drop list"}, "databaseuser create": {"c1"}, "databaseuser drop": {"c1"}, "databaseuser list": {"c1"},
+		"user": {"create drop list"}, "user create": {"c1"}, "user drop": {"c1"}, "user list": {"c1"},
 	}
 	c := cluster("a", "c1")
 	c.Status.LatestGeneratedNode = 4

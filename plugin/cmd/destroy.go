@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -129,7 +128,7 @@ func (d *destruction) left(ctx context.Context) (map[string][]corev1.PersistentV
 	of := map[string][]corev1.PersistentVolumeClaim{}
 	for _, claim := range list.Items {
 		instance := claim.Labels[api.LabelInstance]
-		if metav1.IsControlledBy(&claim, d.cluster) && objects.Removed(d.cluster, instance) {
+		if objects.BelongsTo(&claim, d.cluster) && objects.Removed(d.cluster, instance) {
 			of[instance] = append(of[instance], claim)
 		}
 	}

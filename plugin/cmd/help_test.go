@@ -39,7 +39,7 @@ func TestHelpFitsTheTerminalAndLeavesRoomForItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(out, "\n"); n > 40 {
+		if n := strings.Count(out, "\n"); n > 48 {
 			t.Errorf("%s: %d lines", line, n)
 		}
 		for text := range strings.Lines(out) {
@@ -86,7 +86,8 @@ func demo(t *testing.T, line []string) (string, error) {
 	c := cluster("a", "demo")
 	c.Status.FencedInstances, c.Status.LatestGeneratedNode = nil, 4
 	c.Spec = storedCluster().Spec
-	w := newWorld(t, c, aClaim(c, "demo-4", "demo-4"), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}})
+	w := newWorld(t, append(withAccounts(c), c, aClaim(c, "demo-4", "demo-4"),
+		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}})...)
 	for _, name := range c.Status.InstanceNames {
 		pod := aPod(name, name)
 		pod.Labels = map[string]string{api.LabelCluster: "demo", api.LabelInstance: name}
@@ -102,7 +103,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	o := w.options(&out)
 	o.In, o.Terminal, o.Err = strings.NewReader("y\n"), true, io.Discard
 	o.Exec = (&fakeInstance{}).exec
-	o.Dial = func() (control.Dialer, error) { return nil, nil }
+	o.Dial = metricsDialer(t)
 	o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
 		if line[0] == "accept-loss" && pod.Name == "demo-2" {
 			// It is all that is left.

@@ -2,13 +2,22 @@ package cmd
 
 import (
 	"context"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
 )
+
+// serverRuns reports whether the server's container runs. A sidecar that cannot start keeps the whole Pod Pending.
+func serverRuns(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodRunning || slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
+		return s.Name == objects.ContainerMySQL && s.State.Running != nil
+	})
+}
 
 // instancePods lists the Cluster's Pods. For a user who may get Pods but not list them, it reads those that the status
 // names.

@@ -71,7 +71,7 @@ func queryInstance(ctx context.Context, c client.Client, cluster *api.Cluster) (
 	}
 	best, bestRank := "", 0
 	for _, pod := range pods {
-		if pod.Status.Phase != corev1.PodRunning || pod.DeletionTimestamp != nil || !slices.Contains(cluster.Status.InstanceNames, pod.Name) {
+		if !serverRuns(&pod) || pod.DeletionTimestamp != nil || !slices.Contains(cluster.Status.InstanceNames, pod.Name) {
 			continue
 		}
 		rank := 1

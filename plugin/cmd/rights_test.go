@@ -176,10 +176,11 @@ func everyVerb(t *testing.T, r rights) {
 	}
 	secret := &corev1.Secret{}
 	secret.Namespace, secret.Name = "a", c.ClientTLSSecretName()
+	pods = append(pods, withAccounts(c)...)
 	world := fake.NewClientBuilder().WithScheme(scheme).WithObjects(append(pods, c, secret, aClaim(c, "c1-9", "c1-9"))...).WithStatusSubresource(&api.Cluster{}).Build()
 	o := Options{Out: io.Discard, Err: io.Discard, Now: time.Now,
 		Connect: func() (client.WithWatch, string, error) { return interceptor.NewClient(world, r.funcs()), "a", nil },
-		Dial:    func() (control.Dialer, error) { return nil, nil },
+		Dial:    metricsDialer(t),
 		Ask: func(context.Context, control.Dialer, pki.Identity, string, *corev1.Pod) (*protocol.Report, error) {
 			r.add("create", "", "pods", "portforward")
 			return nil, io.EOF
@@ -202,7 +203,10 @@ func everyVerb(t *testing.T, r rights) {
 		"fence on 2 --wait --timeout 1ms", "fence off 2", "restart c1 --yes --wait --timeout 1ms", "reinit 3 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 100ms",
 		"accept-loss 2 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 5s",
 		"backup --wait --timeout 1ms", "backup list", "backup list --store", "backup find", "backup verify --wait --timeout 1ms",
-		"recover c1 c2 --wait --timeout 1ms",
+		"recover c1 c2 --wait --timeout 1ms", "metrics c1", "rollout status c1", "rollout retry c1", "reload c1 --wait --timeout 1ms",
+		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "password rotate c1 app --yes",
+		"database create c1 shop", "database list c1", "database drop c1 scratch --yes", "user create c1 report", "user drop c1 legacy --yes",
+		"databaseuser create c1 ann", "databaseuser list c1", "databaseuser drop c1 bob --yes",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
 		if slices.Contains([]string{"status -w", "logs -f"}, line) {

@@ -39,13 +39,13 @@ func New(in Input) Status {
 	st := &c.Status
 	s := Status{
 		Namespace: c.Namespace, Cluster: c.Name,
-		Flavor: string(c.Spec.Flavor), Image: c.Spec.ImageName,
+		Flavor: string(c.Spec.Flavor), Image: c.WantedImage(),
 		Phase: string(st.Phase), Reason: st.PhaseReason,
 		UpToDate: st.ObservedGeneration == c.Generation,
 		Next:     explain.WaysOn(st), Election: election(st),
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
-		Backup: backupSummary(c), Recovery: st.Recovery,
+		Backup: backupSummary(c), Recovery: st.Recovery, Rollout: openRollout(in.Cluster), Resizing: st.ResizingPVC,
 		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: []string{},
 	}
 	if at := st.GTIDExecutedUpdatedAt; at != nil {
@@ -268,7 +268,9 @@ func fromPod(i *Instance, pod *corev1.Pod) {
 	}
 	i.Ready = new(objects.PodReady(pod))
 	for _, container := range pod.Status.ContainerStatuses {
-		i.Restarts += container.RestartCount
+		if container.Name == objects.ContainerMySQL {
+			i.Restarts = container.RestartCount
+		}
 	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if w := container.State.Waiting; w != nil && w.Reason != "" && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {

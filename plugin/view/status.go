@@ -34,6 +34,9 @@ type Status struct {
 	// Backup is absent without spec.backup, Recovery unless the Cluster was created from a backup.
 	Backup   *BackupSummary      `json:"backup,omitempty"`
 	Recovery *api.RecoveryStatus `json:"recovery,omitempty"`
+	// Rollout is the progress of an open rollout. Resizing lists the PVCs that are being expanded.
+	Rollout  string   `json:"rollout,omitempty"`
+	Resizing []string `json:"resizing,omitempty"`
 
 	// Wanted is how many instances there should be, Ready how many are Ready; nil when Pods cannot be read.
 	Wanted    int32      `json:"wanted"`

@@ -28,6 +28,7 @@ func (s Status) Text(on Screen) string {
 	if s.Brake != "" && !s.hasReason(api.ReasonFailoverBraked, api.ReasonHistoryUnreadable) {
 		row("Failover", "%s", s.Brake)
 	}
+	s.changesText(row)
 	s.certificatesText(row, on.Now)
 	s.backupText(row, on.Now)
 	_ = head.Flush()

@@ -99,7 +99,7 @@ func failingOver() Input {
 	st.Conditions[0].LastTransitionTime = since
 	delete(in.Pods[0].Labels, api.LabelRole)
 	in.Pods[0].Status.Conditions[0].Status = corev1.ConditionFalse
-	in.Pods[0].Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 2}}
+	in.Pods[0].Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "mysql", RestartCount: 2}, {Name: "sidecar", RestartCount: 5}}
 	in.Pods[2].Labels[api.LabelRoutable] = ""
 	return in
 }

@@ -1,0 +1,138 @@
+package cmd
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func databaseUserCommand(o Options) *cobra.Command {
+	return group(&cobra.Command{Use: "databaseuser", Short: "Create, list and drop accounts as DatabaseUser objects"},
+		databaseUserCreateCommand(o), listCommand(o, "databaseuser", "List the DatabaseUser objects of a Cluster", listDatabaseUsers),
+		databaseUserDropCommand(o))
+}
+
+func ofDatabaseUser(u *api.DatabaseUser) declaration {
+	return declaration{kind: "DatabaseUser", object: u, status: &u.Status.AppliedStatus, policy: &u.Spec.ReclaimPolicy}
+}
+
+func databaseUserCreateCommand(o Options) *cobra.Command {
+	w, flags := waiting{}, accountFlags{}
+	cmd := named(o, &cobra.Command{
+		Use:   "create",
+		Short: "Create an account",
+		Long: "Create the DatabaseUser object <cluster>-<name>. Without --password-secret, a random password is stored in a new Secret " +
+			"<cluster>-<name>-password, which is yours to delete.",
+		Example: "  kubectl cnmsql databaseuser create demo ann --grant SELECT:app.* --wait",
+	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		u, err := newDatabaseUser(c, name, &flags)
+		if err != nil {
+			return err
+		}
+		if u.Spec.PasswordSecret == nil {
+			if err := r.generatePassword(ctx, u); err != nil {
+				return err
+			}
+		}
+		return r.declare(ctx, ofDatabaseUser(u), w)
+	})
+	w.flags(cmd, "the account exists", appliedTimeout)
+	flags.add(cmd)
+	return cmd
+}
+
+func newDatabaseUser(c *api.Cluster, name string, flags *accountFlags) (*api.DatabaseUser, error) {
+	object, err := objectName(c.Name, name)
+	if err != nil {
+		return nil, err
+	}
+	options, grants, err := flags.parse()
+	return &api.DatabaseUser{
+		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: object},
+		Spec:       api.DatabaseUserSpec{Cluster: corev1.LocalObjectReference{Name: c.Name}, Name: name, AccountOptions: options, Grants: grants},
+	}, err
+}
+
+// generatePassword creates a Secret for the account. A dry run comes first, so that a refused account leaves no Secret.
+func (r *request) generatePassword(ctx context.Context, u *api.DatabaseUser) error {
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: u.Namespace, Name: u.Name + "-password"},
+		Type:       corev1.SecretTypeBasicAuth,
+		Data:       map[string][]byte{api.SecretKeyUsername: []byte(u.UserName()), api.SecretKeyPassword: []byte(rand.Text())},
+	}
+	u.Spec.PasswordSecret = &api.SecretKeySelector{Name: secret.Name, Key: api.SecretKeyPassword}
+	if err := r.c.Create(ctx, u.DeepCopy(), client.DryRunAll, fieldOwner); err != nil {
+		return declarationError(err, "create DatabaseUser "+u.Name)
+	}
+	if err := r.c.Create(ctx, secret, fieldOwner); err != nil {
+		return fmt.Errorf("creating the Secret %s (to use an existing one, add --password-secret): %w", secret.Name, permitted(err, "create Secrets"))
+	}
+	r.say("Secret %s created with the password", secret.Name)
+	return nil
+}
+
+func databaseUserDropCommand(o Options) *cobra.Command {
+	w, yes, host := waiting{}, false, ""
+	cmd := named(o, &cobra.Command{
+		Use:     "drop",
+		Short:   "Drop an account",
+		Long:    "Drop the account NAME and delete its DatabaseUser object. Its Secret is kept.",
+		Example: "  kubectl cnmsql databaseuser drop demo bob --wait",
+	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		all, err := databaseUsers(ctx, r, c)
+		if err != nil {
+			return err
+		}
+		var found []declaration
+		for _, u := range all {
+			if u.UserName() == name && api.AccountHost(u.Spec.Host) == api.AccountHost(host) {
+				found = append(found, ofDatabaseUser(u))
+			}
+		}
+		d, err := only(found, fmt.Sprintf("the account %s@%s", name, host), "databaseuser", c)
+		if err != nil {
+			return err
+		}
+		if err := confirm(o, yes, fmt.Sprintf("Drop the account %s@%s of %s?", name, host, c.Name)); err != nil {
+			return err
+		}
+		return r.drop(ctx, d, w)
+	})
+	w.flags(cmd, "the account is dropped", appliedTimeout)
+	cmd.Flags().StringVar(&host, "host", api.AnyHost, "host pattern of the account")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	return cmd
+}
+
+func databaseUsers(ctx context.Context, r *request, c *api.Cluster) (out []*api.DatabaseUser, err error) {
+	list := &api.DatabaseUserList{}
+	if err := r.c.List(ctx, list, client.InNamespace(c.Namespace)); err != nil {
+		return nil, declarationError(err, "list DatabaseUsers")
+	}
+	for n := range list.Items {
+		if u := &list.Items[n]; u.Spec.Cluster.Name == c.Name {
+			out = append(out, u)
+		}
+	}
+	return out, nil
+}
+
+func listDatabaseUsers(ctx context.Context, r *request, c *api.Cluster) error {
+	all, err := databaseUsers(ctx, r, c)
+	if err != nil {
+		return err
+	}
+	rows := [][]string{{"ACCOUNT", "OBJECT", "GRANTS", "STATE"}}
+	for _, u := range all {
+		_, state := appliedState(&u.Status.AppliedStatus, u.Generation)
+		rows = append(rows, []string{u.UserName() + "@" + api.AccountHost(u.Spec.Host), u.Name, describeGrants(u.Spec.AccountOptions, u.Spec.Grants), state})
+	}
+	return r.table(rows, c.Name+" has no DatabaseUser objects")
+}

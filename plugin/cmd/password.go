@@ -1,0 +1,156 @@
+package cmd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+)
+
+func passwordCommand(o Options) *cobra.Command {
+	w, yes := waiting{}, false
+	rotate := named(o, &cobra.Command{
+		Use:   "rotate",
+		Short: "Replace a generated password",
+		Long: "Write a new random password into the account's generated Secret. NAME is root, app, control, replication or an account of " +
+			"spec.managed.roles. The previous password stays valid for spec.passwordGracePeriod. To rotate a password in a Secret " +
+			"of your own, change that Secret.",
+		Example: "  kubectl cnmsql password rotate demo app --wait",
+	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		p, err := newRotation(r, c, name)
+		if err != nil {
+			return err
+		}
+		if err := p.submit(ctx, c, yes); err != nil || !w.wait {
+			return err
+		}
+		return w.until(ctx, o.Out, "write the previous password into the Secret "+p.secret.Name, p.look)
+	})
+	w.flags(rotate, "the new password works", 5*time.Minute)
+	rotate.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	return group(&cobra.Command{Use: "password", Short: "Rotate passwords"}, rotate)
+}
+
+// rotation is a request for a new password of a built-in account or, if role is set, of a managed role.
+type rotation struct {
+	*request
+	account string
+	role    *api.ManagedRole
+	secret  api.SecretKeySelector
+}
+
+func newRotation(r *request, c *api.Cluster, account string) (*rotation, error) {
+	builtin := map[string]string{
+		api.BuiltinRoot: c.RootSecretName(), api.BuiltinApp: c.AppSecretName(),
+		api.BuiltinControl: c.ControlSecretName(), api.BuiltinReplication: c.ReplicationSecretName(),
+	}
+	p := &rotation{request: r, account: account}
+	if name, is := builtin[account]; is {
+		// The operator only records the first value that it sees.
+		if p.builtinStatus(c) == nil {
+			return nil, fmt.Errorf("the operator does not follow the password of %s yet: see the condition %s in kubectl cnmsql status %s",
+				account, api.ConditionPasswordsApplied, c.Name)
+		}
+		p.secret = api.SecretKeySelector{Name: name, Key: api.SecretKeyPassword}
+		return p, nil
+	}
+	for _, role := range c.ManagedRoles() {
+		if role.StatusKey() == account && role.Ensure != api.EnsureAbsent {
+			p.role, p.secret = &role, c.RolePassword(&role)
+			return p, nil
+		}
+	}
+	return nil, fmt.Errorf("there is no account %q: specify root, app, control, replication or one of kubectl cnmsql user list %s", account, c.Name)
+}
+
+func (p *rotation) builtinStatus(c *api.Cluster) *api.BuiltinPassword {
+	if n := slices.IndexFunc(c.Status.Passwords, func(s api.BuiltinPassword) bool { return s.Account == p.account }); n >= 0 {
+		return &c.Status.Passwords[n]
+	}
+	return nil
+}
+
+func (p *rotation) readSecret(ctx context.Context) (*corev1.Secret, error) {
+	secret := &corev1.Secret{}
+	err := p.c.Get(ctx, client.ObjectKey{Namespace: p.cluster.Namespace, Name: p.secret.Name}, secret)
+	return secret, permitted(err, "read the Secret "+p.secret.Name)
+}
+
+func (p *rotation) submit(ctx context.Context, c *api.Cluster, yes bool) error {
+	secret, err := p.readSecret(ctx)
+	if err != nil {
+		return err
+	}
+	if !objects.BelongsTo(secret, c) {
+		return fmt.Errorf("the Secret %s was not generated for %s: change its key %s where you manage it", secret.Name, c.Name, p.secret.Key)
+	}
+	if p.account != api.BuiltinControl && p.account != api.BuiltinReplication {
+		p.say("Clients must use the new password after spec.passwordGracePeriod, which is %s.", c.PreviousPasswordValidity())
+	}
+	if err := confirm(p.o, yes, fmt.Sprintf("Rotate the password of %s in %s?", p.account, c.Name)); err != nil {
+		return err
+	}
+	if err := retry.RetryOnConflict(whileOthersWrite, func() error { return p.write(ctx) }); err != nil {
+		return err
+	}
+	p.say("the Secret %s has a new password", secret.Name)
+	return nil
+}
+
+func (p *rotation) write(ctx context.Context) error {
+	before, err := p.readSecret(ctx)
+	if err != nil {
+		return err
+	}
+	secret := before.DeepCopy()
+	if secret.Data == nil {
+		secret.Data = map[string][]byte{}
+	}
+	secret.Data[p.secret.Key] = []byte(rand.Text()) // 26 characters: replication allows at most 32
+	err = p.c.Patch(ctx, secret, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), fieldOwner)
+	return permitted(err, "patch the Secret "+secret.Name)
+}
+
+// look rereads the Secret each time, because the operator updates its URI after the password.
+func (p *rotation) look(ctx context.Context) (done bool, how string, err error) {
+	secret, err := p.readSecret(ctx)
+	if err != nil {
+		return false, "", err
+	}
+	c, err := p.read(ctx)
+	if err != nil {
+		return false, "", err
+	}
+	const pending, works = "waiting for the operator", "the new password works"
+	if p.role != nil {
+		if applied, how := roleState(c, p.role); !applied {
+			return false, how, nil
+		}
+		if c.Status.ManagedRolesStatus.PasswordStatus[p.account].SecretResourceVersion != secret.ResourceVersion {
+			return false, pending, nil
+		}
+		return true, works, nil
+	}
+	switch s := p.builtinStatus(c); {
+	case s == nil:
+		return false, pending, nil
+	case s.State == api.RotationFailed:
+		return false, "", errors.New(s.Message)
+	case s.SecretName == secret.Name && s.SecretResourceVersion == secret.ResourceVersion:
+		return true, works, nil
+	case s.State == api.RotationApplied || s.Message == "":
+		return false, pending, nil
+	default:
+		return false, s.Message, nil
+	}
+}

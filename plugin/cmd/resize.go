@@ -1,0 +1,109 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func resizeCommand(o Options) *cobra.Command {
+	w, z := waiting{}, resize{}
+	cmd := &cobra.Command{
+		Use:               "resize [CLUSTER] SIZE",
+		Short:             "Expand the volumes of all instances",
+		Long:              "Set spec.storage.size. The StorageClass must allow volume expansion, and a volume can never shrink again. " + namesCluster,
+		Example:           "  kubectl cnmsql resize demo 200Gi --wait",
+		Args:              arguments(1, 2),
+		ValidArgsFunction: completeCluster(o),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := z.submit(cmd.Context(), o, args); err != nil || !w.wait {
+				return err
+			}
+			return w.until(cmd.Context(), o.Out, "not possible, because volumes cannot shrink", z.look)
+		},
+	}
+	w.flags(cmd, "all volumes have the size", 15*time.Minute)
+	cmd.Flags().BoolVar(&z.binlog, "binlog", false, "expand spec.binlogStorage instead")
+	return cmd
+}
+
+// resize is a request for larger volumes.
+type resize struct {
+	*request
+	size   resource.Quantity
+	binlog bool
+}
+
+func (z *resize) submit(ctx context.Context, o Options, args []string) (err error) {
+	name, size := splitLast(args)
+	if z.size, err = resource.ParseQuantity(size); err != nil {
+		return fmt.Errorf("invalid size %q: expected a quantity such as 200Gi", size)
+	}
+	if z.request, _, err = newRequest(ctx, o, name); err != nil {
+		return err
+	}
+	if _, err = z.edit(ctx, z.apply); err != nil {
+		return err
+	}
+	z.say("expansion of the volumes of %s to %s requested", z.cluster.Name, &z.size)
+	return nil
+}
+
+func (z *resize) apply(c *api.Cluster) error {
+	storage := &c.Spec.Storage
+	if z.binlog {
+		if storage = c.Spec.BinlogStorage; storage == nil {
+			return fmt.Errorf("%s has no spec.binlogStorage: its binary logs are on the data volume, so omit --binlog", c.Name)
+		}
+	}
+	if z.size.Cmp(storage.Size) < 0 {
+		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink", &z.size, &storage.Size)
+	}
+	storage.Size = z.size
+	return nil
+}
+
+func (z *resize) look(ctx context.Context) (done bool, how string, err error) {
+	c, err := z.read(ctx)
+	if err != nil {
+		return false, "", err
+	}
+	ready := meta.FindStatusCondition(c.Status.Conditions, api.ConditionVolumesReady)
+	if ready != nil && ready.ObservedGeneration == c.Generation && (ready.Reason == api.ReasonResizeRefused || ready.Reason == api.ReasonResizeFailed) {
+		return false, "", errors.New(ready.Message)
+	}
+	claims := &corev1.PersistentVolumeClaimList{}
+	if err := z.c.List(ctx, claims, client.InNamespace(c.Namespace), client.MatchingLabels(c.Selector())); err != nil {
+		return false, "", permitted(err, "list PersistentVolumeClaims")
+	}
+	expanded := map[string]bool{}
+	for n := range claims.Items {
+		claim := &claims.Items[n]
+		expanded[claim.Name] = claim.Status.Capacity.Storage().Cmp(z.size) >= 0
+	}
+	var left []string
+	for _, name := range c.Status.InstanceNames {
+		if z.binlog {
+			name = api.BinlogPVCName(name)
+		}
+		if !expanded[name] {
+			left = append(left, name)
+		}
+	}
+	all := len(c.Status.InstanceNames)
+	how = fmt.Sprintf("%d of %d volumes have %s", all-len(left), all, &z.size)
+	if len(left) > 0 {
+		how += "; remaining: " + strings.Join(left, ", ")
+	}
+	return len(left) == 0, how, nil
+}

@@ -1,0 +1,73 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// RolloutCurrent reports whether status.rollout refers to the current spec, catalog image and retry request.
+func RolloutCurrent(c *api.Cluster) bool {
+	r, ref := c.Status.Rollout, c.Spec.ImageCatalogRef
+	if ref != nil && (c.Status.Catalog == nil || c.Status.Catalog.Series != ref.Series) {
+		return false
+	}
+	if r == nil {
+		// A Cluster without an update strategy never gets this status.
+		return c.Spec.PrimaryUpdateStrategy == "" && c.Status.ObservedGeneration == c.Generation
+	}
+	return r.ObservedGeneration == c.Generation && (r.State != api.RolloutHalted || r.Retry == c.Annotations[api.AnnotationRolloutRetry])
+}
+
+// RolloutState is status.rollout.state, or Complete if there is no such status.
+func RolloutState(c *api.Cluster) api.RolloutState {
+	if c.Status.Rollout == nil {
+		return api.RolloutComplete
+	}
+	return c.Status.Rollout.State
+}
+
+// NeedsManualRestart reports whether Pods differ from the spec, and the update strategy leaves them as they are.
+func NeedsManualRestart(c *api.Cluster) bool {
+	if c.UpdateStrategy() != api.UpdateManual {
+		return false
+	}
+	upToDate := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
+	return RolloutState(c) == api.RolloutPaused || upToDate != nil && upToDate.Reason == api.ReasonPodsOutdated
+}
+
+// Rollout describes the progress of a Cluster's rollout in one line.
+func Rollout(c *api.Cluster) string {
+	r := c.Status.Rollout
+	switch {
+	case !RolloutCurrent(c):
+		return "waiting for the operator to process the current spec"
+	case NeedsManualRestart(c):
+		return fmt.Sprintf("Pods are outdated, and the update strategy is manual: set spec.primaryUpdateStrategy to unsupervised, or run kubectl cnmsql restart %s", c.Name)
+	case RolloutState(c) == api.RolloutComplete:
+		return "Complete: no rollout is in progress"
+	case len(r.Instances) == 0:
+		return join(string(r.State), r.Message)
+	}
+	return join(fmt.Sprintf("%s (instance %d of %d)", r.State, len(r.Instances), len(c.Status.InstanceNames)), r.Message)
+}
+
+// openRollout is Rollout while one is open, and otherwise empty.
+func openRollout(c *api.Cluster) string {
+	if RolloutState(c) == api.RolloutComplete {
+		return ""
+	}
+	return Rollout(c)
+}
+
+func (s Status) changesText(row rowFunc) {
+	if s.Rollout != "" {
+		row("Rollout", "%s", s.Rollout)
+	}
+	if len(s.Resizing) > 0 {
+		row("Resizing", "%s", strings.Join(s.Resizing, ", "))
+	}
+}
