@@ -16,7 +16,6 @@ func TestPluginOperatesACluster(t *testing.T) {
 	c := newCluster("operated", 1)
 	c.Spec.PrimaryUpdateStrategy = api.UpdateManual
 	key := create(t, e, c)
-	t.Cleanup(func() { remove(t, e, key) })
 	ready(t, e, key)
 	g := NewWithT(t)
 	typed := func(line string) string { return plugin(t, e, key, strings.Fields(line)...) }
