@@ -150,9 +150,9 @@ test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Reconcilers on envtest
 test-sim: ## A short run of make sim
 	@$(MAKE) sim SCHEDULES=500 DURATION=20s
 
-sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
+sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
 	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
-	@bin/sim -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(MUTANT),-mutant "$(MUTANT)")
+	@bin/sim -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(MUTANT),-mutant "$(MUTANT)")
 
 # The packages of instance whose tests start a server, or draw at random, of which make test-unit draws less; the others are in
 # test-unit whole. Those that take longest begin first.
