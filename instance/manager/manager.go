@@ -18,13 +18,13 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
-	"cnmsql.co/operator/instance/exporter"
 	"cnmsql.co/operator/instance/internal/accounts"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/declared"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/queries"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/internal/scheduler"
@@ -51,6 +51,7 @@ type manager struct {
 	server       *mysql.Server
 	accounts     *accounts.Keeper
 	declared     *declared.Applier
+	queries      *queries.Runner
 	configurer   *configurer
 	settings     *settings.Watcher
 	versions     *upgrade.Guard
@@ -114,6 +115,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Log:       log.WithName("mysql"),
 	})
 	m.declared = m.newApplier()
+	m.queries = m.newQueries()
 	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
@@ -142,6 +144,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.guarded(), Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
+		Queries:   m.queries.Report,
 		Upgrade:   m.upgradeReport,
 		Passwords: m.data.keyring.Report, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
 	}))
@@ -208,7 +211,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	for _, part := range append(m.asyncParts(),
 		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
 		m.inspector.Run,
-		m.declared.Run, m.runRotation,
+		m.declared.Run, m.queries.Run, m.runRotation,
 		m.configurer.reloader.Run,
 	) {
 		group.Go(func() error { return part(ctx) })
@@ -276,14 +279,6 @@ func (m *manager) provision(ctx context.Context) {
 	m.instance.Provisioned()
 }
 
-func (m *manager) metrics() *server.Listener {
-	mysqld := exporter.New(exporter.Options{
-		Dialect: m.Dialect,
-		Server:  m.server, Heartbeat: func() bool { return m.heartbeat.State() != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
-	})
-	return m.listener(api.PortMetrics, server.Metrics(m.reporter, mysqld))
-}
-
 // configured is what the manager changes of the running server, and which server that is.
 func (m *manager) configured() any {
 	r := m.reporter.Report()
@@ -303,7 +298,7 @@ func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
 		Passwords: m.data.keyring,
-		Binlogs:   m.archiving, Copies: m.copies.handler(), Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
+		Binlogs:   m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()
