@@ -38,6 +38,7 @@ var pure = []string{
 	"controllers/internal/claims",
 	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
 	"webhooks/validate/accountspec",
+	"instance/queryfile",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

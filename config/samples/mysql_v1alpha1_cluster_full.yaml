@@ -98,6 +98,27 @@ spec:
   env:
   - name: TZ
     value: Europe/Berlin
+  volumes:
+  - name: logs
+    emptyDir: {}
+  volumeMounts:
+  - {name: logs, mountPath: /var/log/shipped}
+  sidecars:
+  - name: slow-log
+    image: busybox:1.37
+    command: [tail, -F, /logs/slow.log]
+    volumeMounts:
+    - {name: logs, mountPath: /logs, readOnly: true}
+  monitoring:
+    enablePodMonitor: true
+    tls:
+      enabled: true
+    disableDefaultQueries: false
+    customQueriesConfigMap:
+    - {name: custom-queries, key: queries.yaml}
+    customQueriesSecret:
+    - {name: private-queries, key: queries.yaml}
+    metricsQueriesTTL: 1m
   serviceAccountTemplate:
     metadata:
       annotations:
