@@ -13,7 +13,7 @@ import (
 // Users search logs for these codes, so none may be renamed.
 func TestRuleCodesAreStable(t *testing.T) {
 	want := strings.Fields(`StatusLost NoPrimary Bootstrapping LossAccepted SwitchoverRunning FailoverRunning Hibernated
-		PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
+		PrimaryUpdating PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
 		PrimaryStorageFailed PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
 
 		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging

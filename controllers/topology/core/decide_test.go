@@ -25,6 +25,7 @@ var situations = []struct {
 	phase      api.Phase
 }{
 	{"all is well", "the primary is healthy", sound, api.PhaseReady},
+	{"a rollout recreates the primary's Pod", "the primary is restarted in place", primaryBeingUpdated, api.PhaseUpgrading},
 	{"a new Cluster", "no primary yet", fresh, api.PhaseProvisioning},
 	{"the first primary is being made", "the first primary is being made", bootstrapping, api.PhaseProvisioning},
 	{"the status was wiped", "the status was lost", wiped, api.PhaseBlocked},
