@@ -56,7 +56,7 @@ func command(args []string, out io.Writer) error {
 		}
 		return watchdog.Run(board, os.Stderr)
 	case len(args) > 1 && args[0] == "sidecar":
-		os.Exit(sidecar.Run(args[1:], sidecar.Default, sidecar.Notify(), os.Stderr))
+		os.Exit(sidecar.Run(args[1:], sidecar.PodTimes, sidecar.Notify(), os.Stderr))
 	case len(args) == 1 && args[0] == "trial":
 		return task(tryImage).run(out)
 	case len(args) == 1 && args[0] == "version":

@@ -27,8 +27,8 @@ type Times struct {
 	Stop time.Duration
 }
 
-// Default are the times in a Pod.
-var Default = Times{Started: 10 * time.Second, FirstPause: time.Second, LongestPause: 30 * time.Second, Stop: 20 * time.Second}
+// PodTimes are the times in a Pod.
+var PodTimes = Times{Started: 10 * time.Second, FirstPause: time.Second, LongestPause: 30 * time.Second, Stop: 20 * time.Second}
 
 // exitNotRunnable is the status with which shells report a command that cannot be run.
 const exitNotRunnable = 127
