@@ -13,6 +13,7 @@ import (
 
 // carryOut does what need not be committed, commits, then acts.
 func (o *operator) carryOut(read *stored, d *core.Decision) {
+	o.acting = read
 	if len(d.First) == 0 {
 		o.commit(read, d)
 		return
@@ -134,10 +135,12 @@ func (o *operator) do(a core.Action, then func(bool)) {
 	case core.CreateVolumes:
 		then(true)
 	case core.CreatePod:
-		call(func() bool { return w.createPod(i) })
+		from := o.acting
+		call(func() bool { return w.createPod(i, from) })
 	case core.DeletePod:
 		o.say("deletes the Pod of %s: %s", a.Instance, a.Why)
-		call(func() bool { w.deletePod(i, a.PodUID); return true })
+		why := o.deletions[i]
+		call(func() bool { w.deleting(i, a.PodUID, why); w.deletePod(i, a.PodUID); return true })
 	case core.LabelPod:
 		o.label(a, then)
 	case core.FreeLease:
@@ -208,10 +211,15 @@ func (w *World) freeLease(holder, boot string) bool {
 }
 
 // createPod makes a Pod where there is none.
-func (w *World) createPod(i int) bool {
-	if w.api.pods[i] == nil {
-		w.api.putPod(i, &podObject{instance: i, uid: w.api.uid(i)})
+func (w *World) createPod(i int, from *stored) bool {
+	if w.api.pods[i] != nil {
+		return true
 	}
+	pod := &podObject{instance: i, uid: w.api.uid(i)}
+	if w.cfg.Rollouts {
+		pod.revision, pod.built, pod.createdAt = w.revisionOf(from, i), w.revisionOf(from, i), epoch.Add(w.t)
+	}
+	w.api.putPod(i, pod)
 	return true
 }
 

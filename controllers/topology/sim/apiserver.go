@@ -19,6 +19,8 @@ type stored struct {
 	// promoted is status.promotionGTIDExecuted.
 	promoted *gtid.Set
 	timeline gtid.Timeline
+	// revisions caches World.revisionOf.
+	revisions [MaxInstances]string
 }
 
 // waits tells that commits are to wait for acknowledgements, and have begun to.
@@ -55,6 +57,11 @@ type podObject struct {
 	routable bool
 	// generation is the one in which role and routable were last written.
 	generation int64
+	// revision is the annotation, and built the revision that the Pod was created from. Like createdAt and restarts, they
+	// are set only with Config.Rollouts.
+	revision, built string
+	createdAt       time.Time
+	restarts        int32
 }
 
 // apiServer holds the objects.
@@ -95,6 +102,9 @@ func (a *apiServer) init(w *World) {
 	st.EstablishedAt, st.GTIDExecutedUpdatedAt = &at, &at
 	if n := int32(w.cfg.SemiSync); n > 0 && !w.cfg.Unwaited { // #nosec G115 -- at most five
 		st.SemiSync = &api.SemiSyncStatus{Configured: n, Effective: n, Active: true, Ackers: names[1:w.cfg.Instances]}
+	}
+	if w.cfg.Rollouts {
+		a.initRollouts(c)
 	}
 	a.cluster = w.newStored(0, c, nil)
 	a.lease = &leaseObject{}

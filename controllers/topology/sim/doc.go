@@ -1,7 +1,7 @@
 // Package sim checks the rules about who may accept writes against a modelled world.
 //
 // The world has 2 to 5 instances, an API server, an operator and clients. What decides in it is shipped code:
-// core.Decide for the operator, role.Decide for the instances. What carries the decisions out, and
+// core.Decide and rollout.Decide for the operator, role.Decide for the instances. What carries the decisions out, and
 // everything below, is modelled: processes that can be killed or paused at any step, clocks that run at
 // different rates and tell different times, links that fail in one direction, calls whose requests or answers
 // are late or lost, watches that stand still, servers with a binary log, a relay log and semi-synchronous

@@ -141,6 +141,8 @@ func (w *World) strike(f Fault) (repair func()) {
 		return func() { w.inst[f.A].srv.empty() }
 	case Hibernate:
 		return w.hibernate()
+	case ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
+		w.changeSpec(f.Kind)
 	case AdmitOutsider:
 		return w.admitOutsider(f.A)
 	case LoseWatchdog:

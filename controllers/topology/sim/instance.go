@@ -32,11 +32,14 @@ type instance struct {
 	stopping, inPlace bool
 	// named is until when the instance's name leads here, for a former Pod.
 	named time.Duration
+	files podFiles
 }
 
 func newInstance(w *World, n int) *instance {
 	i := newPod(w, n, &volume{}, &proc{name: "kubelet", node: n})
 	i.uid, i.srv.owner = w.api.pods[n].uid, i
+	revision := w.api.pods[n].built
+	i.files = podFiles{revision, revision, revision}
 	i.watchdog.start()
 	return i
 }
@@ -133,6 +136,10 @@ func (i *instance) serverDied() {
 		return
 	}
 	i.srv.kill(0)
+	i.mgr.config.restarts++
+	if i.mgr.config.unanswered {
+		i.mgr.config.failedStarts++
+	}
 	i.serverEnded()
 }
 
@@ -174,8 +181,12 @@ func (m *manager) startServer() {
 }
 
 func (m *manager) bootServer() {
+	if !m.configure() {
+		return
+	}
 	m.say("starts mysqld")
 	m.srv().boot(func() {
+		m.answered()
 		m.w.after(m.p, m.w.hop(), func() { m.publish(m.decision); m.wake() })
 	})
 	m.publish(m.decision)
@@ -190,7 +201,12 @@ func (i *instance) containerDied() {
 	i.armed = false
 	i.w.op.streamLost(i)
 	i.w.after(i.kubelet, i.w.between(100*time.Millisecond, time.Second), func() {
-		i.status(func(p *podObject) { p.ready, p.running, p.ended = false, false, boot })
+		i.status(func(p *podObject) {
+			p.ready, p.running, p.ended = false, false, boot
+			if i.w.cfg.Rollouts {
+				p.restarts++
+			}
+		})
 	})
 	i.w.after(i.kubelet, i.w.between(500*time.Millisecond, 3*time.Second), i.startContainer)
 }
@@ -300,7 +316,7 @@ func (i *instance) sawPod(pod *podObject) {
 		if i.mgr.p.alive || i.srv.p.alive {
 			return
 		}
-		i.uid, i.stopping = pod.uid, false
+		i.uid, i.stopping, i.files = pod.uid, false, podFiles{built: pod.built}
 		i.w.after(i.kubelet, i.w.between(300*time.Millisecond, 2*time.Second), i.startContainer)
 	case pod.uid != i.uid && pod.terminating:
 		i.remove(pod.uid)
@@ -387,7 +403,7 @@ func (m *manager) shutdown() {
 		wait = min(wait, pace.Unannounced)
 	}
 	m.until(m.now()+wait, func() bool {
-		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.keeper.state.Mine()
+		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || m.cluster.c.RestartsInPlace(m.me()) || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.keeper.state.Mine()
 	}, func() {
 		m.stepDownDue = true
 		m.wake()

@@ -11,7 +11,8 @@ import (
 
 // Violation is an invariant that did not hold, and where.
 type Violation struct {
-	// Invariant is its name, I1 to I7, A1 for that of the archive, F1 and F2 for those of fencing, or C1 to C3 for a contract.
+	// Invariant is its name, I1 to I7, A1 for that of the archive, F1 and F2 for those of fencing, R1 to R4 for those
+	// of rollouts, or C1 to C3 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -168,7 +169,11 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
 		w.led.givenUp, w.led.decided, w.led.risk = w.away(b), w.led.looked, w.led.writtenRisk
+		if t.Kind == api.TransitionFailover {
+			w.roll.failovers++
+		}
 	}
+	w.rolloutWritten(before, after)
 	w.removed(a, b)
 	w.published(a, b)
 	if a.CurrentPrimary == b.CurrentPrimary && a.CurrentPrimaryGeneration == b.CurrentPrimaryGeneration {

@@ -82,6 +82,7 @@ type manager struct {
 	// timeline resolved the GTIDs in peers. recovering is set while a crashed MariaDB primary waits for a successor.
 	timeline   gtid.Timeline
 	recovering bool
+	config     configuration
 }
 
 // moment is what one decision is made from.
@@ -128,6 +129,7 @@ func (m *manager) sawCluster(c *stored) {
 		m.waitsFrom = m.w.t
 	}
 	m.cluster, m.gotAt = c, m.now()
+	m.reload()
 	m.wake()
 }
 

@@ -30,8 +30,12 @@ type operator struct {
 	sights     [MaxInstances]sight
 
 	loop
-	acks     acks
-	attempts int
+	acks    acks
+	rollout loop
+	// acting is the Cluster that the topology's actions were decided from; deletions are what it knew of each Pod then.
+	acting    *stored
+	deletions [MaxInstances]deletion
+	attempts  int
 }
 
 // loop is one reconciler: it looks when it is woken, or after the pause that it asked for, and never twice at once.
@@ -65,6 +69,7 @@ func (o *operator) boot() {
 	attempts := o.attempts
 	*o = operator{w: o.w, p: o.p, stale: o.stale, attempts: attempts}
 	o.loop, o.acks.loop = loop{o: o, look: o.pass}, loop{o: o, look: o.keepAcks}
+	o.rollout = loop{o: o, look: o.keepRollout}
 	o.p.start()
 	for i := range o.sights {
 		o.sights[i].read = o.now()
@@ -90,6 +95,7 @@ func (o *operator) list() {
 		o.cordoned[i] = w.nodes[i].cordoned
 	}
 	o.wake()
+	o.wakeRollout()
 }
 
 func (o *operator) sawCluster(c *stored) {
@@ -103,6 +109,7 @@ func (o *operator) sawCluster(c *stored) {
 		o.wakeAcks()
 		return
 	}
+	o.sawRollout(before.c, c.c)
 	if concernsAcks(before.c, c.c) {
 		o.wakeAcks()
 	}
@@ -139,6 +146,7 @@ func (o *operator) sawPod(i, version int, pod *podObject) {
 		o.dial(i)
 	}
 	o.wake()
+	o.wakeRollout()
 }
 
 func (o *operator) sawNode(i int, cordoned bool) {
@@ -192,10 +200,11 @@ func (o *operator) dial(i int) {
 	})
 }
 
-// news wakes both reconcilers: what is known of an instance has changed.
+// news wakes the reconcilers: what is known of an instance has changed.
 func (o *operator) news() {
 	o.wake()
 	o.wakeAcks()
+	o.wakeRollout()
 }
 
 // heard takes a report of a manager whose stream is open.

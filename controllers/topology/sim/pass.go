@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -97,7 +98,12 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 	w.rules.lease(w, o, &s.Lease)
 	s.Fresh = asked != nil && now-asked.at < snapshot.AnswersHold && asked.lease.holder == o.lease.holder && asked.lease.renewals == o.lease.renewals && asked.lease.transitions == o.lease.transitions
 	for i := range w.inst {
-		s.Instances = append(s.Instances, o.instance(i, asked, now))
+		in := o.instance(i, asked, now)
+		if w.cfg.Rollouts && in.Pod != nil {
+			facts.MarkRollout(s.Cluster, in.Name, o.pods[i].revision, in.Pod)
+			o.deletions[i] = deletionOf(&in)
+		}
+		s.Instances = append(s.Instances, in)
 	}
 	s.Resolve(o.cluster.timeline)
 	return s

@@ -26,6 +26,15 @@ type outline struct {
 	attempt                       string
 	leaseHeld, vouching, full     bool
 	relayLogLost, forked          bool
+	config                        configOutline
+}
+
+// configOutline is the part of an outline that rollouts add.
+type configOutline struct {
+	revision   string
+	outcome    protocol.ReloadOutcome
+	generation int64
+	restarts   int
 }
 
 // What a report says of a volume. It is never changed.
@@ -101,6 +110,7 @@ func (m *manager) draft() protocol.Report {
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.untold()
 		}
 	}
+	m.reportConfiguration(&r)
 	return r
 }
 
@@ -112,6 +122,9 @@ func outlineOf(r *protocol.Report) outline {
 		state: r.Server.State, role: r.Role.Name, generation: r.Role.Generation,
 		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: *r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
 		full: r.Volumes[0].Trouble() != "",
+	}
+	if reload := r.Server.Reload; reload != nil {
+		o.config = configOutline{reload.Revision, reload.Outcome, r.Server.ConfigGeneration, r.Server.Restarts}
 	}
 	if m := r.MySQL; m != nil {
 		o.read, o.readOnly, o.offline = true, m.Closed(), m.Offline

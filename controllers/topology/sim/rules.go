@@ -4,6 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/rollout"
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -16,10 +17,12 @@ import (
 // Rules are what decides in a world: the shipped functions, or mutations that wrap them. The switches are of
 // the model: each leaves out a guard that lies in what carries the decisions out.
 type Rules struct {
-	Core  func(snapshot.Snapshot) core.Decision
-	Acks  func(semisync.Facts) semisync.Decision
-	Role  func(role.Facts, role.Intent) role.Decision
-	Times lease.Times
+	Core func(snapshot.Snapshot) core.Decision
+	Acks func(semisync.Facts) semisync.Decision
+	// Rollout runs only with Config.Rollouts.
+	Rollout func(rollout.Input) rollout.Decision
+	Role    func(role.Facts, role.Intent) role.Decision
+	Times   lease.Times
 	// Timeline interprets MariaDB positions, and Recovery decides whether a crashed MariaDB server truncates its binary log.
 	Timeline func(*api.ClusterStatus) gtid.Timeline
 	Recovery func(role.Crash) role.Recovery
@@ -53,13 +56,15 @@ type Rules struct {
 	Impatient bool
 	// HideRelayLogLoss does not report a damaged relay log. KillWaiters kills sessions while commits wait on MariaDB.
 	HideRelayLogLoss, KillWaiters bool
+	// PresentSpec builds every instance from the present spec, whatever the rollout lists.
+	PresentSpec bool
 }
 
 // Shipped are the rules of the product.
 func Shipped() *Rules {
 	return &Rules{
 		Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
-		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery,
+		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery, Rollout: rollout.Decide,
 	}
 }
 

@@ -86,12 +86,16 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	for w.violation == nil && w.step(end) {
 	}
 	recovered := w.recover(end)
+	recovery := w.t - end
+	if recovered && p.Config.Rollouts {
+		w.finishRollout(p)
+	}
 	r := Result{
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
 	}
 	if recovered {
-		r.Recovery = w.t - end
+		r.Recovery = recovery
 	}
 	return r
 }

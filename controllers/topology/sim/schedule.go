@@ -38,6 +38,12 @@ func (c Config) String() string {
 	if c.Archiving {
 		text += ", archiving"
 	}
+	if c.Rollouts {
+		text += ", rollouts"
+	}
+	if c.RestartPrimary {
+		text += ", primary restarted in place"
+	}
 	if c.Drift > 0 {
 		text += fmt.Sprintf(", clocks off by %d ppm", c.Drift)
 	}
@@ -126,6 +132,8 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
 		c.Archiving = c.Archiving || part == "archiving"
 		c.Kept = c.Kept || part == "lease not renewed"
+		c.Rollouts = c.Rollouts || part == "rollouts"
+		c.RestartPrimary = c.RestartPrimary || part == "primary restarted in place"
 		for format, value := range map[string]any{
 			"%d instances": &c.Instances, "semi-sync %d": &c.SemiSync, "acknowledgements within %d s": &c.AckTimeout, "clocks off by %d ppm": &c.Drift, "failover delay %d s": &c.FailoverDelay,
 			"switchovers within %d s": &c.SwitchoverDelay, "failovers %d s apart": &c.Brake, "primary rather c1-%d": &c.Choice,
@@ -159,7 +167,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if f.Kind != TearDisk && f.Kind != DamageRelayLog && !slices.Contains(Kinds, f.Kind) {
+	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

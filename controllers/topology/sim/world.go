@@ -40,6 +40,8 @@ type Config struct {
 	// Brake is failoverPolicy.minTimeBetweenFailovers in seconds, Choice the number of the instance that preferredPrimary names; 0
 	// for none.
 	Brake, Choice int
+	// Rollouts runs the rollout reconciler, with the strategy unsupervised. RestartPrimary is primaryUpdateMethod restart.
+	Rollouts, RestartPrimary bool
 	// Rules are the shipped ones, or a mutation of them.
 	Rules *Rules
 }
@@ -65,6 +67,7 @@ type World struct {
 	net       network
 	led       ledger
 	archive   archive
+	roll      rollouts
 
 	violation *Violation
 	// breached is the first contract that a decision broke.

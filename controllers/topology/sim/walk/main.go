@@ -25,6 +25,7 @@ func main() {
 	pairs := flag.Bool("pairs", false, "run every pair of faults instead of random schedules; seed is then its number")
 	lasting := flag.Bool("lasting", false, "leave one cut in place in each schedule")
 	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
+	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
 	file := flag.String("file", "", "tell the story of the schedule in this file, or of the first of its seeds that shows a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
 	flavor := flag.String("flavor", "mysql", "the server to model: mysql or mariadb")
@@ -58,6 +59,9 @@ func main() {
 	case *raising:
 		plan = func(seed uint64) sim.Plan { return sim.Raising(seed, rules) }
 		again += " RAISING=1"
+	case *rolling:
+		plan = func(seed uint64) sim.Plan { return sim.Rolling(seed, rules) }
+		again += " ROLLING=1"
 	}
 	plan, again = onFlavor(*flavor, plan, again)
 	if *file != "" {
