@@ -120,7 +120,7 @@ type member struct {
 func (c *cluster) start(n int) *member {
 	c.t.Helper()
 	name, address := fmt.Sprintf("c-%d", n), address(c.number, n)
-	dir := filepath.Join(c.dir, name)
+	dir, root := filepath.Join(c.dir, name), c.root
 	p := Paths{
 		Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "none"), Run: filepath.Join(dir, "run"),
 		ServerTLS: filepath.Join(dir, "tls"), MySQLTLS: filepath.Join(dir, "tls"), Replication: filepath.Join(dir, "replication"),
@@ -140,7 +140,7 @@ func (c *cluster) start(n int) *member {
 	e := Config{
 		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address,
 		Mysqld: func(args ...string) mysqld.Command {
-			return mysqltest.MysqldWith(c.root, append(args, "--bind-address="+address)...)
+			return mysqltest.MysqldWith(root, append(args, "--bind-address="+address)...)
 		},
 		Dialect: mysqltest.Dialect(c.t), Program: mysqltest.Programs(c.t),
 		Watchdog: func() mysqld.Command {

@@ -59,6 +59,7 @@ var Fields = map[string]string{
 	"replicationLagUpdatedAt":    `"2026-01-02T03:30:00Z"`,
 	"certificates":               `{expirations: {c1-ca: "2027-01-01T00:00:00Z"}}`,
 	"passwords":                  `[{account: root, state: Applied}]`,
+	"catalog":                    `{image: "evil:1", series: "8.4"}`,
 	"resizingPVC":                `[c1-1]`,
 	"grownStorage":               `{size: 1Ti}`,
 	"adoptedFrom":                `other`,
