@@ -83,14 +83,14 @@ func rolloutOfALiveParameter(t *testing.T, e *framework.Environment, key client.
 		pings = append(pings, func() error { return session.PingContext(ctx) })
 	}
 	whileWritingInPeace(t, e, key, func() {
-		patch(`{"spec":{"mysql":{"parameters":{"max_connections":"123"}}}}`)(t, e, key)
+		patch(`{"spec":{"mysql":{"parameters":{"wait_timeout":"12345"}}}}`)(t, e, key)
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
 	for _, ping := range pings {
 		g.Expect(ping()).To(Succeed(), "a session from before the change")
 	}
 	for name := range pods {
-		g.Expect(asked(t, e, key, name, "SELECT @@global.max_connections")).To(Equal("123"), name)
+		g.Expect(asked(t, e, key, name, "SELECT @@global.wait_timeout")).To(Equal("12345"), name)
 	}
 	g.Expect(podUIDs(t, e, key)).To(Equal(pods))
 	g.Expect(rolloutServerPIDs(t, e, key)).To(Equal(servers))
@@ -109,7 +109,7 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 		g.Expect(rolloutReaches(t, e, key, api.RolloutHalted).Reason).To(Equal(api.ReasonTrialFailed))
 
 		missing := "lab.local/no-such-repository/" + tested.Image
-		patch(`{"spec":{"imageName":"`+missing+`"}}`)(t, e, key)
+		patch(`{"spec":{"imagePullPolicy":"Never","imageName":"`+missing+`"}}`)(t, e, key)
 		blocked := rolloutReaches(t, e, key, api.RolloutBlocked)
 		g.Expect(blocked.Reason).To(Equal(api.ReasonImagePull))
 		g.Expect(blocked.Message).To(ContainSubstring(missing))
@@ -122,7 +122,7 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 		g.Eventually(func() []string { return madeAgain(t, e, key, pods) }, readyWithin, "200ms").Should(Equal([]string{evicted}))
 		g.Expect(pod(t, e, key, evicted).Spec.Containers[0].Image).To(Equal(tested.Image))
 
-		patch(`{"spec":{"imageName":"`+tested.Image+`"}}`)(t, e, key)
+		patch(`{"spec":{"imagePullPolicy":"IfNotPresent","imageName":"`+tested.Image+`"}}`)(t, e, key)
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
 	g.Expect(madeAgain(t, e, key, pods)).To(Equal([]string{evicted}))

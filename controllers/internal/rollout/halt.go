@@ -22,7 +22,7 @@ const (
 func (p *pass) haltOnFailure() bool {
 	for _, name := range p.r.Instances {
 		i := p.instance(name)
-		if i.Pod == nil || i.Stopping() || i.Revision != p.target || slices.Contains(p.r.Unproven, name) {
+		if i.Pod == nil || i.Stopping() || i.Revision != p.target || slices.Contains(p.r.Unproven, name) || !p.unfenced(i) {
 			continue
 		}
 		if reason, message := p.failure(i); message != "" {

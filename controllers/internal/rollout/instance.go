@@ -45,10 +45,14 @@ func (i *Instance) failing() bool {
 	return problem != "" && !i.Running()
 }
 
+func (p *pass) unfenced(i *Instance) bool {
+	return !slices.Contains(p.Cluster.Status.FencedInstances, i.Name)
+}
+
 // outOfService reports whether an instance has a fault that no update fixes.
 func (p *pass) outOfService(i *Instance) bool {
 	s := &p.Cluster.Status
-	return slices.Contains(s.FencedInstances, i.Name) || slices.Contains(s.DivergedInstances, i.Name) ||
+	return !p.unfenced(i) || slices.Contains(s.DivergedInstances, i.Name) ||
 		slices.Contains(s.ReplicationBrokenInstances, i.Name) || s.LeavingInstance == i.Name
 }
 

@@ -28,6 +28,11 @@ func (p *pass) startNext(pending []*Instance) {
 			"kubectl cnmsql reinit %s %s discards them and re-clones it", name, p.Cluster.WantedImage(), p.Cluster.Name, name))
 		return
 	}
+	if !slices.ContainsFunc(pending, p.unfenced) {
+		name := pending[0].Name
+		p.set(api.RolloutPaused, api.ReasonFenced, "the rollout is paused because %s is fenced, which keeps its Pod: run kubectl cnmsql fence off %s %s", name, p.Cluster.Name, name)
+		return
+	}
 	slices.SortStableFunc(pending, func(a, b *Instance) int { return p.turn(a) - p.turn(b) })
 	i := pending[0]
 	if p.turn(i) > turnDown {
@@ -39,7 +44,7 @@ func (p *pass) startNext(pending []*Instance) {
 	p.unlist(named(i.Name))
 	p.dropSuperseded(named(i.Name))
 	p.r.Instances = append(p.r.Instances, i.Name)
-	if i.failing() || p.outOfService(i) {
+	if p.outOfService(i) {
 		p.r.Unproven = append(p.r.Unproven, i.Name)
 	}
 	p.r.Step = p.newStep(i)
@@ -64,9 +69,13 @@ const (
 	turnDown
 	turnReplica
 	turnPrimary
+	turnFenced
 )
 
 func (p *pass) turn(i *Instance) int {
+	if !p.unfenced(i) {
+		return turnFenced
+	}
 	if p.isPrimary(i) {
 		since := p.Cluster.Status.PrimaryFailingSince
 		down := !i.Running() && (i.failing() || i.Pod == nil)
@@ -98,7 +107,7 @@ func (p *pass) whyNotNow(next *Instance) string {
 	return ""
 }
 
-// yieldStep abandons a step that a change of primary has overtaken, so that the order is decided again.
+// yieldStep abandons a step that fencing or a change of primary has overtaken, so that the order is decided again.
 func (p *pass) yieldStep() {
 	s := p.r.Step
 	if s == nil {
@@ -106,9 +115,9 @@ func (p *pass) yieldStep() {
 	}
 	i, pending := p.instance(s.Instance), p.pending()
 	untouched := i.hasOldPod(s) && !i.Stopping() && i.Revision != p.target && !i.reloaded(p.target)
-	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i })
+	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i && p.unfenced(other) })
 	stranded := !p.isPrimary(i) && slices.Contains(pending, p.primary()) && p.turn(p.primary()) == turnDownPrimary
-	if !promoted && !stranded {
+	if !promoted && !stranded && p.unfenced(i) {
 		return
 	}
 	p.r.Step = nil
@@ -153,8 +162,12 @@ func (p *pass) proven(i *Instance) bool {
 		s.Recreate, s.Method = false, ""
 	}
 	if p.outOfService(i) && !slices.Contains(p.Cluster.Status.ReplicationBrokenInstances, i.Name) {
-		// It was fenced, is being removed, or has diverged meanwhile.
+		// It is being removed, or has diverged meanwhile.
 		p.r.Unproven = append(p.r.Unproven, i.Name)
+		return true
+	}
+	if i.Running() && p.whyNotServing(i) != "" && slices.ContainsFunc(p.pending(), (*Instance).failing) {
+		// It may be unable to serve until the change has repaired the others too.
 		return true
 	}
 	if why := p.whyNotHealthy(i); why != "" {
@@ -204,7 +217,7 @@ func (p *pass) converge(i *Instance, revision string) stage {
 		return applying
 	case i.Revision == revision && (s.ReadySince != nil || i.Running() && !i.Report.Can(protocol.CapabilityReload)):
 		return arrived
-	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(), slices.Contains(p.Cluster.Status.FencedInstances, i.Name),
+	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(),
 		i.Report != nil && !i.Report.Can(protocol.CapabilityReload), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
 		p.elapsed(s.StartedAt.Time, reloadTimeout):
 		return needsPod

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -23,6 +24,8 @@ func MarkRollout(c *api.Cluster, instance, revision string, pod *snapshot.Pod) {
 	case step == nil || step.PodUID != pod.UID || r.Target != target:
 	case instance == c.Status.CurrentPrimary && step.Method == "":
 		// It was promoted after the step began.
+	case slices.Contains(api.JoinFencing(c.Status.FencedInstances, api.ParseFencing(c.Annotations[api.AnnotationFencing])), instance):
+		// The user may be working in the Pod.
 	case r.State == api.RolloutHalted:
 		pod.Due = "the changed spec failed on it"
 	case r.State == api.RolloutProgressing && !manual && !c.MaintenanceInProgress():
