@@ -39,6 +39,7 @@ var pure = []string{
 	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
 	"webhooks/validate/accountspec",
 	"instance/queryfile",
+	"controllers/internal/rollout",
 	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 

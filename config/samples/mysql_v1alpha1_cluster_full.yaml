@@ -12,6 +12,9 @@ spec:
       example.com/contact: dba@example.com
   flavor: mysql
   imageName: mysql:9.7
+  primaryUpdateStrategy: unsupervised
+  primaryUpdateMethod: switchover
+  minReadySeconds: 30
   imagePullPolicy: IfNotPresent
   imagePullSecrets:
   - name: registry

@@ -1,0 +1,18 @@
+# A changed spec rolls out to the replicas by itself, and the primary waits for kubectl cnmsql promote. See
+# docs/updates.md.
+apiVersion: mysql.cnmsql.co/v1alpha1
+kind: Cluster
+metadata:
+  name: supervised
+spec:
+  instances: 3
+  imageName: mysql:9.7
+  primaryUpdateStrategy: supervised
+  primaryUpdateMethod: switchover
+  minReadySeconds: 60
+  minSyncReplicas: 1
+  mysql:
+    semiSync:
+      enabled: true
+  storage:
+    size: 1Gi
