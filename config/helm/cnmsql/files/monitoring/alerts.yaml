@@ -83,6 +83,24 @@ spec:
         summary: "a certificate of {{ $labels.namespace }}/{{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
         description: "A certificate of {{ $labels.namespace }}/{{ $labels.cluster }} was not renewed in time. Once it expires, replicas cannot connect and the operator cannot reach the instances."
         runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlcertificateexpires
+    - alert: CnmsqlRolloutHalted
+      expr: |-
+        max by (namespace, cluster) (cnmsql_rollout_state{state="Halted"}) == 1
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "the rollout of {{ $labels.namespace }}/{{ $labels.cluster }} is halted"
+        description: "A spec change of {{ $labels.namespace }}/{{ $labels.cluster }} failed, and no further instance gets it. Run kubectl cnmsql rollout status, then correct, revert or retry the change."
+        runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlrollouthalted
+    - alert: CnmsqlRolloutBlocked
+      expr: |-
+        max by (namespace, cluster) (cnmsql_rollout_state{state="Blocked"}) == 1
+      for: 1h
+      labels: {severity: info}
+      annotations:
+        summary: "the rollout of {{ $labels.namespace }}/{{ $labels.cluster }} is blocked"
+        description: "A spec change of {{ $labels.namespace }}/{{ $labels.cluster }} has waited an hour for a precondition, such as a missing image or backup. Run kubectl cnmsql rollout status."
+        runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlrolloutblocked
   - name: cnmsql-operator
     rules:
     - alert: CnmsqlOperatorAbsent
