@@ -76,7 +76,7 @@ func (r *reconciler) inputs(ctx context.Context, c *api.Cluster) string {
 	for _, name := range secretNames(c) {
 		secret := scope.SecretMetadata()
 		_ = r.metadata.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, secret) // a missing Secret has no version
-		parts = append(parts, secret.ResourceVersion)
+		parts = append(parts, name, secret.ResourceVersion)
 	}
 	return strings.Join(parts, "/")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,6 +20,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/fakeapi"
+	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -70,6 +72,7 @@ func newBench(t *testing.T, c *api.Cluster, more ...client.Object) *bench {
 		more = append(more, aSecret("c1-"+account, user, "hunter-1"))
 	}
 	b := &bench{Server: fakeapi.New(t, append(more, c)...), t: t, events: events.NewFakeRecorder(20), now: start}
+	NewWithT(t).Expect(batchv1.AddToScheme(b.Scheme())).To(Succeed())
 	b.managers = &managers{requests: map[string]protocol.Passwords{}}
 	b.restart()
 	return b
@@ -118,6 +121,12 @@ func TestAChangedSecretIsAppliedAcrossOperatorRestarts(t *testing.T) {
 	g.Expect(InUse(t.Context(), b.Live, c, replication, api.AccountReplication)).To(Equal("hunter-2"))
 
 	b.now = start.Add(time.Minute)
+	backup := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "shop", Name: "nightly", CreationTimestamp: metav1.NewTime(start), Labels: map[string]string{api.LabelCluster: "c1", jobs.LabelTask: "backup"},
+	}}
+	g.Expect(b.Create(t.Context(), backup)).To(Succeed())
+	g.Expect(b.settle().Status.Passwords).To(ContainElement(HaveField("Message", ContainSubstring("backup"))))
+	g.Expect(b.Delete(t.Context(), backup)).To(Succeed())
 	g.Expect(b.settle().Status.Passwords).To(HaveEach(HaveField("State", api.RotationApplied)))
 	g.Expect(b.managers.requests["c1-3"].Accounts[replication]).To(And(HaveField("Current", "hunter-2"), HaveField("Previous", "")))
 	g.Expect(b.events.Events).To(HaveLen(2))
