@@ -15,6 +15,8 @@ spec:
   primaryUpdateStrategy: unsupervised
   primaryUpdateMethod: switchover
   minReadySeconds: 30
+  upgrade:
+    backupBeforeUpgrade: true
   imagePullPolicy: IfNotPresent
   imagePullSecrets:
   - name: registry
