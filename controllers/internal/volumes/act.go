@@ -21,8 +21,12 @@ import (
 	"cnmsql.co/operator/controllers/internal/status"
 )
 
-// errStale means that an object has changed since it was read.
-var errStale = errors.New("the observed state is stale")
+var (
+	// errStale means that an object has changed since it was read.
+	errStale = errors.New("the observed state is stale")
+	// errReverted makes a patch without effect a failure, so that it is retried with a backoff.
+	errReverted = errors.New("an admission webhook reverted the change")
+)
 
 func (r *reconciler) act(ctx context.Context, f *facts, p *plan) (ctrl.Result, error) {
 	failed, stale := r.write(ctx, f, p), false
@@ -94,7 +98,11 @@ func (r *reconciler) confirm(ctx context.Context, c *api.Cluster) error {
 }
 
 func (r *reconciler) patch(ctx context.Context, before, after client.Object) error {
-	return r.client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(Manager))
+	err := r.client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(Manager))
+	if err == nil && after.GetResourceVersion() == before.GetResourceVersion() {
+		return errReverted
+	}
+	return err
 }
 
 // expand raises a PVC's request. A rejection is no error: it goes into the plan, and is tried again after a pause.
