@@ -62,9 +62,8 @@ func (f optionFiles) Validate(ctx context.Context, text string) (string, error) 
 	return f.try(ctx, text)
 }
 
-func (f optionFiles) List(ctx context.Context, text string) ([]string, error) {
-	_, lines, err := f.runWith(ctx, text, reload.ListArgs, true)
-	return lines, err
+func (f optionFiles) List(ctx context.Context, text string) (reload.Listing, error) {
+	return reload.Program{Reaper: f.reaper, Command: f.Mysqld, ScratchDir: f.Paths.Run, DataDir: f.layout().Data}.List(ctx, text)
 }
 
 func (f optionFiles) Commit(w reload.Wanted) error {

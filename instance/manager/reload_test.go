@@ -74,8 +74,8 @@ func TestParametersFollowTheInstancesRevision(t *testing.T) {
 	m.settings.Refresh()
 	g.Expect(m.readSettings().Deviations).To(BeEmpty())
 
-	s = m.reloaded(protocol.ReloadNeedsRestart, func(o *api.Cluster) { setParameter(o, "innodb_read_io_threads", "7"); list(o) })
-	g.Expect(s.Reload.Static).To(Equal([]string{"innodb_read_io_threads"}))
+	s = m.reloaded(protocol.ReloadNeedsRestart, func(o *api.Cluster) { setParameter(o, "ft_min_word_len", "7"); list(o) })
+	g.Expect(s.Reload.Static).To(Equal([]string{"ft_min_word_len"}))
 	g.Expect(s.Outdated()).To(BeTrue())
 
 	// A halted rollout returns the instance to the stable revision.
@@ -84,7 +84,7 @@ func TestParametersFollowTheInstancesRevision(t *testing.T) {
 
 	m.reloaded(protocol.ReloadPending, func(o *api.Cluster) {
 		o.Spec.PrimaryUpdateStrategy, o.Status.Rollout = api.UpdateManual, nil
-		delete(o.Spec.MySQL.Parameters, "innodb_read_io_threads")
+		delete(o.Spec.MySQL.Parameters, "ft_min_word_len")
 	})
 	m.reloaded(protocol.ReloadApplied, func(o *api.Cluster) { o.Annotations = map[string]string{api.AnnotationReload: "1"} })
 	g.Expect(m.variable("wait_timeout")).To(Equal("600"))

@@ -3,9 +3,9 @@ package manager
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -55,41 +55,32 @@ func (c *configurer) refusal(ctx context.Context, text string) error {
 	return err
 }
 
-// runWith runs mysqld on a copy of an option file. With scratch, it gets an empty directory in place of the data
-// directory; its output names the real one.
-func (c *configurer) runWith(ctx context.Context, text string, args []string, scratch bool) (mysqld.Exit, []string, error) {
-	ctx, cancel := context.WithTimeout(ctx, trialTime)
-	defer cancel()
-	dir, err := os.MkdirTemp(c.Paths.Run, "wanted-")
-	if err != nil {
-		return mysqld.Exit{}, nil, fmt.Errorf("creating a directory to validate the configuration in: %w", err)
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	file := filepath.Join(dir, "wanted.cnf")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return mysqld.Exit{}, nil, fmt.Errorf("writing the configuration to validate: %w", err)
-	}
-	all := append([]string{"--defaults-file=" + file}, args...)
-	if scratch {
-		all = append(all, "--datadir="+dir, "--log-bin="+dir+"/binlog", "--log-bin-index="+dir+"/binlog.index")
-	}
-	exit, lines, err := c.ask(ctx, all...)
-	if err != nil {
-		return exit, nil, fmt.Errorf("%s %s: %w", c.Dialect.OrDefault().Programs.Server, strings.Join(args, " "), err)
-	}
-	paths := strings.NewReplacer(file, c.file(), dir, c.layout().Data)
-	for i, line := range lines {
-		lines[i] = paths.Replace(line)
-	}
-	return exit, lines, nil
-}
-
 // try is why the program in the image would not start with this my.cnf; empty when it would.
 func (c *configurer) try(ctx context.Context, text string) (refused string, err error) {
-	programs := c.Dialect.OrDefault().Programs
-	exit, lines, err := c.runWith(ctx, text, programs.Validate, programs.ValidateByHelp)
+	ctx, cancel := context.WithTimeout(ctx, trialTime)
+	defer cancel()
+	f, err := os.CreateTemp(c.Paths.Run, "wanted-*.cnf")
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("writing the configuration to validate: %w", err)
+	}
+	defer func() { _ = os.Remove(f.Name()) }()
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return "", fmt.Errorf("writing the configuration to validate: %w", err)
+	}
+	programs := c.Dialect.OrDefault().Programs
+	args := append([]string{"--defaults-file=" + f.Name()}, programs.Validate...)
+	if programs.ValidateByHelp {
+		dir, err := os.MkdirTemp(c.Paths.Run, "wanted-")
+		if err != nil {
+			return "", fmt.Errorf("creating a directory to validate the configuration in: %w", err)
+		}
+		defer func() { _ = os.RemoveAll(dir) }()
+		args = append(args, "--datadir="+dir, "--log-bin="+dir+"/binlog", "--log-bin-index="+dir+"/binlog.index")
+	}
+	exit, lines, err := c.ask(ctx, args...)
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", programs.Server, strings.Join(programs.Validate, " "), err)
 	}
 	if exit.Code == 0 && !programs.ValidateByHelp {
 		return "", nil

@@ -100,10 +100,11 @@ func (a applier) undo(ctx context.Context, p plan, now map[string]string) error 
 	return nil
 }
 
-// explain finds the variables for which the server refused a statement. Each is tried before an assignment that is
-// certain to fail its check, so nothing changes.
+// invalid fails the server's check, so a statement that contains it changes nothing.
+var invalid = assignment{variable: "max_connections", literal: "'not a number'"}
+
+// explain finds the variables for which the server refused a statement, by trying each one before an invalid one.
 func (a applier) explain(ctx context.Context, p plan, refusal uint16) obstacles {
-	invalid := assignment{variable: "max_connections", literal: "'not a number'"}
 	usual := errno(a.execute(ctx, []assignment{invalid}))
 	list, found := p.assignments(), obstacles{}
 	for _, one := range list {

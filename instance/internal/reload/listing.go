@@ -6,9 +6,6 @@ import (
 	"strings"
 )
 
-// ListArgs make mysqld print a Listing and exit.
-var ListArgs = []string{"--verbose", "--help"}
-
 // noValue is how a listing shows a string option that is not set.
 const noValue = "(No default value)"
 
@@ -26,11 +23,11 @@ var (
 	valueLine  = regexp.MustCompile(`^([a-z][\w.-]*)(?: +(.*))?$`)
 )
 
-// ParseListing reads the output of mysqld with ListArgs. Log messages between its lines are skipped.
-func ParseListing(lines []string) (Listing, error) {
+// parseListing reads the output of mysqld --verbose --help.
+func parseListing(text string) (Listing, error) {
 	l := Listing{Options: map[string]bool{}, Values: map[string]string{}}
 	inTable, complete := false, false
-	for _, line := range lines {
+	for line := range strings.SplitSeq(text, "\n") {
 		switch {
 		case !inTable:
 			inTable = strings.HasPrefix(line, "Variables (--variable-name=value)")

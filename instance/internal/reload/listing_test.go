@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const sampleListing = `2026-01-01  9:32:46 0 [Warning] Could not open mysql.plugin table
+const sampleListing = `Usage: mysqld [OPTIONS]
   -a, --ansi          Use ANSI SQL syntax instead of MySQL syntax. This mode
                       --not-an-option
   --back-log=#        The number of outstanding connection requests
@@ -16,7 +16,6 @@ and boolean options {FALSE|TRUE}                             Value (after readin
 ------------------------------------------------------------ -------------
 back-log                                                     151
 init-connect                                                 SET @a = "x  y"
-2026-01-01T09:32:46.000000Z 0 [Warning] [MY-000067] [Server] unknown variable 'loose_x=1'.
 init-replica                                                 
 performance-schema-consumer-events-transactions-history-long FALSE
 twice                                                        1
@@ -26,7 +25,7 @@ To see what values a running MySQL server is using, type
 'mysqladmin variables' instead of 'mysqld --verbose --help'.`
 
 func TestAListingHasTheOptionsAndTheirValues(t *testing.T) {
-	l, err := ParseListing(strings.Split(sampleListing, "\n"))
+	l, err := parseListing(sampleListing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +43,7 @@ func TestAListingHasTheOptionsAndTheirValues(t *testing.T) {
 
 func TestATruncatedListingIsAnError(t *testing.T) {
 	text, _, _ := strings.Cut(sampleListing, "To see")
-	if _, err := ParseListing(strings.Split(text, "\n")); err == nil {
+	if _, err := parseListing(text); err == nil {
 		t.Error("no error")
 	}
 }
@@ -54,7 +53,7 @@ func FuzzParseListing(f *testing.F) {
 	f.Add(sampleListing, "1")
 	f.Add(strings.Replace(sampleListing, "151", `1', read_only = '\`, 1), "ON")
 	f.Fuzz(func(t *testing.T, text, running string) {
-		l, _ := ParseListing(strings.Split(text, "\n"))
+		l, _ := parseListing(text)
 		for name, value := range l.Values {
 			if !l.Options[name] || strings.ContainsAny(name, "-` ") {
 				t.Fatalf("name %q", name)

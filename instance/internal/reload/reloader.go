@@ -62,8 +62,8 @@ type Files interface {
 	Pair(text string) (before, after string, err error)
 	// Validate returns why mysqld would not start with a file; empty if it would.
 	Validate(ctx context.Context, text string) (string, error)
-	// List returns what mysqld prints for a file with ListArgs.
-	List(ctx context.Context, text string) ([]string, error)
+	// List is Program.List.
+	List(ctx context.Context, text string) (Listing, error)
 	// Commit stores the wanted my.cnf as the running one, unless mysqld has been restarted since.
 	Commit(w Wanted) error
 	// Invalidate sets the hash of the running my.cnf to Unknown, unless mysqld has been restarted since.
@@ -282,23 +282,15 @@ func (r *Reloader) gather(ctx context.Context, w Wanted) (f facts, err error) {
 	if refused != "" {
 		return f, fmt.Errorf("%w: %s", errRejected, refused)
 	}
-	if f.was, err = r.list(ctx, f.before); err != nil {
+	if f.was, err = r.o.Files.List(ctx, f.before); err != nil {
 		return f, err
 	}
-	if f.will, err = r.list(ctx, f.after); err != nil {
+	if f.will, err = r.o.Files.List(ctx, f.after); err != nil {
 		return f, err
 	}
 	settings, err := r.o.Server.Settings(ctx)
 	f.running = settings.Variables
 	return f, err
-}
-
-func (r *Reloader) list(ctx context.Context, text string) (Listing, error) {
-	lines, err := r.o.Files.List(ctx, text)
-	if err != nil {
-		return Listing{}, err
-	}
-	return ParseListing(lines)
 }
 
 // betweenSteps runs a statement while the role takes no step: mysqld can deadlock if SET GLOBAL meets START REPLICA. A

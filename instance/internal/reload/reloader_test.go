@@ -101,18 +101,14 @@ func (f *fake) Commit(w Wanted) error {
 	return nil
 }
 
-func (f *fake) List(_ context.Context, text string) ([]string, error) {
+func (f *fake) List(_ context.Context, text string) (Listing, error) {
 	f.lists++
 	listed := values{"a": "1", "b": "1", "c": "1"}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		listed[name] = value
 	}
-	lines := []string{"Variables (--variable-name=value)"}
-	for name, value := range listed {
-		lines = append(lines, name+" "+value)
-	}
-	return append(lines, "To see what values"), f.listErr
+	return Listing{Options: map[string]bool{"a": true, "b": true, "c": true}, Values: listed}, f.listErr
 }
 
 func (f *fake) Settings(context.Context) (mysql.Settings, error) {

@@ -2,6 +2,7 @@ package reload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -26,12 +28,12 @@ type instance struct {
 	base     string
 	wanted   Wanted
 	reloader *Reloader
-	listings map[string][]string
+	listings map[string]Listing
 }
 
 func startInstance(t *testing.T) *instance {
 	t.Helper()
-	i := &instance{Server: mysqltest.Start(t, "a", mysqltest.Options{}), t: t, listings: map[string][]string{}}
+	i := &instance{Server: mysqltest.Start(t, "a", mysqltest.Options{}), t: t, listings: map[string]Listing{}}
 	text, err := os.ReadFile(i.Cnf)
 	NewWithT(t).Expect(err).NotTo(HaveOccurred())
 	i.base = string(text)
@@ -49,33 +51,31 @@ func (i *instance) Wanted() Wanted                           { return i.wanted }
 func (i *instance) Pair(text string) (string, string, error) { return i.wanted.Running, text, nil }
 func (i *instance) Invalidate(Wanted)                        { i.wanted.Running = Unknown }
 
-// Validate accepts everything; the manager's tests cover validation.
-func (i *instance) Validate(context.Context, string) (string, error) { return "", nil }
+// Validate rejects only what keeps mysqld from listing its options. The manager's tests cover validation.
+func (i *instance) Validate(ctx context.Context, text string) (refused string, _ error) {
+	if _, err := i.List(ctx, text); err != nil {
+		refused = err.Error()
+	}
+	return refused, nil
+}
 
 func (i *instance) Commit(w Wanted) error {
 	i.wanted.Running = w.Hash
 	return os.WriteFile(i.Cnf, []byte(w.Text), 0o600)
 }
 
-func (i *instance) List(ctx context.Context, text string) ([]string, error) {
-	if lines, known := i.listings[text]; known {
-		return lines, nil
+func (i *instance) List(ctx context.Context, text string) (Listing, error) {
+	if l, known := i.listings[text]; known {
+		return l, nil
 	}
-	dir := i.t.TempDir()
-	if err := os.WriteFile(dir+"/my.cnf", []byte(text), 0o600); err != nil {
-		return nil, err
-	}
-	command := mysqltest.MysqldWith(i.Root, append([]string{
-		"--defaults-file=" + dir + "/my.cnf", "--datadir=" + dir, "--log-bin=" + dir + "/binlog", "--log-bin-index=" + dir + "/binlog.index",
-	}, ListArgs...)...)
-	var lines []string
-	command.Output = func(line string) { lines = append(lines, strings.ReplaceAll(line, dir, i.Layout.Data)) }
-	p, err := i.Reaper.Start(command)
+	l, err := Program{
+		Reaper: i.Reaper, ScratchDir: i.Dir, DataDir: i.Layout.Data,
+		Command: func(args ...string) mysqld.Command { return mysqltest.MysqldWith(i.Root, args...) },
+	}.List(ctx, text)
 	if err == nil {
-		_, err = p.Wait(ctx)
+		i.listings[text] = l
 	}
-	i.listings[text] = lines
-	return lines, err
+	return l, err
 }
 
 // with returns the usual my.cnf with more lines.
@@ -87,7 +87,7 @@ func (i *instance) reload(lines ...string) protocol.Reload {
 	i.t.Helper()
 	i.wanted.Text = i.with(lines)
 	i.wanted.Hash = i.wanted.Text
-	if _, err := i.reloader.pass(i.t.Context()); err != nil {
+	if _, err := i.reloader.pass(i.t.Context()); err != nil && !errors.Is(err, errRejected) {
 		i.t.Fatalf("%v: %v", lines, err)
 	}
 	r := *i.reloader.Report(i.wanted)
@@ -131,7 +131,7 @@ func TestAReloadEqualsARestartAndKeepsConnections(t *testing.T) {
 	defer connection.Close()
 
 	for static, lines := range map[string][]string{
-		"innodb_read_io_threads":   {"wait_timeout=5", "innodb_read_io_threads=7"},
+		"ft_min_word_len":          {"wait_timeout=5", "ft_min_word_len=7"},
 		"innodb_buffer_pool_size":  {"innodb_buffer_pool_size=256M"},
 		"innodb_io_capacity":       {"innodb_io_capacity=12000"},
 		"maximum_join_buffer_size": {"maximum-join-buffer-size=1M"},
@@ -146,7 +146,8 @@ func TestAReloadEqualsARestartAndKeepsConnections(t *testing.T) {
 		"long-query-time=0.5", "slow_query_log", "slow_query_log_file=" + i.Layout.Data + "/s.log", "sort_buffer_size=1M", "max_allowed_packet=5000000",
 		"skip-innodb-stats-persistent", "loose-wait-timeout=600", "loose_no_such_option=1", "sql_mode=ANSI", "optimizer_switch=index_merge=off",
 		`init_connect="SET @a = 'it''s \"ü\" \\\\ # x'"`, "default_time_zone=+02:00", "transaction_isolation=READ-COMMITTED", "max_binlog_size=64M",
-		"max_connections=70", "back_log=" + original["back_log"], "innodb_io_capacity=30000", "innodb_io_capacity_max=40000", "log_output=TABLE,FILE",
+		"max_connections=70", "back_log=" + original["back_log"], "open_files_limit=" + original["open_files_limit"],
+		"innodb_io_capacity=30000", "innodb_io_capacity_max=40000", "log_output=TABLE,FILE",
 	}
 	g.Expect(i.reload(lines...)).To(HaveField("Error", BeEmpty()))
 	g.Expect(i.globals()).To(And(HaveKeyWithValue("max_connections", "70"), HaveKeyWithValue("init_connect", `SET @a = 'it''s "ü" \\ # x'`)))
@@ -158,9 +159,9 @@ func TestAReloadEqualsARestartAndKeepsConnections(t *testing.T) {
 	i.expectFresh()
 }
 
-// otherValues returns a line with another value for each numeric or boolean variable that a user may set.
+// otherValues returns a line with another value for each dynamic number or boolean that a user may set.
 func (i *instance) otherValues() []string {
-	listing, err := i.reloader.list(i.t.Context(), i.base)
+	listing, err := i.List(i.t.Context(), i.base)
 	NewWithT(i.t).Expect(err).NotTo(HaveOccurred())
 	target := mycnf.Target{Server: mysqltest.Flavor(i.t), SemiSync: true}
 	running := i.globals()
@@ -170,17 +171,15 @@ func (i *instance) otherValues() []string {
 		if n, err := strconv.ParseFloat(running[name], 64); err == nil && n > 0 {
 			value = strconv.FormatFloat(min(2*n, 1<<31-1), 'f', -1, 64)
 		}
-		if value != "" && len(target.Check(values{name: value})) == 0 {
+		if value == "" || len(target.Check(values{name: value})) > 0 {
+			continue
+		}
+		probe := statement([]assignment{{variable: name, literal: "DEFAULT"}, invalid})
+		if errno(i.SQL.Execute(i.t.Context(), probe)) != errnoStatic {
 			lines = append(lines, name+"="+value)
 		}
 	}
-	// Some are listed but cannot be set, and some are at their maximum.
-	changed, err := i.reloader.list(i.t.Context(), i.with(lines))
-	NewWithT(i.t).Expect(err).NotTo(HaveOccurred())
-	return slices.DeleteFunc(lines, func(line string) bool {
-		name, _, _ := strings.Cut(line, "=")
-		return changed.Values[name] == listing.Values[name]
-	})
+	return lines
 }
 
 // toggle adds to the present lines, or removes from them, as many of some lines as a reload allows.
@@ -193,7 +192,7 @@ func (i *instance) toggle(present, some []string) []string {
 	if r.Outcome == protocol.ReloadApplied {
 		return next
 	}
-	i.t.Logf("%d lines: %s", len(some), r.Error)
+	i.t.Logf("%s and %d more: %s", some[0], len(some)-1, r.Error)
 	rest := slices.DeleteFunc(slices.Clone(some), func(line string) bool {
 		name, _, _ := strings.Cut(line, "=")
 		return slices.Contains(r.Static, name)
@@ -222,7 +221,7 @@ func TestEveryVariableEqualsThatOfAFreshServer(t *testing.T) {
 				}
 			}
 			set := i.toggle(nil, lines)
-			NewWithT(t).Expect(len(set)).To(BeNumerically(">", len(lines)/3), "many variables are dynamic")
+			NewWithT(t).Expect(len(set)).To(BeNumerically(">", len(lines)/2), "many variables are dynamic")
 			i.expectFresh()
 			left := i.toggle(set, set)
 			t.Logf("%d of %d variables were set live; these were not removed live: %v", len(set), len(lines), left)

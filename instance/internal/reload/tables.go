@@ -31,6 +31,7 @@ var restartOnly = []string{
 	"innodb_buffer_pool_size",
 	// Setting these starts an action.
 	"innodb_buffer_pool_dump_now", "innodb_buffer_pool_load_now", "innodb_buffer_pool_load_abort", "innodb_monitor_*",
+	"innodb_log_checkpoint_now", "innodb_max_purge_lag_wait",
 }
 
 // derived maps a variable to those that the server computes from it after it has listed its options. Such a variable
