@@ -150,7 +150,7 @@ func mariadbReadAccount(user, host string) string {
 		"IF(" + field("u", "ssl_type", "0") + " = '0', '', 'SPECIFIED') AS ssl_type",
 		"IF(" + access("u", replication, replication) + ", 'Y', 'N') AS Repl_slave_priv",
 		"IF(" + access("u", accessAll, accessAll) + ", 'Y', 'N') AS All_priv",
-		"JSON_EXISTS(u.Priv, '$.auth_or') AS second_password",
+		"COALESCE(JSON_LENGTH(u.Priv, '$.auth_or'), 0) > 1 AS second_password", // one element stays after a rotation
 		field("u", "max_statement_time", "0") + " + 0 > 0 AS restricted",
 		"u.Host = 'localhost' AND NOT EXISTS (SELECT 1 FROM mysql.global_priv w WHERE w.Host = u.Host AND w.User = " + Quote(WriterUser(user)) +
 			" AND " + access("w", writer|accessReadOnlyAdmin, writer) + " AND NOT (" + locked("w") + ")" +

@@ -1,16 +1,19 @@
 package manager
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
+	driver "github.com/go-sql-driver/mysql"
 	"github.com/google/uuid"
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -65,7 +68,8 @@ func expectLogins(t *testing.T, previous, current bool, members ...*member) {
 		for _, name := range []string{api.BuiltinRoot, api.BuiltinApp, api.BuiltinControl} {
 			for password, want := range map[string]bool{name + "-secret": previous, rotatedAccounts[name].Current: current} {
 				s := m.server.As(rotatedAccounts[name].User, password)
-				if err := s.Login(t.Context()); s.Denied(err) == want {
+				err := s.Login(t.Context())
+				if e, ok := errors.AsType[*driver.MySQLError](err); (ok && e.Number == flavor.ErrnoAccessDenied) == want || !ok && err != nil {
 					t.Errorf("%s on %s with %q: %v", name, m.Instance, password, err)
 				}
 				s.Close()
@@ -150,6 +154,7 @@ func TestPasswordsRotateAcrossARestartAndASwitchover(t *testing.T) {
 	two.await("writable again", 2*time.Minute, waitingForAcknowledgements)
 	one.await("a replica", time.Minute, acknowledging("c-2"))
 	g.Eventually(func() string { return executed(one) }, time.Minute).Should(gomega.Equal(executed(two)))
+	expectLogins(t, false, true, one, two)
 	for _, m := range []*member{one, two} {
 		g.Expect(m.reporter.Report().Accounts).To(gomega.Equal(&protocol.Accounts{}), "a rotation is no damage on %s", m.Instance)
 	}

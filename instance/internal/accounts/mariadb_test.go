@@ -45,6 +45,7 @@ func TestMariaDBInstancesRepairTheirOwnAccountsUnlogged(t *testing.T) {
 		{"ALTER USER " + replication + " REQUIRE NONE", "cnmsql_replication has another REQUIRE clause"},
 		{"ALTER USER " + replication + " WITH MAX_CONNECTIONS_PER_HOUR 1", "cnmsql_replication has limits or restrictions"},
 		{"ALTER USER " + control + " WITH MAX_STATEMENT_TIME 5", "cnmsql_control has limits or restrictions"},
+		{"ALTER USER " + replication + " IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('x')", "cnmsql_replication has a second password"},
 		{"DROP USER " + writer, "cnmsql_control has a missing or changed companion account, cnmsql_control_writer"},
 	} {
 		primary.Exec(t, tc.statement)
