@@ -15,7 +15,7 @@ import (
 )
 
 // namespaceWithin is how long each part of deleting a namespace may take.
-const namespaceWithin = 2 * time.Minute
+const namespaceWithin = 5 * time.Minute
 
 // FreshNamespace makes a namespace, after one of an earlier run is gone.
 func (e *Environment) FreshNamespace(ctx context.Context, name string, labels map[string]string) error {

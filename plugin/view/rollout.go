@@ -19,6 +19,9 @@ func RolloutCurrent(c *api.Cluster) bool {
 		// A Cluster without an update strategy never gets this status.
 		return c.Spec.PrimaryUpdateStrategy == "" && c.Status.ObservedGeneration == c.Generation
 	}
+	if ref != nil && c.UpdateStrategy() != api.UpdateManual && r.Target != c.Revision() {
+		return false // the catalog resolved after the rollout status was written
+	}
 	return r.ObservedGeneration == c.Generation && (r.State != api.RolloutHalted || r.Retry == c.Annotations[api.AnnotationRolloutRetry])
 }
 
