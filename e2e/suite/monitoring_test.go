@@ -79,6 +79,19 @@ func TestMonitoringAndSidecars(t *testing.T) {
 	t.Run("a sidecar without an image", m.missingImage)
 }
 
+func TestANewClusterWithAMissingSidecarImageSaysSoAndCanBeCorrected(t *testing.T) {
+	extended(featureOperations).require(t)
+	e, g, c := environment(t), NewWithT(t), newCluster("sidecar", 2)
+	c.Spec.MinReadySeconds = new(int32(0))
+	c.Spec.Sidecars = []corev1.Container{{Name: "agent", Image: "lab.local/missing:1", ImagePullPolicy: corev1.PullNever, Command: []string{"sleep", "1d"}}}
+	m := monitoringCase{e: e, key: create(t, e, c)}
+	explainFailure(t, e, m.key)
+	g.Eventually(m.condition(t, api.ConditionReady), readyWithin, "1s").Should(
+		And(HaveField("Reason", api.ReasonSidecarNotReady), HaveField("Message", ContainSubstring("sidecar agent cannot pull the image"))))
+	patch(`{"spec":{"sidecars":[{"name":"agent","image":"lab.local/busybox:1","command":["sleep","1d"]}]}}`)(t, e, m.key)
+	ready(t, e, m.key)
+}
+
 func (m monitoringCase) containers(t *testing.T) map[string]string {
 	t.Helper()
 	ids := map[string]string{}

@@ -53,6 +53,13 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
+// client returns a client whose account may read the database my_ql.
+func (f *fixture) client(t *testing.T) *client {
+	t.Helper()
+	NewWithT(t).Expect(f.options.EnsureAccount(t.Context(), account([]protocol.CustomQuery{{Database: "my_ql"}}, Password("control")))).To(Succeed())
+	return &New(f.options).client
+}
+
 func (f *fixture) executed(t *testing.T) string {
 	t.Helper()
 	m, err := f.SQL.Read(t.Context())
@@ -67,6 +74,7 @@ func TestCustomQueriesOnARealServer(t *testing.T) {
 	t.Run("a query that is given up is killed", f.limits)
 	t.Run("the previous password serves until the account is changed", f.rotation)
 	t.Run("the server refuses the metrics certificate", f.certificate)
+	t.Run("the account goes with the last query", f.dropped)
 	t.Run("a query does not delay a step-down", f.stepDown)
 }
 
@@ -98,7 +106,9 @@ func (f *fixture) badQueries(t *testing.T) {
 
 // These statements skip the check of the first word.
 func (f *fixture) refusals(t *testing.T) {
-	g, c, before := NewWithT(t), New(f.options).client, f.executed(t)
+	g, c := NewWithT(t), f.client(t)
+	before := f.executed(t)
+	g.Expect(c.run(t.Context(), gauge("q", "my_ql", "SELECT COUNT(*) FROM numbers"))).Error().NotTo(HaveOccurred())
 	for _, statement := range []string{
 		"DELETE FROM numbers", "DROP TABLE numbers", "SELECT v FROM wiping", "SELECT 1; DELETE FROM numbers", "SELECT * FROM numbers FOR UPDATE",
 		"LOCK TABLES numbers READ", "SET GLOBAL max_connections = 10", "SELECT 1 INTO OUTFILE 'x'",
@@ -112,7 +122,7 @@ func (f *fixture) refusals(t *testing.T) {
 }
 
 func (f *fixture) limits(t *testing.T) {
-	g, c := NewWithT(t), New(f.options).client
+	g, c := NewWithT(t), f.client(t)
 	// Without the server's own limit, only the kill can end the statement.
 	unlimited := *c.dialect
 	unlimited.Metrics.CustomSession = nil
@@ -126,15 +136,23 @@ func (f *fixture) limits(t *testing.T) {
 		g.Expect(err).To(MatchError(ContainSubstring(want)), statement)
 		g.Eventually(func() string { return f.Query(t, sessions) }, patience).Should(Equal("0"), statement)
 	}
-	r, err := New(f.options).client.run(t.Context(), gauge("q", "my_ql", "SELECT a.id AS v FROM numbers a, numbers b LIMIT 1000"))
+	r, err := f.client(t).run(t.Context(), gauge("q", "my_ql", "SELECT a.id AS v FROM numbers a, numbers b LIMIT 1000"))
 	g.Expect(r.rows, err).To(HaveLen(maxRows))
 }
 
 func (f *fixture) rotation(t *testing.T) {
-	g, c, q := NewWithT(t), New(f.options).client, gauge("q", "", "SELECT 1 AS v")
+	g, c, q := NewWithT(t), f.client(t), gauge("q", "", "SELECT 1 AS v")
 	g.Expect(c.run(t.Context(), q)).Error().NotTo(HaveOccurred())
 	c.password = func() (string, error) { return Password("rotated"), nil }
 	g.Expect(c.run(t.Context(), q)).Error().NotTo(HaveOccurred())
+}
+
+func (f *fixture) dropped(t *testing.T) {
+	g, r := NewWithT(t), New(f.options)
+	f.client(t)
+	agenttest.Background(t, r.Run)
+	g.Expect(r.Replace(setOf())).To(Succeed())
+	g.Eventually(func() string { return f.Query(t, "SELECT COUNT(*) FROM mysql.user WHERE user = 'cnmsql_monitor'") }, patience).Should(Equal("0"))
 }
 
 func (f *fixture) certificate(t *testing.T) {
@@ -144,7 +162,7 @@ func (f *fixture) certificate(t *testing.T) {
 }
 
 func (f *fixture) stepDown(t *testing.T) {
-	g, c := NewWithT(t), New(f.options).client
+	g, c := NewWithT(t), f.client(t)
 	unlimited := *c.dialect
 	unlimited.Metrics.CustomSession = unlimited.Metrics.CustomSession[1:] // only read-only
 	c.dialect, c.timeout = &unlimited, time.Hour

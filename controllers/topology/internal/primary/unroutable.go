@@ -40,9 +40,6 @@ func primaryUnroutable(p *plan.Plan) bool {
 		return false
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "-rw does not route to the primary %s because its Pod is not Ready", p.Status.CurrentPrimary)
-	if i.Pod.TroubleReason == api.ReasonSidecarNotReady {
-		p.SetOutcome(api.PhaseDegraded, api.ReasonSidecarNotReady, "the primary %s: %s", i.Name, i.Pod.Trouble)
-	}
 	return replaceUnroutable(p, i)
 }
 

@@ -162,8 +162,11 @@ func warnProblems(p *plan.Plan) {
 			continue
 		}
 		event := api.EventProvisioningFailed
-		if reason == api.ReasonForeignObject {
+		switch reason {
+		case api.ReasonForeignObject:
 			event = api.EventForeignObject
+		case api.ReasonSidecarNotReady:
+			event = reason
 		}
 		p.Warn(event, "%s", message)
 	}
@@ -172,7 +175,7 @@ func warnProblems(p *plan.Plan) {
 // problemReasons are the reasons of the condition Ready that describe the first failed instance.
 var problemReasons = []string{
 	api.ReasonVolumeNotBound, api.ReasonApplyFailed, api.ReasonForeignObject, api.ReasonImagePull,
-	api.ReasonPodUnschedulable, api.ReasonSecretMissing, api.ReasonServerDoesNotStart,
+	api.ReasonPodUnschedulable, api.ReasonSecretMissing, api.ReasonServerDoesNotStart, api.ReasonSidecarNotReady,
 }
 
 // problemChanged reports whether the stored status gives another reason for the problem of a failed instance. It has a
