@@ -54,24 +54,33 @@ func (p *pass) block(reason, message string) bool {
 	return false
 }
 
-// configAccepted waits for one running server's validation of the present spec. A server of another image proves
-// nothing; the trial validates for a new image.
-func (p *pass) configAccepted() bool {
-	var answered, expected bool
-	for _, i := range p.members {
-		if i.Report == nil || i.Image != p.Cluster.WantedImage() || i.Report.Server.ConfigGeneration == 0 {
-			continue
-		}
-		expected = true
-		if s := i.Report.Server; s.ConfigGeneration == p.Cluster.Generation {
-			if s.ConfigError != "" {
-				p.halt(api.ReasonConfigurationRefused, configRejected(i.Name, s.ConfigError), nil)
-				return false
-			}
-			answered = true
+// validators are the instances that validate the present spec. A server of another image proves nothing; the trial
+// validates for a new image.
+func (p *pass) validators() []*Instance {
+	return slices.DeleteFunc(slices.Clone(p.members), func(i *Instance) bool {
+		return i.Report == nil || i.Image != p.Cluster.WantedImage() || i.Report.Server.ConfigGeneration == 0
+	})
+}
+
+// haltOnRejection reports whether a running server rejects the present spec, in which case it has halted the rollout.
+func (p *pass) haltOnRejection() bool {
+	for _, i := range p.validators() {
+		if s := i.Report.Server; s.ConfigGeneration == p.Cluster.Generation && s.ConfigError != "" {
+			p.halt(api.ReasonConfigurationRefused, configRejected(i.Name, s.ConfigError), nil)
+			return true
 		}
 	}
-	if answered || !expected || p.r.StartedAt == nil || p.elapsed(p.r.StartedAt.Time, validationTimeout) {
+	return false
+}
+
+// configAccepted waits for one validation of the present spec.
+func (p *pass) configAccepted() bool {
+	if p.haltOnRejection() {
+		return false
+	}
+	validators := p.validators()
+	answered := slices.ContainsFunc(validators, func(i *Instance) bool { return i.Report.Server.ConfigGeneration == p.Cluster.Generation })
+	if answered || len(validators) == 0 || p.r.StartedAt == nil || p.elapsed(p.r.StartedAt.Time, validationTimeout) {
 		return true
 	}
 	p.set(api.RolloutChecking, api.ReasonRollingOut, "validating the changed configuration with mysqld")

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -182,7 +183,7 @@ func (p *pass) restartRequested() bool {
 
 func (p *pass) hibernating() bool {
 	c := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionHibernated)
-	return c != nil && c.Reason != api.ReasonInvalid
+	return c != nil && (c.Status == metav1.ConditionTrue || c.Reason == api.ReasonHibernationWaits)
 }
 
 func (p *pass) whyPaused() string {

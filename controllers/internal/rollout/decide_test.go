@@ -262,6 +262,15 @@ func TestAChangeRepairsInstancesThatAreDown(t *testing.T) {
 	}
 }
 
+// No failover timer runs while a Cluster wakes up.
+func TestAChangeRepairsAClusterThatCannotWakeUp(t *testing.T) {
+	w := newWorld(t, 2, parameter(failsAtStart))
+	w.Cluster.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionFalse, Reason: api.ReasonWaking}}
+	w.change(parameter("")).until(1).i(2).Report.MySQL.Replication.Connected = false
+	w.settle().did("restart c1-2, restart c1-1")
+	w.isComplete()
+}
+
 func TestAPrimaryThatHasJustFailedIsLeftToTheFailover(t *testing.T) {
 	w := newWorld(t, 3)
 	w.crash(w.i(1))

@@ -66,6 +66,15 @@ func TestTheCheckWaitsForTheValidationOfThePresentSpec(t *testing.T) {
 	}
 }
 
+func TestARejectionThatArrivesAfterTheCheckHalts(t *testing.T) {
+	w := newWorld(t, 2).change(env("b"))
+	w.decide()
+	s := &w.i(1).Report.Server
+	s.ConfigError, s.ConfigGeneration = "unknown variable", w.Cluster.Generation
+	w.settle().did("")
+	w.is(api.RolloutHalted, api.ReasonConfigurationRefused, "unknown variable")
+}
+
 // UP-06: the first failing Pod stops the rollout with a reason.
 func TestTheFirstFailureHaltsAndIsUndone(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -79,7 +88,7 @@ func TestTheFirstFailureHaltsAndIsUndone(t *testing.T) {
 		"an applier error": {func(_ *world, i *Instance) {
 			r := i.Report.MySQL.Replication
 			r.SQLRunning, r.SQLErrno, r.SQLError = false, 1153, "packet too large"
-		}, api.ReasonReplicationBroken, "packet too large"},
+		}, api.ReasonReplicationBroken, "error 1153"},
 		"no node": {func(_ *world, i *Instance) {
 			i.Report, i.Pod.Ready, i.Pod.Trouble, i.Pod.TroubleReason = nil, false, "no node", api.ReasonPodUnschedulable
 		}, api.ReasonPodUnschedulable, "no node"},

@@ -35,7 +35,7 @@ func (p *pass) startNext(pending []*Instance) {
 	}
 	slices.SortStableFunc(pending, func(a, b *Instance) int { return p.turn(a) - p.turn(b) })
 	i := pending[0]
-	if p.turn(i) > turnDown {
+	if p.turn(i) > turnDown && !i.failing() {
 		if why := p.whyNotNow(i); why != "" {
 			p.wait(api.ReasonInstancesNotReady, "%s is next; waiting: %s", i.Name, why)
 			return
@@ -134,6 +134,9 @@ func (p *pass) advance() bool {
 		p.halt(api.ReasonConfigurationRefused, configRejected(i.Name, r.Error), i)
 		return false
 	}
+	if i.hasOldPod(s) && !i.Stopping() && i.Revision != p.target && p.SpecProblem == "" && p.haltOnRejection() {
+		return false
+	}
 	switch p.converge(i, p.target) {
 	case applying:
 		p.wait(api.ReasonRollingOut, "updating %s: waiting for its manager to apply the change", i.Name)
@@ -215,7 +218,7 @@ func (p *pass) converge(i *Instance, revision string) stage {
 		// The step continues once the annotation has been read back.
 		p.annotate(i, revision)
 		return applying
-	case i.Revision == revision && (s.ReadySince != nil || i.Running() && !i.Report.Can(protocol.CapabilityReload)):
+	case i.Revision == revision && (s.ReadySince != nil || !i.failing() && !i.Report.Can(protocol.CapabilityReload)):
 		return arrived
 	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(),
 		i.Report != nil && !i.Report.Can(protocol.CapabilityReload), r != nil && r.Outcome == protocol.ReloadNeedsRestart,

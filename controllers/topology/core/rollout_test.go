@@ -27,7 +27,7 @@ func primaryBeingUpdated() *world { return updating(1, api.UpdateByRestart).lose
 func TestADuePodIsRecreatedWithoutDegradingTheCluster(t *testing.T) {
 	w := updating(2, "")
 	d := Decide(w.Snapshot)
-	does(t, d, "DeletePod c1-2")
+	does(t, d, "delete Pod c1-2")
 	says(t, d, "recreating Pod c1-2: the spec has changed")
 	if condition(d, api.ConditionReady).Status != metav1.ConditionTrue || condition(d, api.ConditionRestartFollowed).Type != "" {
 		t.Errorf("conditions %+v", d.Status.Conditions)
@@ -46,7 +46,7 @@ func TestADuePodWaitsForTheGuardsOfARestart(t *testing.T) {
 	w := updating(2, "")
 	w.i(3).Pod.Ready = false
 	d := Decide(w.Snapshot)
-	if all := strings.Join(actions(d), " "); strings.Contains(all, "DeletePod") {
+	if all := strings.Join(actions(d), " "); strings.Contains(all, "delete Pod") {
 		t.Errorf("actions %s", all)
 	}
 	says(t, d, "the restart of c1-2 is waiting: c1-3 is not back yet")
@@ -67,7 +67,7 @@ func TestARolloutSwitchesOverOnlyToAnUpdatedReplica(t *testing.T) {
 }
 
 func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
-	does(t, Decide(updating(1, api.UpdateByRestart).Snapshot), "DeletePod c1-1")
+	does(t, Decide(updating(1, api.UpdateByRestart).Snapshot), "delete Pod c1-1")
 	for name, tc := range map[string]struct {
 		change func(*world)
 		waits  bool
@@ -93,9 +93,9 @@ func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
 }
 
 func TestAFailingPodIsRecreatedEvenIfItIsThePrimarys(t *testing.T) {
-	w := updating(1, api.UpdateByRestart).crash(1)
+	w := updating(1, api.UpdateByRestart).crash(1).free()
 	w.i(1).Report.Server.FailedStarts = 1
-	if all := strings.Join(actions(Decide(w.Snapshot)), " "); !strings.Contains(all, "DeletePod c1-1") {
+	if all := strings.Join(actions(Decide(w.Snapshot)), " "); !strings.Contains(all, "delete Pod c1-1") {
 		t.Errorf("actions %s", all)
 	}
 }
