@@ -10,8 +10,9 @@ set -euo pipefail
 
 SUITE=sid
 PROGRAMS="mysql mysqldump mysqlbinlog mysqladmin"
+# Without component_reference_cache, the server keeps a replaced password in its login cache.
 PLUGINS="semisync_source semisync_replica mysql_clone group_replication auth_socket mysql_native_password
-  component_log_sink_json component_validate_password component_keyring_file
+  component_log_sink_json component_validate_password component_keyring_file component_reference_cache
   component_replication_applier_metrics component_group_replication_elect_prefers_most_updated"
 APPLETS="sh ash awk basename cat chmod chown cp cut date dd df dirname du echo env expr false find free grep gunzip gzip
   head hostname id ip kill ln ls mkdir mktemp mv nc netstat nslookup od pgrep pidof ping printf ps pwd readlink rm rmdir
