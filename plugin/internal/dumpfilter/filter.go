@@ -108,7 +108,7 @@ func (f *Filter) protected(head []sqlscript.Token) string {
 	// Once the script is known to be a dump of the mysql schema, all its tables are skipped.
 	case schema == systemSchema && (table == "" || f.skipped[schema] || slices.Contains(f.rules.SystemTables, table)):
 		return schema
-	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat && (table == "disabled_events" || table == "heartbeat" && f.o.Dialect.Stamps):
+	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat && (table == "disabled_events" || table == "accounts" || table == "heartbeat" && f.o.Dialect.Stamps):
 		return schema
 	}
 	return ""

@@ -80,6 +80,7 @@ func TestWhatIsSkippedOnMariaDB(t *testing.T) {
 		"CREATE OR REPLACE TABLE mysql.roles_mapping (a INT);\n":   "\n",
 		"/*M!100001 SET GLOBAL gtid_slave_pos = '0-1-5' */;\n":     "\n",
 		"DROP TABLE heartbeat.disabled_events;\n":                  "\n",
+		"DROP TABLE heartbeat.accounts;\n":                         "\n",
 		"DROP TABLE heartbeat.heartbeat;\n":                        "DROP TABLE heartbeat.heartbeat;\n",
 		"GRANT ALL ON app.* TO a; GRANT SELECT ON *.* TO `all`;\n": "GRANT ALL ON app.* TO a; GRANT SELECT ON *.* TO `all`;\n",
 	} {
