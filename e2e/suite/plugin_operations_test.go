@@ -23,7 +23,11 @@ func TestPluginOperatesACluster(t *testing.T) {
 		out, err := e.Plugin(t.Context(), key.Namespace, strings.Fields(line)...)
 		g.Expect(err).To(MatchError(ContainSubstring(want)), out)
 	}
-	count := func(from string) string { return asked(t, e, key, c.InstanceName(1), "SELECT COUNT(*) FROM "+from) }
+	count := func(from string) string {
+		rows, err := asRoot(t, e, key, c.InstanceName(1), "SELECT COUNT(*) FROM "+from)
+		must(t, err)
+		return strings.Join(rows, "")
+	}
 	const schema, accounts = "information_schema.schemata WHERE schema_name = 'shop'", "mysql.user WHERE user IN ('ann', 'report')"
 
 	typed("database create operated shop --wait")
