@@ -14,7 +14,7 @@ changes:
 - {name: another spelling of a flavor, change: {spec: {flavor: MySQL}}, says: [spec.flavor]}
 - {name: an unknown field, change: {spec: {replicas: 3}}, says: [replicas]}
 - {name: an unknown field deep inside, change: {spec: {mysql: {semiSync: {enable: true}}}}, says: [enable]}
-- {name: a field of another operator, change: {spec: {primaryUpdateMethod: switchover}}, says: [primaryUpdateMethod]}
+- {name: a field of another operator, change: {spec: {walStorage: {size: 1Gi}}}, says: [walStorage]}
 - {name: a backup that is not there yet, change: {spec: {backup: {retentionPolicy: 30d}}}, says: [backup]}
 - {name: another replication, change: {spec: {replication: {mode: groupReplication}}}, says: [spec.replication.mode, async]}
 

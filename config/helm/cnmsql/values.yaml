@@ -13,8 +13,8 @@ replicas: 1
 # Namespaces to watch, which must exist. The operator has no access to others. Empty means all namespaces, and then
 # this must be the only operator.
 watchNamespaces: []
-# With watchNamespaces: also allow reading nodes, storage classes and admission policies. Without that, cordoning a
-# node does not start a switchover, and missing policies are not reported.
+# With watchNamespaces: also allow reading nodes, storage classes, admission policies and ClusterImageCatalogs. Without
+# that, cordoning a node does not start a switchover, missing policies are not reported, and those catalogs are unusable.
 clusterReads: true
 
 # error, info or debug.
