@@ -18,8 +18,8 @@ type Dialect struct {
 	RevokesRolesByReset bool
 	// Writer returns the local account that writes for the control account. It is nil if that writes itself.
 	Writer func(controlUser string) string
-	// Probe is a logged statement that changes nothing of a user's. It is set if an account statement blocks all logins
-	// while it waits for a semi-sync acknowledgement, and shows beforehand that replicas acknowledge.
+	// Probe is a logged statement that changes nothing of a user's, and blocks no one while it waits for its semi-sync
+	// acknowledgement. It may need the MarkTable.
 	Probe string
 	// Session prepares a session that changes accounts.
 	Session []string

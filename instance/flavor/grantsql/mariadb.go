@@ -24,6 +24,7 @@ var mariadb = Dialect{
 	Writer:              flavor.WriterUser,
 	// Otherwise a GRANT would recreate an account that was just dropped, without a password.
 	Session:       []string{"SET SESSION sql_mode = 'NO_AUTO_CREATE_USER'"},
+	Probe:         "REPLACE INTO heartbeat.accounts VALUES ('', '', JSON_OBJECT('probe', NOW(6)))",
 	ReadSettings:  "SELECT 0, @@global.lower_case_table_names" + allRows,
 	ReadAccount:   func(n Name) string { return "SELECT Priv FROM mysql.global_priv" + n.where() + allRows },
 	ParseAccount:  mariadbParseAccount,

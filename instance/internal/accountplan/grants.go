@@ -58,11 +58,14 @@ func (p planner) revokeColumns() []Step { return p.revokeSet("revoked", p.have.S
 
 func (p planner) revoke() []Step {
 	extra := p.held.Without(p.want.Grants)
-	// Revoking the global grant option clears those of the dynamic privileges. Without one, they are granted again.
-	if !p.held.Has(global, grantsql.GrantOption) {
-		extra.Add(global, p.have.Shown.Grantable[global]...)
+	var steps []Step
+	// REVOKE GRANT OPTION leaves a dynamic privilege in the server's memory twice, once with its grant option, and each
+	// REVOKE removes one entry. So these are revoked twice, and the next round grants the declared ones again.
+	if grantable := p.have.Shown.Grantable[global]; len(grantable) > 0 && !p.want.Grants.Has(global, grantsql.GrantOption) {
+		revoke := grantsql.Revoke(p.want.Name, global, grantable)
+		steps, extra = step(describe("revoked", global, grantable), revoke, revoke), extra.Without(p.have.Shown.Grantable)
 	}
-	steps := p.revokeSet("revoked", extra)
+	steps = append(steps, p.revokeSet("revoked", extra)...)
 	for _, role := range p.have.Shown.Roles {
 		steps = append(steps, step("revoked the role "+role.SQL(), grantsql.RevokeRole(p.want.Name, role))...)
 	}

@@ -33,7 +33,7 @@ type Options struct {
 	// Kill kills the server process.
 	Kill func()
 	Log  logr.Logger
-	// StuckAfter is how long a statement and then a login may each hang before Kill is called. Default: 4 s.
+	// StuckAfter is how long a statement and then the manager's own queries may each hang before Kill is called. Default: 4 s.
 	StuckAfter time.Duration
 }
 

@@ -9,7 +9,7 @@
 //     nothing in memory that a failover or a restart would need.
 //   - Passwords are verified against the server's own hashes. They appear in no error, result or log line.
 //
-// On MySQL, an account statement blocks all logins while it waits for a semi-sync acknowledgement, including that of the
-// replica that would send it. So a probe commit must be acknowledged first. If the replica is lost in between and
-// logins stay blocked, the server is killed. The statement is in the binary log, and survives.
+// An account statement keeps the grant tables locked while it waits for its semi-sync acknowledgement. That blocks the
+// manager's queries and, on MySQL, every login, including that of the replica that would acknowledge. So a probe commit
+// must be acknowledged first. If the replica is lost in between and the manager stays locked out, the server is killed.
 package declared

@@ -42,7 +42,7 @@ func (a *Applier) write(ctx context.Context, generation int64, steps []accountpl
 				if err := a.mayWrite(generation); err != nil {
 					return err
 				}
-				if err := a.guarded(detached, func() error { return exec(statement) }); err != nil {
+				if err := a.guarded(detached, steps[0].Long, func() error { return exec(statement) }); err != nil {
 					return err
 				}
 			}
@@ -79,12 +79,12 @@ func (a *Applier) prepare(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("granting privileges to the account that writes: %w", classify(err))
 	}
 	preamble := slices.Clone(a.d.Session)
-	if m.SemiSync.SourceEnabled && a.d.Probe != "" {
-		preamble = append(preamble, a.d.Probe)
-	}
 	missing, err := a.marksMissing(ctx)
 	if missing {
 		preamble = append(preamble, a.d.Marks.Create...)
+	}
+	if m.SemiSync.SourceEnabled {
+		preamble = append(preamble, a.d.Probe)
 	}
 	return preamble, err
 }
@@ -120,8 +120,11 @@ func (a *Applier) empowerWriter(ctx context.Context) error {
 	return a.o.Server.Reconnect(ctx)
 }
 
-// guarded runs a statement, and kills the server if logins hang for as long as it does. KILL would not end its wait.
-func (a *Applier) guarded(ctx context.Context, exec func() error) error {
+// guarded runs a statement, and kills the server if that locks the manager out. KILL would not end its wait.
+func (a *Applier) guarded(ctx context.Context, long bool, exec func() error) error {
+	if long { // no account statement, and a server that is slow meanwhile is only busy
+		return exec()
+	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
@@ -131,8 +134,8 @@ func (a *Applier) guarded(ctx context.Context, exec func() error) error {
 				return
 			case <-time.After(a.o.StuckAfter):
 			}
-			if a.loginHangs(running) {
-				a.o.Log.Info("killing mysqld: an account statement is waiting, probably for a semi-sync acknowledgement, and blocks all logins")
+			if a.lockedOut(running) {
+				a.o.Log.Info("killing mysqld: an account statement is waiting, probably for a semi-sync acknowledgement, and blocks other sessions")
 				a.o.Kill()
 				return
 			}
@@ -141,8 +144,13 @@ func (a *Applier) guarded(ctx context.Context, exec func() error) error {
 	return exec()
 }
 
-func (a *Applier) loginHangs(running context.Context) bool {
+// lockedOut reports whether a login or reading the server's state hangs.
+func (a *Applier) lockedOut(running context.Context) bool {
 	ctx, cancel := context.WithTimeout(running, a.o.StuckAfter)
 	defer cancel()
-	return errors.Is(a.o.Server.Login(ctx), context.DeadlineExceeded) && running.Err() == nil
+	err := a.o.Server.Login(ctx)
+	if err == nil {
+		_, err = a.o.Server.Read(ctx)
+	}
+	return errors.Is(err, context.DeadlineExceeded) && running.Err() == nil
 }
