@@ -170,6 +170,7 @@ func internalAccountsSuffice(c *cluster, primary *member) {
 	if !mysqltest.IsMySQL(c.t) {
 		return
 	}
+	primary.await("acknowledged", time.Minute, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Clients > 0 })
 	var missing []string
 	c.must(primary.server.ChangeAccounts(c.t.Context(), "CREATE USER fresh ACCOUNT LOCK", "GRANT ALL ON *.* TO fresh"))
 	c.must(primary.server.Ask(c.t.Context(), "SELECT PRIV FROM mysql.global_grants WHERE USER = 'fresh' AND PRIV NOT IN "+
