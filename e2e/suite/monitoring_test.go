@@ -39,7 +39,7 @@ writes: {query: DELETE FROM monitored, database: app, metrics: [{v: {usage: GAUG
 `
 
 // monitoringShipper follows the slow log and ignores SIGTERM. It crashes when the file /logs/crash appears.
-const monitoringShipper = `trap '' TERM; echo shipper started; tail -F /logs/slow.log &
+const monitoringShipper = `trap '' TERM; echo shipper started; busybox tail -F /logs/slow.log &
 until rm /logs/crash 2>/dev/null; do sleep 1; done; exit 1`
 
 type monitoringCase struct {
@@ -82,14 +82,22 @@ func TestMonitoringAndSidecars(t *testing.T) {
 func TestANewClusterWithAMissingSidecarImageSaysSoAndCanBeCorrected(t *testing.T) {
 	extended(featureOperations).require(t)
 	e, g, c := environment(t), NewWithT(t), newCluster("sidecar", 2)
-	c.Spec.MinReadySeconds = new(int32(0))
+	c.Spec.MinReadySeconds, c.Spec.MaxStopDelay, c.Spec.EnableSwitchoverOnDrain = new(int32(0)), 60, new(false)
 	c.Spec.Sidecars = []corev1.Container{{Name: "agent", Image: "lab.local/missing:1", ImagePullPolicy: corev1.PullNever, Command: []string{"sleep", "1d"}}}
 	m := monitoringCase{e: e, key: create(t, e, c)}
 	explainFailure(t, e, m.key)
 	g.Eventually(m.condition(t, api.ConditionReady), readyWithin, "1s").Should(
 		And(HaveField("Reason", api.ReasonSidecarNotReady), HaveField("Message", ContainSubstring("sidecar agent cannot pull the image"))))
-	patch(`{"spec":{"sidecars":[{"name":"agent","image":"lab.local/busybox:1","command":["sleep","1d"]}]}}`)(t, e, m.key)
+	patch(`{"spec":{"sidecars":[{"name":"agent","image":"lab.local/busybox:1","args":["-c","trap '' TERM; sleep 1d"]}]}}`)(t, e, m.key)
 	ready(t, e, m.key)
+
+	// This sidecar has no command, so it is not supervised and keeps a deleted Pod for maxStopDelay.
+	old := pod(t, e, m.key, status(t, e, m.key).Status.CurrentPrimary)
+	whileWriting(t, e, m.key, func() {
+		must(t, e.Client.Delete(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: old.Name}}))
+		g.Expect(e.AwaitPrimary(t.Context(), m.key, old.Name, readyWithin)).Error().NotTo(HaveOccurred())
+		g.Expect(pod(t, e, m.key, old.Name).UID).To(Equal(old.UID), "the failover did not wait for the Pod to go")
+	})
 }
 
 func (m monitoringCase) containers(t *testing.T) map[string]string {
