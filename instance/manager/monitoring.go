@@ -36,7 +36,7 @@ func (m *manager) metrics() server.OptionalTLS {
 func (m *manager) newQueries() *queries.Runner {
 	return queries.New(queries.Options{
 		Dialect: m.Dialect, Socket: m.Paths.socket(), EnsureAccount: m.declared.EnsureInternal, State: m.queryState,
-		ControlPassword: func() (string, error) { return m.data.secrets.value("control", api.SecretKeyPassword) },
+		ControlPassword: m.data.controlPassword,
 		Interval:        func() time.Duration { return m.monitored().MetricsQueriesTTL() },
 		Changed:         func() { m.reporter.Wake() },
 		Log:             m.log.WithName("queries"),

@@ -44,7 +44,7 @@ type client struct {
 	socket   string
 	password func() (string, error)
 	timeout  time.Duration
-	// accepted is the last password that the server accepted. During a rotation, the Secret is ahead of the account.
+	// accepted is the last password that the server accepted. It serves until a rotation reaches the account.
 	accepted string
 }
 
