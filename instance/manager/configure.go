@@ -126,6 +126,10 @@ func (c *configurer) choose(ctx context.Context, before string, first bool) (str
 	case first:
 		return c.present(ctx, true)
 	case c.ran():
+		// After a container restart nothing else asks, and without the version no change would be noticed.
+		if _, err := c.program(ctx); err != nil {
+			c.log.Error(err, "changes of the configuration will not be noticed")
+		}
 		return before, nil
 	}
 	text, err := c.present(ctx, false)
@@ -296,20 +300,28 @@ func (c *configurer) lacksSemiSyncAlone(wanted mycnf.Input) bool {
 
 // wanted is what this instance's revision asks of the server in the image.
 func (c *configurer) wanted(ctx context.Context, cluster *api.Cluster) (mycnf.Input, error) {
+	server, err := c.program(ctx)
+	if err != nil {
+		return mycnf.Input{}, err
+	}
+	return c.input(server, cluster.ForInstance(c.Instance)), nil
+}
+
+// program is the flavor and version of the server in the image. It is detected once.
+func (c *configurer) program(ctx context.Context) (flavor.Server, error) {
 	c.mu.Lock()
-	server := c.server
+	known := c.server
 	c.mu.Unlock()
-	if server == nil {
-		found, err := c.detect(ctx)
-		if err != nil {
-			return mycnf.Input{}, err
-		}
-		server = &found
+	if known != nil {
+		return *known, nil
+	}
+	found, err := c.detect(ctx)
+	if err == nil {
 		c.mu.Lock()
-		c.server = server
+		c.server = &found
 		c.mu.Unlock()
 	}
-	return c.input(*server, cluster.ForInstance(c.Instance)), nil
+	return found, err
 }
 
 // detect asks the program in the image what it is.
