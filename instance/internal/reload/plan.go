@@ -135,7 +135,7 @@ func (p plan) obstacle(option string, a assignment) string {
 		return isAutomatic
 	case was.value == a.value && a.shows(running):
 		return "" // only the spelling changes
-	case matches(restartOnly, a.variable):
+	case matches(restartOnly, a.variable) || matches(volatile, a.variable):
 		return isNotApplied
 	case max(len(a.value), len(running)) > maxValue || strings.Contains(a.value, "\n"):
 		return isUncertain
@@ -197,7 +197,7 @@ func (p plan) changed(now map[string]string) map[string]assignment {
 	restore := map[string]assignment{}
 	for name, was := range p.running {
 		is, exists := now[name]
-		if !exists || is == was || p.followsRole(name) || p.enforcedByRole(name) {
+		if !exists || is == was || p.followsRole(name) || p.enforcedByRole(name) || matches(volatile, name) {
 			continue
 		}
 		if was == "" && p.was.Values[name] == noValue {

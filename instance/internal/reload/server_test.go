@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,7 +89,7 @@ func (i *instance) reload(lines ...string) protocol.Reload {
 	i.wanted.Text = i.with(lines)
 	i.wanted.Hash = i.wanted.Text
 	if _, err := i.reloader.pass(i.t.Context()); err != nil && !errors.Is(err, errRejected) {
-		i.t.Fatalf("%v: %v", lines, err)
+		i.t.Fatalf("%v: %v", err, lines)
 	}
 	r := *i.reloader.Report(i.wanted)
 	r.ConfigHash = ""
@@ -105,7 +106,7 @@ func (i *instance) globals() values {
 func differences(a, b values) []string {
 	var found []string
 	for _, name := range slices.Sorted(maps.Keys(b)) {
-		if a[name] != b[name] {
+		if a[name] != b[name] && !matches(volatile, name) {
 			found = append(found, fmt.Sprintf("%s: %q, then %q", name, a[name], b[name]))
 		}
 	}
@@ -144,10 +145,13 @@ func TestAReloadEqualsARestartAndKeepsConnections(t *testing.T) {
 
 	lines := []string{
 		"long-query-time=0.5", "slow_query_log", "slow_query_log_file=" + i.Layout.Data + "/s.log", "sort_buffer_size=1M", "max_allowed_packet=5000000",
-		"skip-innodb-stats-persistent", "loose-wait-timeout=600", "loose_no_such_option=1", "sql_mode=ANSI", "optimizer_switch=index_merge=off",
+		"skip-innodb-stats-persistent", "loose-wait-timeout=600", "loose_no_such_option=1", "sql_mode=ANSI",
 		`init_connect="SET @a = 'it''s \"ü\" \\\\ # x'"`, "default_time_zone=+02:00", "transaction_isolation=READ-COMMITTED", "max_binlog_size=64M",
 		"max_connections=70", "back_log=" + original["back_log"], "open_files_limit=" + original["open_files_limit"],
 		"innodb_io_capacity=30000", "innodb_io_capacity_max=40000", "log_output=TABLE,FILE",
+	}
+	if i.listings[i.base].Values["optimizer_switch"] == original["optimizer_switch"] {
+		lines = append(lines, "optimizer_switch=index_merge=off") // MariaDB 10.11 lists only some flags, and is restarted
 	}
 	g.Expect(i.reload(lines...)).To(HaveField("Error", BeEmpty()))
 	g.Expect(i.globals()).To(And(HaveKeyWithValue("max_connections", "70"), HaveKeyWithValue("init_connect", `SET @a = 'it''s "ü" \\ # x'`)))
@@ -171,11 +175,17 @@ func (i *instance) otherValues() []string {
 		if n, err := strconv.ParseFloat(running[name], 64); err == nil && n > 0 {
 			value = strconv.FormatFloat(min(2*n, 1<<31-1), 'f', -1, 64)
 		}
-		if value == "" || len(target.Check(values{name: value})) > 0 {
+		probe := statement([]assignment{{variable: name, literal: "DEFAULT"}, invalid})
+		_, exists := running[name]
+		if !exists || name == syncRelayLog || len(target.Check(values{name: cmp.Or(value, "1")})) > 0 || errno(i.SQL.Execute(i.t.Context(), probe)) == errnoStatic {
 			continue
 		}
-		probe := statement([]assignment{{variable: name, literal: "DEFAULT"}, invalid})
-		if errno(i.SQL.Execute(i.t.Context(), probe)) != errnoStatic {
+		a := assign(name, listing.Values[name], running[name])
+		incomplete := strings.HasPrefix(running[name], a.value+",") // reading it back fails
+		if !a.shows(running[name]) && !incomplete && !matches(slices.Concat(automatic, restartOnly), name) {
+			i.t.Errorf("%s is listed as %q, but is %q after the start", name, a.value, running[name])
+		}
+		if value != "" {
 			lines = append(lines, name+"="+value)
 		}
 	}
@@ -197,7 +207,8 @@ func (i *instance) toggle(present, some []string) []string {
 		name, _, _ := strings.Cut(line, "=")
 		return slices.Contains(r.Static, name)
 	})
-	if len(rest) < len(some) {
+	// After some errors, Static has every variable of the statement.
+	if len(rest) < len(some) && len(rest) > len(some)/2 {
 		return i.toggle(present, rest)
 	}
 	if len(some) == 1 {

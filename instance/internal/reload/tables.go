@@ -31,7 +31,7 @@ var restartOnly = []string{
 	"innodb_buffer_pool_size",
 	// Setting these starts an action.
 	"innodb_buffer_pool_dump_now", "innodb_buffer_pool_load_now", "innodb_buffer_pool_load_abort", "innodb_monitor_*",
-	"innodb_log_checkpoint_now", "innodb_max_purge_lag_wait",
+	"innodb_log_checkpoint_now", "innodb_max_purge_lag_wait", "innodb_truncate_temporary_tablespace_now",
 }
 
 // derived maps a variable to those that the server computes from it after it has listed its options. Such a variable
@@ -43,7 +43,15 @@ var derived = map[string][]string{
 
 // automatic are the variables that the server computes after it has listed its options, unless they are set to a
 // positive number.
-var automatic = []string{"innodb_io_capacity_max"}
+var automatic = []string{
+	"innodb_io_capacity_max", "innodb_redo_log_capacity", "innodb_buffer_pool_size_auto_min", "innodb_adaptive_hash_index_cells",
+	"innodb_log_file_buffering",
+	// The listing has a wrong default for these.
+	"log_error_verbosity", "optimizer_trace",
+}
+
+// volatile are the variables that the server keeps changing by itself.
+var volatile = []string{"innodb_thread_sleep_delay"}
 
 // upperLimits maps a variable to the one that it may never exceed, not even during one statement.
 var upperLimits = map[string]string{
