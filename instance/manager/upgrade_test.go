@@ -170,13 +170,12 @@ func internalAccountsSuffice(c *cluster, primary *member) {
 	if !mysqltest.IsMySQL(c.t) {
 		return
 	}
-	primary.await("acknowledged", time.Minute, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Clients > 0 })
 	var missing []string
-	c.must(primary.server.ChangeAccounts(c.t.Context(), "CREATE USER fresh ACCOUNT LOCK", "GRANT ALL ON *.* TO fresh"))
+	c.must(primary.server.ChangeAccountsLocally(c.t.Context(), "CREATE USER fresh ACCOUNT LOCK", "GRANT ALL ON *.* TO fresh"))
 	c.must(primary.server.Ask(c.t.Context(), "SELECT PRIV FROM mysql.global_grants WHERE USER = 'fresh' AND PRIV NOT IN "+
 		"(SELECT PRIV FROM mysql.global_grants WHERE USER = '"+api.AccountControl+"')",
 		func(_ []string, values []sql.RawBytes) { missing = append(missing, string(values[0])) }))
-	primary.inOneSession("DROP USER fresh")
+	c.must(primary.server.ChangeAccountsLocally(c.t.Context(), "DROP USER fresh"))
 	// These two concern plugins of the Enterprise edition.
 	g.Expect([]string{"AUDIT_ABORT_EXEMPT", "FIREWALL_EXEMPT"}).To(ContainElements(missing), "privileges that the control account lacks")
 }
