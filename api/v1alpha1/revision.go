@@ -169,7 +169,7 @@ func (c *Cluster) inputs() *revisionInputs {
 			PodSecurityContext: s.PodSecurityContext, SecurityContext: s.SecurityContext,
 			MaxStartDelay: unless(s.MaxStartDelay, DefaultMaxStartDelay), MaxStopDelay: unless(s.MaxStopDelay, DefaultMaxStopDelay),
 			LogLevel: unless(s.LogLevel.Canonical(), LogLevelInfo),
-			Secrets: []string{c.RootSecretName(), c.AppSecretName(), c.MySQLTLSSecretName("*"), c.ReplicaTLSSecretName()},
+			Secrets:  []string{c.RootSecretName(), c.AppSecretName(), c.MySQLTLSSecretName("*"), c.ReplicaTLSSecretName()},
 		},
 		Config: configInputs{
 			Parameters: s.MySQL.Parameters, BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),

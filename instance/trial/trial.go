@@ -109,7 +109,7 @@ func (o Options) validate(ctx context.Context, server flavor.Server, request pro
 		BinlogFormat: request.BinlogFormat, Parameters: s.Parameters, AdditionalFiles: s.AdditionalFiles, Plugins: s.Plugins,
 	})
 	if err != nil {
-		return err.Error(), nil //nolint:nilerr // the error is the verdict
+		return err.Error(), nil
 	}
 	file := filepath.Join(dir, "my.cnf")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
