@@ -132,11 +132,12 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 // UP-06: the first failing Pod stops the rollout, with the server's error.
 func rolloutOfAValueThatFailsAtStart(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, bad := NewWithT(t), expected().failsAtStart
+	serverError, _, _ := strings.Cut(bad.pattern, "; ") // without the remedy
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
 	whileWritingInPeace(t, e, key, func() {
 		// The variable needs a new Pod, so that no server can reject the value beforehand.
 		patch(`{"spec":{"env":[{"name":"ROLLOUT","value":"bad"}],"mysql":{"parameters":{"`+bad.parameter+`":"`+bad.value+`"}}}}`)(t, e, key)
-		g.Expect(rolloutReaches(t, e, key, api.RolloutHalted).Message).To(MatchRegexp(bad.pattern))
+		g.Expect(rolloutReaches(t, e, key, api.RolloutHalted).Message).To(MatchRegexp(serverError))
 		reportsCause(t, e, key, api.ConditionUpToDate, api.ReasonRolloutHalted)
 		g.Eventually(func() string { return events(t, e, key) }, readyWithin, "500ms").Should(ContainSubstring(api.EventInstanceRestored))
 	})

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // How old a Pod that does not run must be before that halts the rollout.
@@ -65,12 +67,14 @@ func (p *pass) stepFailure(i *Instance, problem string) string {
 	delay := time.Duration(p.Cluster.Spec.MaxStartDelay) * time.Second
 	switch {
 	case i.Report != nil && i.Report.Provision.Busy():
+	case problem == "" && i.Report != nil && i.Report.Server.State == protocol.ServerDown && i.Restarts <= before:
+		// The manager reports an exit before it has read the server's error. The next report has it.
 	case i.restarts() > before:
 		cause := "see kubectl describe pod " + i.Name
 		if i.Report != nil {
 			cause = cmp.Or(i.Report.Server.LastError, i.Report.Server.LastExit, cause)
 		}
-		return cmp.Or(problem, i.Name+" crashed after its update: "+cause)
+		return cmp.Or(problem, i.Name+" crashed after its update: "+strings.TrimSuffix(cause, "."))
 	case !i.hasOldPod(s) && !i.Running() && !i.Pod.Ready && p.elapsed(i.CreatedAt, delay):
 		return cmp.Or(problem, fmt.Sprintf("%s did not start within maxStartDelay (%s)", i.Name, delay))
 	}

@@ -116,6 +116,18 @@ func TestTheFirstFailureHaltsAndIsUndone(t *testing.T) {
 	}
 }
 
+func TestAHaltWaitsForTheServersError(t *testing.T) {
+	w := newWorld(t, 3).change(env("b")).until(1)
+	w.crash(w.i(2))
+	s := &w.i(2).Report.Server
+	s.Restarts, s.FailedStarts, s.LastError = 1, 0, ""
+	w.decide()
+	w.is(api.RolloutProgressing, api.ReasonRollingOut, "not running")
+	w.crash(w.i(2))
+	w.decide()
+	w.is(api.RolloutHalted, api.ReasonServerDoesNotStart, "invalid value")
+}
+
 func TestAPodMayWaitForANewNode(t *testing.T) {
 	w := newWorld(t, 3).change(env("b")).until(1)
 	i := w.i(2)
