@@ -124,6 +124,13 @@ func (p *passwordsCluster) expectLogin(t *testing.T, user, password string, work
 	}
 }
 
+// client runs a statement with kubectl cnmsql mysql.
+func (p *passwordsCluster) client(t *testing.T, instance, account string) {
+	t.Helper()
+	_, err := p.e.Kubectl(t.Context(), "cnmsql", "mysql", p.key.Name, instance, "-n", p.key.Namespace, "--account", account, "--", "-e", "SELECT 1")
+	must(t, err)
+}
+
 // keepLoggingIn logs in again and again until stop is called, which returns the numbers of successes and denials.
 func (p *passwordsCluster) keepLoggingIn(t *testing.T, password string) (stop func() (succeeded, denied int)) {
 	t.Helper()
@@ -186,8 +193,8 @@ func (p *passwordsCluster) rotateUnderLoad(t *testing.T) {
 	p.await(t, api.RotationApplied, accounts...)
 	p.expectLogin(t, "app", old[api.BuiltinApp], false)
 	for _, instance := range before.Status.InstanceNames {
-		plugin(t, p.e, p.key, "mysql", p.key.Name, instance, "--", "-e", "SELECT 1")
-		plugin(t, p.e, p.key, "mysql", p.key.Name, instance, "--account", "app", "--", "-e", "SELECT 1")
+		p.client(t, instance, api.BuiltinRoot)
+		p.client(t, instance, api.BuiltinApp)
 		for account, user := range map[string]string{api.BuiltinRoot: "root", api.BuiltinControl: api.AccountControl} {
 			_, err := p.e.Kubectl(ctx, "-n", p.key.Namespace, "exec", instance, "-c", "mysql", "--",
 				"env", "MYSQL_PWD="+old[account], tested.Client, "--socket", "/run/cnmsql/mysql.sock", "-u", user, "-e", "SELECT 1")
@@ -268,7 +275,7 @@ func (p *passwordsCluster) toggleSuperuser(t *testing.T) {
 	patch(`{"spec":{"primaryUpdateStrategy":"manual","rootPasswordSecret":{"name":"passwords-mine"}}}`)(t, p.e, p.key)
 	p.expectLogin(t, "root", second, true)
 	p.expectLogin(t, "root", first, false)
-	plugin(t, p.e, p.key, "mysql", p.key.Name, "--", "-e", "SELECT 1")
+	p.client(t, status(t, p.e, p.key).Status.CurrentPrimary, api.BuiltinRoot)
 	NewWithT(t).Expect(p.secret(t, mine.Name).ResourceVersion).To(Equal(mine.ResourceVersion), "the user's Secret is not written")
 
 	patch(`{"spec":{"enableSuperuserAccess":false}}`)(t, p.e, p.key)
