@@ -87,8 +87,14 @@ func (p *passwordsCluster) write(t *testing.T, account, password string) {
 // await waits until the accounts are in a state for the present version of their Secrets.
 func (p *passwordsCluster) await(t *testing.T, state api.RotationState, accounts ...string) {
 	t.Helper()
+	began, last := time.Now(), ""
 	NewWithT(t).Eventually(func(g Gomega) {
-		all := status(t, p.e, p.key).Status.Passwords
+		s := status(t, p.e, p.key).Status
+		all := s.Passwords
+		if c := meta.FindStatusCondition(s.Conditions, api.ConditionPasswordsApplied); c != nil && c.Message != last {
+			last = c.Message
+			t.Logf("after %s: %s", time.Since(began).Round(time.Millisecond), last)
+		}
 		for _, account := range accounts {
 			g.Expect(all).To(ContainElement(And(HaveField("Account", account), HaveField("State", state),
 				HaveField("SecretResourceVersion", p.secret(t, p.key.Name+"-"+account).ResourceVersion))))

@@ -33,7 +33,7 @@ const Manager = "cnmsql-passwords"
 const (
 	// indexSecrets finds Clusters by the names of their password Secrets and their record.
 	indexSecrets = "passwords.secrets"
-	sendTimeout  = 2 * time.Second
+	sendTimeout  = 5 * time.Second
 	// recheck is the longest pause while a change is open: no event announces the end of a backup or of a replica's lag.
 	recheck = 5 * time.Second
 )
