@@ -97,11 +97,11 @@ func (r *reference) field(path string, of reflect.Type, schema apiextensions.JSO
 			continue
 		case reflect.Slice:
 			inner, what, path = inner.Elem(), "list of ", path+"[]"
-			element = *schema.Items.Schema
+			element = *element.Items.Schema
 			continue
 		case reflect.Map:
 			inner, what, path = inner.Elem(), "map of ", path+".*"
-			element = *schema.AdditionalProperties.Schema
+			element = *element.AdditionalProperties.Schema
 			continue
 		}
 		break

@@ -59,5 +59,5 @@ func TestPluginOperatesACluster(t *testing.T) {
 	g.Expect(typed("rollout status operated --wait")).To(ContainSubstring("Complete"))
 	g.Expect(asked(t, e, key, c.InstanceName(1), "SELECT @@global.max_connections")).To(Equal("124"))
 	g.Expect(podUIDs(t, e, key)).To(Equal(pods))
-	refused("resize operated 50Gi --wait", "StorageClass")
+	refused("resize operated 50Gi --wait", "cannot expand PVC operated-1")
 }
