@@ -15,13 +15,23 @@ func follow(f Facts, i Intent) Decision {
 	r := m.Replication
 	attached := r != nil && protocol.HostInstance(r.SourceHost) == i.CurrentPrimary && !r.RelayLogLost()
 	if attached && renewsLogin(f, i) {
-		if f.Peers == nil {
-			return do(Replica, AskPeers, "checking "+i.CurrentPrimary+" before reconnecting with another password")
-		}
-		// The channel is configured as for a new source, but it keeps running unless the primary is known to be there.
-		p, answered := f.Peers.find(i.CurrentPrimary)
-		attached = !answered || p.Generation != i.Generation
+		return renewLogin(f, i)
 	}
+	return replicate(f, i, attached)
+}
+
+// renewLogin configures the channel as for a new source. It keeps running unless the primary is known to be there.
+func renewLogin(f Facts, i Intent) Decision {
+	if f.Peers == nil {
+		return do(Replica, AskPeers, "checking "+i.CurrentPrimary+" before reconnecting with another password")
+	}
+	p, answered := f.Peers.find(i.CurrentPrimary)
+	return replicate(f, i, !answered || p.Generation != i.Generation)
+}
+
+// replicate decides for a read-only server. attached: its channel is configured for the current primary.
+func replicate(f Facts, i Intent, attached bool) Decision {
+	r := f.MySQL.Replication
 	if attached && r.IORunning && r.SQLRunning && !i.Diverged && !i.Leaving {
 		return keepReplica(f, i)
 	}

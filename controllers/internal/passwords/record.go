@@ -19,7 +19,7 @@ import (
 const (
 	// recordType marks the record's Secret, so that a user's Secret of that name is never written.
 	recordType corev1.SecretType = "mysql.cnmsql.co/applied-passwords"
-	recordKey                    = "record.json"
+	recordKey  string            = "record.json"
 )
 
 // record is what has been applied, and what is in progress. It is stored: add fields, never change them.

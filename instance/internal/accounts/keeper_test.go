@@ -27,10 +27,10 @@ const (
 // instance is a real server under a Keeper.
 type instance struct {
 	*mysqltest.Server
-	keeper             *accounts.Keeper
-	primary, noSecret  atomic.Bool
-	paused             atomic.Bool // no checks of the running server
-	starts, secretAsks atomic.Int32
+	keeper            *accounts.Keeper
+	primary, noSecret atomic.Bool
+	paused            atomic.Bool // no checks of the running server
+	starts, rounds    atomic.Int32
 }
 
 func start(t *testing.T, name string, o mysqltest.Options) *instance {
@@ -41,14 +41,14 @@ func start(t *testing.T, name string, o mysqltest.Options) *instance {
 		Server: i.SQL, Reaper: i.Reaper, RunDir: i.Dir, Changed: func() {}, Log: log, Interval: 100 * time.Millisecond,
 		Accounts: func() (control, replication accounts.Account, err error) {
 			a := mysqltest.Accounts
-			if i.secretAsks.Add(1); i.noSecret.Load() {
+			if i.noSecret.Load() {
 				err = fs.ErrNotExist
 			}
 			return accounts.Account{User: a.Control.User, Password: a.Control.Password},
 				accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Replication: true, Subject: a.ReplicationSubject}, err
 		},
 		RootPassword: func() (string, error) { return mysqltest.Accounts.Root, nil },
-		Running:      func() bool { return !i.paused.Load() && i.running() },
+		Running:      func() bool { i.rounds.Add(1); return !i.paused.Load() && i.running() },
 		Primary:      i.primary.Load,
 		Restart:      func(within time.Duration) { i.Supervisor.Restart(within) },
 	})
@@ -79,7 +79,7 @@ func (i *instance) promote(t *testing.T) {
 // checks waits until the Keeper has begun n more checks.
 func (i *instance) checks(t *testing.T, n int32) {
 	t.Helper()
-	gomega.NewWithT(t).Eventually(i.secretAsks.Load, timeout).Should(gomega.BeNumerically(">=", i.secretAsks.Load()+n))
+	gomega.NewWithT(t).Eventually(i.rounds.Load, timeout).Should(gomega.BeNumerically(">=", i.rounds.Load()+n))
 }
 
 // definition is the accounts without their salted hashes.
