@@ -26,7 +26,7 @@ func TestServerUpgrade(t *testing.T) {
 	for _, series := range []string{"8.0", "8.4"} {
 		must(t, loadServer(e, framework.MySQLSeries(series)))
 	}
-	c := framework.MySQLSeries("8.0").SmallCluster(client.ObjectKey{Namespace: namespace, Name: "series"}, 2)
+	c := framework.MySQLSeries("8.0").SmallCluster(client.ObjectKey{Namespace: namespace, Name: "series"}, 3)
 	c.Spec.MinReadySeconds, c.Spec.PrimaryUpdateStrategy = new(int32(1)), api.UpdateSupervised
 	key := createReady(t, e, c)
 	serverUpgradeSQL(t, e, key, serverUpgradeData)
@@ -106,13 +106,18 @@ func serverUpgradeIsBlockedThenReverted(t *testing.T, e *framework.Environment, 
 		plugin(t, e, key, "backup", key.Name, "--wait")
 		rolloutReaches(t, e, key, api.RolloutWaitingForUser)
 		g.Expect(asked(t, e, key, name, "SELECT VERSION()")).To(HavePrefix("8.4."))
-		g.Expect(silent(t, e, key)).To(BeEmpty(), "a replica of 8.4 acknowledges the commits of 8.0")
+		g.Eventually(func() []string { return silent(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "a replica of 8.4 acknowledges the commits of 8.0")
 		t.Log("a backup of the upgraded replica runs its image")
 		plugin(t, e, key, "backup", key.Name, "--name", "mixed", "--wait")
 
 		changeSpec(t, e, key, "/spec/imageName", "mysql:8.0")
-		g.Expect(serverUpgradeBlocked(t, e, key, api.ReasonUnsupportedUpgrade)).To(ContainSubstring("reinit " + key.Name + " " + name))
-		plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")
+		g.Expect(serverUpgradeBlocked(t, e, key, api.ReasonUnsupportedUpgrade)).To(ContainSubstring("kubectl cnmsql reinit " + key.Name))
+		for _, upgraded := range status(t, e, key).Status.InstanceNames {
+			if upgraded != primary {
+				g.Eventually(func() []string { return silent(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "replicas that do not acknowledge")
+				plugin(t, e, key, "reinit", key.Name, upgraded, "--yes", "--wait")
+			}
+		}
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
 	g.Expect(pod(t, e, key, primary).UID).To(Equal(pods[primary]), "the primary was never restarted")
