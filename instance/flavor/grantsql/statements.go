@@ -1,7 +1,9 @@
 package grantsql
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -44,9 +46,12 @@ func (t Target) String() string {
 // ShowGrants returns the query for an account's grants.
 func ShowGrants(n Name) string { return "SHOW GRANTS FOR " + n.SQL() }
 
-// Grant returns a GRANT statement.
+// Grant returns a GRANT statement. GRANT OPTION is never listed as a privilege: on MySQL, that duplicates the account's
+// dynamic privileges in memory, and they then survive a REVOKE.
 func Grant(n Name, on Target, privileges []string, grantOption bool) string {
-	statement := "GRANT " + strings.Join(privileges, ", ") + " ON " + on.String() + " TO " + n.SQL()
+	named := slices.DeleteFunc(slices.Clone(privileges), func(p string) bool { return p == GrantOption })
+	grantOption = grantOption || len(named) < len(privileges)
+	statement := "GRANT " + cmp.Or(strings.Join(named, ", "), Usage) + " ON " + on.String() + " TO " + n.SQL()
 	if grantOption {
 		statement += " WITH GRANT OPTION"
 	}

@@ -131,7 +131,7 @@ func TestTheNextStatements(t *testing.T) {
 		},
 		"a superuser on MariaDB": {
 			flavor.MariaDB, func(s *situation) { s.declared.Superuser, s.declared.Grants = true, nil },
-			[]string{"GRANT CREATE, EVENT, GRANT OPTION, SELECT, SUPER ON *.*"},
+			[]string{"GRANT CREATE, EVENT, SELECT, SUPER ON *.*"},
 		},
 		"bypasses read_only": {
 			flavor.MariaDB, func(s *situation) { s.shown = append(s.shown, "GRANT ALL ON *.* TO u") }, []string{"REVOKE ALL PRIVILEGES", "GRANT SELECT"},

@@ -37,7 +37,7 @@ func TestAPrimaryAndItsReplica(t *testing.T) {
 		{"only the writable primary writes", onlyThePrimary},
 		{"no login fails in the grace period, and the next primary ends it", gracePeriod},
 		{"semi-sync", withSemiSync},
-		{"100 converged accounts are checked quickly", manyAccounts},
+		{"100 converged accounts cause no write", manyAccounts},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.test(t, c) })
 		c.caughtUp(t)
@@ -136,6 +136,10 @@ func everyPrivilege(t *testing.T, c *cluster) {
 		for _, privileges := range [][]string{valid, valid[1:], {"ALL"}, valid[:len(valid)/2], valid[len(valid)/2:], {"GRANT OPTION"}, {"USAGE"}} {
 			d.Accounts[0].Grants = []protocol.DeclaredGrant{on(target, privileges...)}
 			c.converge(t, d)
+			c.caughtUp(t)
+			if primary, replica := c.primary.grants(t, "every"), c.replica.grants(t, "every"); primary != replica {
+				t.Errorf("the primary has %s\nthe replica has %s", primary, replica)
+			}
 		}
 	}
 }
