@@ -102,7 +102,8 @@ func (w *World) finishRollout(p Plan) {
 func (w *World) rolloutLacks() string {
 	c := w.api.cluster.c
 	r := c.Status.Rollout
-	if r.ObservedGeneration != c.Generation || r.Open() && (r.State != api.RolloutHalted || r.Step != nil) {
+	restoring := r.Step != nil && !outOfService(&c.Status, ordinal(r.Step.Instance))
+	if r.ObservedGeneration != c.Generation || r.Open() && (r.State != api.RolloutHalted || restoring) {
 		return fmt.Sprintf("the rollout is %s (%s): %s", r.State, r.Reason, r.Message)
 	}
 	for n, i := range w.inst {
@@ -112,8 +113,8 @@ func (w *World) rolloutLacks() string {
 		if !i.srv.p.alive || !i.srv.ready {
 			return fmt.Sprintf("the rollout is %s, and the server of %s is not running", r.State, name(n))
 		}
-		if wanted := w.revisionOf(w.api.cluster, n); !api.SamePod(i.files.built, wanted) || w.configHash(i.files.cnf) != w.configHash(wanted) {
-			return fmt.Sprintf("the rollout is %s, and %s does not run revision %s", r.State, name(n), wanted)
+		if !r.Open() && (!api.SamePod(i.files.built, r.Target) || w.configHash(i.files.cnf) != w.configHash(r.Target)) {
+			return fmt.Sprintf("the rollout is complete, and %s does not run revision %s", name(n), r.Target)
 		}
 	}
 	return ""

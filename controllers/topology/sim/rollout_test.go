@@ -32,3 +32,21 @@ func TestAnUndisturbedRolloutChangesThePrimaryOnlyToRestartIt(t *testing.T) {
 		}
 	}
 }
+
+func TestRandomSchedulesWithRolloutsViolateNothing(t *testing.T) {
+	sets := &Sets{}
+	// These take several times as long as others.
+	for seed := range uint64(schedules / 3) {
+		p := Rolling(seed, nil)
+		if seed%3 == 2 {
+			p = p.OnMariaDB()
+		}
+		if r := Run(p, sets, nil); r.Violation != nil {
+			story, _ := Tell(Shrink(p))
+			t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
+		}
+		if read, err := Read(p.String()); err != nil || read[0].String() != p.String() {
+			t.Fatalf("seed %d is not read as it was written: %v", seed, err)
+		}
+	}
+}

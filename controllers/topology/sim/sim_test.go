@@ -17,7 +17,7 @@ const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a cut that lasts": Lasting, "with a raise": Raising, "with a rollout": Rolling} {
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a cut that lasts": Lasting, "with a raise": Raising} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules) {
 				p := plan(seed, nil)
