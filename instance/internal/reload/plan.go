@@ -140,7 +140,15 @@ func (p plan) obstacle(option string, a assignment) string {
 	case max(len(a.value), len(running)) > maxValue || strings.Contains(a.value, "\n"):
 		return isUncertain
 	}
-	for _, other := range derived[a.variable] {
+	return p.dependency(a.variable)
+}
+
+// dependency is why another variable keeps this one from changing live.
+func (p plan) dependency(variable string) string {
+	if other := checkedAgainst[variable]; float(p.running[other]) != 0 {
+		return fmt.Sprintf("is checked against %s only at startup", other)
+	}
+	for _, other := range derived[variable] {
 		if p.isVariable(other) && !p.isFixed(other) {
 			return fmt.Sprintf("determines %s at startup, unless that is set too", other)
 		}

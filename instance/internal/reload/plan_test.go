@@ -84,6 +84,10 @@ func TestPlans(t *testing.T) {
 		"a variable of the role":         {after: "wait_timeout=28800", will: values{"read_only": "FALSE"}, restart: []string{"read_only"}},
 		"an option of the applier":       {after: "replica_parallel_workers=8", will: values{"replica_parallel_workers": "8"}, restart: []string{"replica_parallel_workers"}},
 		"a value derived during startup": {after: "innodb_io_capacity=3000", will: values{"innodb_io_capacity": "3000"}, restart: []string{"innodb_io_capacity"}},
+		"a value that could fail at the next start": {
+			after: "innodb_redo_log_capacity=8M", will: values{"innodb_redo_log_capacity": "8388608"},
+			running: values{"innodb_redo_log_capacity": "104857600", "innodb_thread_concurrency": "64"}, restart: []string{"innodb_redo_log_capacity"},
+		},
 		"a value left to the server": {
 			before: "innodb_io_capacity_max=2000", was: values{"innodb_io_capacity_max": "2000"}, restart: []string{"innodb_io_capacity_max"},
 		},

@@ -29,6 +29,8 @@ var restartOnly = []string{
 	"character_set_*", "collation_*",
 	// The number of pool instances, the chunk size and the upper limit are fixed at startup and depend on the size.
 	"innodb_buffer_pool_size",
+	// SET GLOBAL accepts values with which the next start fails.
+	"innodb_thread_concurrency",
 	// Setting these starts an action.
 	"innodb_buffer_pool_dump_now", "innodb_buffer_pool_load_now", "innodb_buffer_pool_load_abort", "innodb_monitor_*",
 	"innodb_log_checkpoint_now", "innodb_max_purge_lag_wait", "innodb_truncate_temporary_tablespace_now",
@@ -52,6 +54,9 @@ var automatic = []string{
 
 // volatile are the variables that the server keeps changing by itself.
 var volatile = []string{"innodb_thread_sleep_delay"}
+
+// checkedAgainst maps a variable to another that limits it at startup only, unless that one is 0.
+var checkedAgainst = map[string]string{"innodb_redo_log_capacity": "innodb_thread_concurrency"}
 
 // upperLimits maps a variable to the one that it may never exceed, not even during one statement.
 var upperLimits = map[string]string{
