@@ -24,7 +24,9 @@ const (
 func (p *pass) haltOnFailure() bool {
 	for _, name := range p.r.Instances {
 		i := p.instance(name)
-		if i.Pod == nil || i.Stopping() || i.Revision != p.target || slices.Contains(p.r.Unproven, name) || !p.unfenced(i) {
+		// An applier error from before the update returns before the status lists it again.
+		excused := slices.Contains(p.r.Unproven, name) && (p.outOfService(i) || i.Running())
+		if i.Pod == nil || i.Stopping() || i.Revision != p.target || excused || !p.unfenced(i) {
 			continue
 		}
 		if reason, message := p.failure(i); message != "" {
@@ -75,7 +77,8 @@ func (p *pass) stepFailure(i *Instance, problem string) string {
 			cause = cmp.Or(i.Report.Server.LastError, i.Report.Server.LastExit, cause)
 		}
 		return cmp.Or(problem, i.Name+" crashed after its update: "+strings.TrimSuffix(cause, "."))
-	case !i.hasOldPod(s) && !i.Running() && !i.Pod.Ready && p.elapsed(i.CreatedAt, delay):
+	case !i.hasOldPod(s) && !i.Running() && !i.Pod.Ready && p.elapsed(i.CreatedAt, delay) && p.elapsed(s.StartedAt.Time, delay):
+		// The Pod's age compares two clocks; the step's includes the old Pod's shutdown.
 		return cmp.Or(problem, fmt.Sprintf("%s did not start within maxStartDelay (%s)", i.Name, delay))
 	}
 	return ""
@@ -114,7 +117,7 @@ func (p *pass) restore() {
 		p.recreate(api.UpdateByRestart)
 	case stage == needsPod:
 		p.recreate("")
-	case stage == arrived && i.Running() && i.Ready():
+	case stage == arrived && i.Running() && (i.Ready() || p.outOfService(i)):
 		p.event(api.EventInstanceRestored, "%s runs the previous spec again", i.Name)
 		p.r.Step = nil
 	}

@@ -95,7 +95,7 @@ func TestTheFirstFailureHaltsAndIsUndone(t *testing.T) {
 		"a broken sidecar": {func(_ *world, i *Instance) {
 			i.Pod.Ready, i.Pod.Trouble, i.Pod.TroubleReason = false, "sidecar crashes", api.ReasonSidecarNotReady
 		}, api.ReasonSidecarNotReady, "sidecar crashes"},
-		"a slow start": {func(w *world, i *Instance) { i.Report, i.Pod.Ready, i.CreatedAt = nil, false, w.Now.Add(-time.Hour) },
+		"a slow start": {func(w *world, i *Instance) { i.Report, i.Pod.Ready, w.Now = nil, false, w.Now.Add(time.Hour) },
 			api.ReasonServerDoesNotStart, "maxStartDelay"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -157,6 +157,14 @@ func TestASecondBadChangeIsUndoneToo(t *testing.T) {
 	if !w.i(2).Running() || w.i(2).Revision != stable {
 		t.Errorf("c1-2 has %s, want %s running", w.i(2).Revision, stable)
 	}
+}
+
+func TestAnInstanceThatIsBackInServiceIsNotExcused(t *testing.T) {
+	w := newWorld(t, 3)
+	w.Cluster.Status.LeavingInstance = "c1-3"
+	w.change(parameter(failsAtStart)).until(1).Cluster.Status.LeavingInstance = ""
+	w.settle().did("restart c1-3, restart c1-3")
+	w.is(api.RolloutHalted, api.ReasonServerDoesNotStart, "c1-3")
 }
 
 func TestALateFailureOfAnUpdatedReplicaHalts(t *testing.T) {
