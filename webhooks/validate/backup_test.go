@@ -131,7 +131,7 @@ func TestARecoveryCanBeCorrectedUntilEstablishedAndNeverRunsAgain(t *testing.T) 
 		{"c1-1", recovered, retargeted, "", true},
 		{"c1-1", recovered, "bootstrap: {recovery: {source: old}}", "", false},
 		{"c1-1", recovered, "", "keep it", true},
-		{"c1-1", recovered, "$SOURCE, bootstrap: {recovery: {source: old, secret: {name: s}}}", "ALTER USER", true},
+		{"c1-1", recovered, "$SOURCE, bootstrap: {recovery: {source: old, secret: {name: s}}}", "in the Secret", true},
 		{"c1-1", "", recovered, "create a new Cluster", true},
 	} {
 		before, after := withSpec(t, valid(), tc.before), withSpec(t, valid(), tc.after)
