@@ -157,7 +157,7 @@ func rolloutUnderSupervision(t *testing.T, e *framework.Environment, key client.
 	g := NewWithT(t)
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
 	whileWritingInPeace(t, e, key, func() {
-		patch(`{"spec":{"primaryUpdateStrategy":"supervised","imageName":"lab.local/`+tested.Image+`"}}`)(t, e, key)
+		patch(`{"spec":{"primaryUpdateStrategy":"supervised","imageName":"docker.io/library/`+tested.Image+`"}}`)(t, e, key)
 		g.Expect(rolloutReaches(t, e, key, api.RolloutWaitingForUser).Version).NotTo(BeEmpty(), "the trial's result")
 		g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseWaitingForUser))
 		g.Consistently(func() []string { return madeAgain(t, e, key, pods) }, "3s", "500ms").Should(And(HaveLen(2), Not(ContainElement(before.CurrentPrimary))))
