@@ -4,7 +4,7 @@ import corev1 "k8s.io/api/core/v1"
 
 // CertificatesConfiguration configures TLS for MySQL connections and replication. By default cert-manager issues all
 // certificates from the Cluster's own CA; the instance managers' control API always uses that CA. Naming another Secret
-// takes effect when the Pod is recreated (kubectl cnmsql restart). New content in the same Secret is reloaded within
+// starts a rollout, and takes effect in each new Pod. New content in the same Secret is reloaded within
 // about a minute. A Secret may be written as a plain name, which is stored as {name: ...}; server-side apply needs the
 // stored form.
 // +kubebuilder:validation:XValidation:rule="!has(self.serverTLSSecret) || has(self.serverCASecret)",message="serverTLSSecret needs serverCASecret, the CA that replicas verify the servers with"

@@ -253,7 +253,7 @@ const (
 	EventDataDiscarded = "DataDiscarded"
 	// EventReinitRefused: a re-clone request was refused.
 	EventReinitRefused = "ReinitRefused"
-	// EventRestarting: a Pod was deleted for a requested restart.
+	// EventRestarting: a Pod was deleted for a requested restart, a rollout or an offline volume expansion.
 	EventRestarting = "Restarting"
 	// EventRestarted: the requested restart is complete.
 	EventRestarted = "Restarted"

@@ -13,7 +13,7 @@ const ConditionApplied = "Applied"
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=mydatabase
 // +kubebuilder:subresource:status
-// +kubebuilder:validation:XValidation:rule="(has(self.spec.name) && self.spec.name != '' ? self.spec.name : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name != '' ? oldSelf.spec.name : oldSelf.metadata.name)",fieldPath=".spec.name",message="is immutable: create another Database"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.name) && self.spec.name.size() > 0 ? self.spec.name : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name.size() > 0 ? oldSelf.spec.name : oldSelf.metadata.name)",fieldPath=".spec.name",message="is immutable: create another Database"
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.cluster.name`
 // +kubebuilder:printcolumn:name="Applied",type=boolean,JSONPath=`.status.applied`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.message`
@@ -51,7 +51,7 @@ const (
 // DatabaseSpec is the desired state of a schema.
 type DatabaseSpec struct {
 	// Cluster names the Cluster, in the same namespace. Immutable.
-	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name != ''",message="set name to a Cluster in this namespace"
+	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="set name to a Cluster in this namespace"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="is immutable: create another Database"
 	Cluster corev1.LocalObjectReference `json:"cluster"`
 

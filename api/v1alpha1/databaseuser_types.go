@@ -10,7 +10,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=myuser
 // +kubebuilder:subresource:status
-// +kubebuilder:validation:XValidation:rule="(has(self.spec.name) && self.spec.name != '' ? self.spec.name : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name != '' ? oldSelf.spec.name : oldSelf.metadata.name)",fieldPath=".spec.name",message="is immutable: create another DatabaseUser"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.name) && self.spec.name.size() > 0 ? self.spec.name : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name.size() > 0 ? oldSelf.spec.name : oldSelf.metadata.name)",fieldPath=".spec.name",message="is immutable: create another DatabaseUser"
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.cluster.name`
 // +kubebuilder:printcolumn:name="Applied",type=boolean,JSONPath=`.status.applied`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.message`
@@ -37,10 +37,10 @@ type DatabaseUserList struct {
 
 // DatabaseUserSpec is the desired state of an account. passwordSecret is required unless ensure is absent.
 //
-// +kubebuilder:validation:XValidation:rule="(has(self.host) && self.host != '' ? self.host : '%') == (has(oldSelf.host) && oldSelf.host != '' ? oldSelf.host : '%')",fieldPath=".host",message="is immutable: create another DatabaseUser"
+// +kubebuilder:validation:XValidation:rule="(has(self.host) && self.host.size() > 0 ? self.host : '%') == (has(oldSelf.host) && oldSelf.host.size() > 0 ? oldSelf.host : '%')",fieldPath=".host",message="is immutable: create another DatabaseUser"
 type DatabaseUserSpec struct {
 	// Cluster names the Cluster, in the same namespace. Immutable.
-	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name != ''",message="set name to a Cluster in this namespace"
+	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="set name to a Cluster in this namespace"
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="is immutable: create another DatabaseUser"
 	Cluster corev1.LocalObjectReference `json:"cluster"`
 

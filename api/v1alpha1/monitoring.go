@@ -2,7 +2,7 @@ package v1alpha1
 
 import "time"
 
-// ConditionMonitoringReady: the PodMonitor exists if requested, and every custom query runs; absent without
+// ConditionMonitoringReady is True if a requested PodMonitor exists and every custom query runs; absent without
 // spec.monitoring.
 const ConditionMonitoringReady = "MonitoringReady"
 
@@ -18,7 +18,7 @@ const (
 	ReasonQueryFailed = "QueryFailed"
 )
 
-// ReasonSidecarNotReady: a container other than the server's keeps a Pod from being Ready, so Services do not route to
+// ReasonSidecarNotReady means that another container keeps a Pod from being Ready, so Services do not route to
 // it.
 const ReasonSidecarNotReady = "SidecarNotReady"
 

@@ -5,8 +5,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // MySQLConfiguration configures mysqld.
 type MySQLConfiguration struct {
 	// Parameters go to the [mysqld] section of my.cnf. Settings that the operator manages (replication, paths, TLS,
-	// read-only) are rejected in every spelling. A change takes effect when an instance is restarted (kubectl cnmsql
-	// restart). Values are strings. Unquoted numbers and booleans are stored as strings, except with server-side apply,
+	// read-only) are rejected in every spelling. A change is rolled out, without a restart if all changed variables are
+	// dynamic. Values are strings. Unquoted numbers and booleans are stored as strings, except with server-side apply,
 	// which needs the quotes.
 	// +kubebuilder:validation:MaxProperties=512
 	// +optional

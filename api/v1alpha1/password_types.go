@@ -59,7 +59,7 @@ type BuiltinPassword struct {
 	PreviousValidUntil *metav1.Time `json:"previousValidUntil,omitempty"`
 }
 
-// ConditionPasswordsApplied: the built-in accounts accept the passwords in their Secrets, and root's network access
+// ConditionPasswordsApplied is True if the built-in accounts accept their Secrets' passwords and root's network access
 // matches enableSuperuserAccess; status.passwords has the state of each account.
 const ConditionPasswordsApplied = "PasswordsApplied"
 

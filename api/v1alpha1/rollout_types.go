@@ -55,11 +55,12 @@ const (
 	RolloutComplete RolloutState = "Complete"
 	// RolloutChecking: the new revision is being checked. No instance has changed.
 	RolloutChecking RolloutState = "Checking"
-	// RolloutBlocked: a precondition of the change is not met. No instance has changed.
+	// RolloutBlocked: a precondition of the change is not met. No further instance changes.
 	RolloutBlocked RolloutState = "Blocked"
 	// RolloutProgressing: instances are being updated.
 	RolloutProgressing RolloutState = "Progressing"
-	// RolloutPaused: the strategy is manual, the Cluster is hibernated, or a maintenance window is open.
+	// RolloutPaused: the strategy is manual, the Cluster is hibernated, a maintenance window is open, or only fenced
+	// instances are left.
 	RolloutPaused RolloutState = "Paused"
 	// RolloutWaitingForUser: the replicas are updated, and the strategy is supervised.
 	RolloutWaitingForUser RolloutState = "WaitingForUser"
@@ -89,8 +90,8 @@ type RolloutStatus struct {
 	// Superseded lists the instances that run the target of an earlier, unfinished rollout. They keep it until their turn.
 	// +optional
 	Superseded []SupersededRevision `json:"superseded,omitempty"`
-	// Unproven are the listed instances that were down or not replicating before their update. Their failures do not halt
-	// the rollout.
+	// Unproven are the listed instances that were diverged, broken or being removed at their update. Their failures do
+	// not halt the rollout while that lasts.
 	// +optional
 	Unproven []string `json:"unproven,omitempty"`
 	// StartedAt is when the operator first saw the target revision.

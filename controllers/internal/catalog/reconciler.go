@@ -87,7 +87,7 @@ func (r *reconciler) read(ctx context.Context, c *api.Cluster) (lookup, error) {
 		object, key.Namespace, found = &global, "", lookup{&global.Spec, r.rights.NoClusterCatalogs}
 	}
 	if found.unavailable != nil {
-		return lookup{unavailable: found.unavailable}, nil
+		return lookup{unavailable: found.unavailable}, nil //nolint:nilerr // reported in the status, not retried
 	}
 	switch err := r.client.Get(ctx, key, object); {
 	case apierrors.IsNotFound(err):
