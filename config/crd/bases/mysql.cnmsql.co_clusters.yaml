@@ -3089,8 +3089,8 @@ spec:
                       type: string
                     description: |-
                       Parameters go to the [mysqld] section of my.cnf. Settings that the operator manages (replication, paths, TLS,
-                      read-only) are rejected in every spelling. A change takes effect when an instance is restarted (kubectl cnmsql
-                      restart). Values are strings. Unquoted numbers and booleans are stored as strings, except with server-side apply,
+                      read-only) are rejected in every spelling. A change is rolled out, without a restart if all changed variables are
+                      dynamic. Values are strings. Unquoted numbers and booleans are stored as strings, except with server-side apply,
                       which needs the quotes.
                     maxProperties: 512
                     type: object
@@ -6985,8 +6985,8 @@ spec:
                     type: string
                   unproven:
                     description: |-
-                      Unproven are the listed instances that were down or not replicating before their update. Their failures do not halt
-                      the rollout.
+                      Unproven are the listed instances that were diverged, broken or being removed at their update. Their failures do
+                      not halt the rollout while that lasts.
                     items:
                       type: string
                     type: array

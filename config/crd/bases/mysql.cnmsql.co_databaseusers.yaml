@@ -71,7 +71,7 @@ spec:
                 x-kubernetes-map-type: atomic
                 x-kubernetes-validations:
                 - message: set name to a Cluster in this namespace
-                  rule: has(self.name) && self.name != ''
+                  rule: has(self.name) && self.name.size() > 0
                 - message: 'is immutable: create another DatabaseUser'
                   rule: self == oldSelf
               comment:
@@ -228,8 +228,9 @@ spec:
             x-kubernetes-validations:
             - fieldPath: .host
               message: 'is immutable: create another DatabaseUser'
-              rule: '(has(self.host) && self.host != '''' ? self.host : ''%'') ==
-                (has(oldSelf.host) && oldSelf.host != '''' ? oldSelf.host : ''%'')'
+              rule: '(has(self.host) && self.host.size() > 0 ? self.host : ''%'')
+                == (has(oldSelf.host) && oldSelf.host.size() > 0 ? oldSelf.host :
+                ''%'')'
           status:
             description: Status is whether it has been applied.
             properties:
@@ -316,9 +317,9 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.name
           message: 'is immutable: create another DatabaseUser'
-          rule: '(has(self.spec.name) && self.spec.name != '''' ? self.spec.name :
-            self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name !=
-            '''' ? oldSelf.spec.name : oldSelf.metadata.name)'
+          rule: '(has(self.spec.name) && self.spec.name.size() > 0 ? self.spec.name
+            : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name.size()
+            > 0 ? oldSelf.spec.name : oldSelf.metadata.name)'
     served: true
     storage: true
     subresources:

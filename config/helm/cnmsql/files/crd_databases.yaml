@@ -76,7 +76,7 @@ spec:
                 x-kubernetes-map-type: atomic
                 x-kubernetes-validations:
                 - message: set name to a Cluster in this namespace
-                  rule: has(self.name) && self.name != ''
+                  rule: has(self.name) && self.name.size() > 0
                 - message: 'is immutable: create another Database'
                   rule: self == oldSelf
               collation:
@@ -276,9 +276,9 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.name
           message: 'is immutable: create another Database'
-          rule: '(has(self.spec.name) && self.spec.name != '''' ? self.spec.name :
-            self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name !=
-            '''' ? oldSelf.spec.name : oldSelf.metadata.name)'
+          rule: '(has(self.spec.name) && self.spec.name.size() > 0 ? self.spec.name
+            : self.metadata.name) == (has(oldSelf.spec.name) && oldSelf.spec.name.size()
+            > 0 ? oldSelf.spec.name : oldSelf.metadata.name)'
     served: true
     storage: true
     subresources:
