@@ -141,8 +141,6 @@ func (w *World) strike(f Fault) (repair func()) {
 		return func() { w.inst[f.A].srv.empty() }
 	case Hibernate:
 		return w.hibernate()
-	case ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
-		w.changeSpec(f.Kind)
 	case AdmitOutsider:
 		return w.admitOutsider(f.A)
 	case LoseWatchdog:
@@ -153,7 +151,8 @@ func (w *World) strike(f Fault) (repair func()) {
 		return w.forceDelete(f.A)
 	case CollectPod:
 		return w.collect(f)
-	case StopContainer, DeletePod, MakeReadOnly, AskSwitchover, CancelAsked, FenceInstance, MoveClock, ScaleDown, ScaleUp, FlushTables, ReplayLog, SwitchAcksOff, CordonNode, HurryCommits:
+	case StopContainer, DeletePod, MakeReadOnly, AskSwitchover, CancelAsked, FenceInstance, MoveClock, ScaleDown, ScaleUp, FlushTables, ReplayLog, SwitchAcksOff, CordonNode, HurryCommits,
+		ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
 		return w.meddle(f)
 	default:
 		return w.strikeNetwork(f)
@@ -244,6 +243,8 @@ func (w *World) meddle(f Fault) (repair func()) {
 	case CordonNode:
 		w.cordon(f.A, true)
 		return func() { w.cordon(f.A, false) }
+	case ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
+		w.changeSpec(f.Kind)
 	case FlushTables:
 		i.srv.flushTables()
 	case ReplayLog:

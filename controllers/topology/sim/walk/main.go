@@ -45,13 +45,7 @@ func main() {
 	}
 	switch {
 	case *pairs:
-		all := slices.Collect(sim.Pairs())
-		*schedules = min(*schedules, len(all))
-		plan = func(n uint64) sim.Plan {
-			p := all[(n-1)%uint64(len(all))]
-			p.Config.Rules = rules
-			return p
-		}
+		plan, *schedules = numberedPairs(rules, *schedules)
 		again += " PAIRS=1"
 	case *lasting:
 		plan = func(seed uint64) sim.Plan { return sim.Lasting(seed, rules) }
@@ -72,6 +66,16 @@ func main() {
 	}
 	w := &walk{plan: plan, next: *seed, last: *seed + uint64(max(*schedules, 0)), until: time.Now().Add(*duration), stop: *stop, again: again} // #nosec G115 -- not negative
 	os.Exit(w.run(os.Stdout, *workers))
+}
+
+// numberedPairs returns each pair of faults by its number, and how many of them to run.
+func numberedPairs(rules *sim.Rules, most int) (func(uint64) sim.Plan, int) {
+	all := slices.Collect(sim.Pairs())
+	return func(n uint64) sim.Plan {
+		p := all[(n-1)%uint64(len(all))]
+		p.Config.Rules = rules
+		return p
+	}, min(most, len(all))
 }
 
 // onFlavor returns the plans, and the command that replays one, for a flavor.
