@@ -189,10 +189,23 @@ func lacks(r *protocol.Report, version string) bool {
 
 // writeStatus patches instead of applying, which would fail while the CRD is too old to have status.passwords.
 func (r *reconciler) writeStatus(ctx context.Context, c *api.Cluster, accounts []api.BuiltinPassword, condition metav1.Condition) error {
-	changed := c.DeepCopy()
-	changed.Status.Passwords, condition.ObservedGeneration = accounts, c.Generation
-	meta.SetStatusCondition(&changed.Status.Conditions, condition)
-	written, err := status.Patch(ctx, r.client, Manager, c, changed)
+	condition.ObservedGeneration = c.Generation
+	patch := func() (bool, error) {
+		changed := c.DeepCopy()
+		changed.Status.Passwords = accounts
+		meta.SetStatusCondition(&changed.Status.Conditions, condition)
+		return status.Patch(ctx, r.client, Manager, c, changed)
+	}
+	written, err := patch()
+	if apierrors.IsConflict(err) {
+		// A busy Cluster's status changes during most passes, so starting the pass over would often conflict again.
+		fresh, readErr := scope.Cluster(ctx, r.live, client.ObjectKeyFromObject(c))
+		if readErr != nil || fresh == nil || fresh.UID != c.UID || status.Moving(fresh, r.now(), time.Time{}) > 0 {
+			return err
+		}
+		c = fresh
+		written, err = patch()
+	}
 	if written && condition.Reason == api.ReasonPasswordNotApplied && status.Changed(c, condition) {
 		r.events.Eventf(c, nil, corev1.EventTypeWarning, condition.Reason, "Rotate", "%s", status.Note(condition.Message))
 	}

@@ -183,3 +183,12 @@ func TestAUsersSecretWithTheRecordsNameIsNotWritten(t *testing.T) {
 	g.Expect(b.Taken()).NotTo(ContainElement(ContainSubstring(name)))
 	g.Expect(meta.FindStatusCondition(b.cluster().Status.Conditions, api.ConditionPasswordsApplied).Message).To(ContainSubstring("reserved"))
 }
+
+func TestTheStatusIsWrittenAlthoughOthersWroteDuringThePass(t *testing.T) {
+	g, b := NewWithT(t), newBench(t, aCluster())
+	stale, other := b.cluster(), b.cluster()
+	other.Status.ReadyInstances = 3
+	g.Expect(b.Status().Update(t.Context(), other)).To(Succeed())
+	g.Expect(b.r.pass(t.Context(), stale, "")).To(BeZero())
+	g.Expect(b.cluster().Status).To(And(HaveField("Passwords", HaveLen(4)), HaveField("ReadyInstances", BeEquivalentTo(3))))
+}
