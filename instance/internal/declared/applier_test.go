@@ -36,6 +36,7 @@ func TestAPrimaryAndItsReplica(t *testing.T) {
 		{"a lock makes a change wait", lockedSchema},
 		{"only the writable primary writes", onlyThePrimary},
 		{"no login fails in the grace period, and the next primary ends it", gracePeriod},
+		{"a slow server without semi-sync is not killed", slowWithoutSemiSync},
 		{"semi-sync", withSemiSync},
 		{"100 converged accounts cause no write", manyAccounts},
 	} {

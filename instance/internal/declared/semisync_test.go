@@ -23,6 +23,17 @@ func withSemiSync(t *testing.T, c *cluster) {
 	must(t, c.primary.SQL.SetSemiSync(t.Context(), false, false, 0))
 }
 
+// slowWithoutSemiSync gives the Applier a limit that every statement and every login exceeds.
+func slowWithoutSemiSync(t *testing.T, c *cluster) {
+	d := user("slow", on("shop_1.*", "SELECT"))
+	d.Generation = c.primary.generation.Load()
+	result, err := c.applier(c.primary, time.Nanosecond).Apply(t.Context(), d)
+	must(t, err)
+	if kills := c.primary.kills.Load(); kills > 0 || result.Accounts[0].Outcome != protocol.ItemApplied {
+		t.Fatalf("the server was killed %d times, and the result is %+v", kills, result.Accounts[0])
+	}
+}
+
 // unacknowledged starts a change, and stops the replica's acknowledgements before its probe (1) or its GRANT (2).
 func unacknowledged(t *testing.T, statement int, stuckAfter time.Duration) (*cluster, <-chan protocol.ItemOutcome) {
 	t.Helper()

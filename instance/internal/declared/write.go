@@ -37,12 +37,22 @@ func (a *Applier) write(ctx context.Context, generation int64, steps []accountpl
 	}
 	detached := context.WithoutCancel(ctx)
 	err = mysql.WriteLogged(detached, a.o.Server, steps[0].Long, func(exec func(string) error) error {
+		// If semi-sync is off now, it stays off until a short write has ended.
+		m, err := a.o.Server.Read(detached)
+		if err != nil {
+			return err
+		}
+		if m.SemiSync.SourceEnabled {
+			preamble = append(preamble, a.d.Probe)
+		}
+		// A long step is no account statement, and without semi-sync none waits for a login. A slow server is then only busy.
+		mayDeadlock := m.SemiSync.SourceEnabled && !steps[0].Long
 		run := func(statements []string) error {
 			for _, statement := range statements {
 				if err := a.mayWrite(generation); err != nil {
 					return err
 				}
-				if err := a.guarded(detached, steps[0].Long, func() error { return exec(statement) }); err != nil {
+				if err := a.guarded(detached, mayDeadlock, func() error { return exec(statement) }); err != nil {
 					return err
 				}
 			}
@@ -83,9 +93,6 @@ func (a *Applier) prepare(ctx context.Context) ([]string, error) {
 	if missing {
 		preamble = append(preamble, a.d.Marks.Create...)
 	}
-	if m.SemiSync.SourceEnabled {
-		preamble = append(preamble, a.d.Probe)
-	}
 	return preamble, err
 }
 
@@ -121,8 +128,8 @@ func (a *Applier) empowerWriter(ctx context.Context) error {
 }
 
 // guarded runs a statement, and kills the server if that locks the manager out. KILL would not end its wait.
-func (a *Applier) guarded(ctx context.Context, long bool, exec func() error) error {
-	if long { // no account statement, and a server that is slow meanwhile is only busy
+func (a *Applier) guarded(ctx context.Context, mayDeadlock bool, exec func() error) error {
+	if !mayDeadlock {
 		return exec()
 	}
 	running, stop := context.WithCancel(ctx)
