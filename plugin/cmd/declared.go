@@ -120,7 +120,11 @@ func (r *request) armDrop(ctx context.Context, d declaration, w waiting) error {
 		if controllerutil.ContainsFinalizer(d.object, api.FinalizerDrop) {
 			return true, d.String() + " has reclaimPolicy delete", nil
 		}
-		return false, "waiting for the operator to accept reclaimPolicy delete; " + d.String() + " has not been deleted yet", nil
+		progress := "waiting for the operator to accept reclaimPolicy delete; " + d.String() + " has not been deleted yet"
+		if d.status.Message != "" {
+			progress += ", and must be applied first: " + d.status.Message
+		}
+		return false, progress, nil
 	})
 }
 

@@ -81,6 +81,12 @@ func (p *pass) step(ctx context.Context, st *step) error {
 		if err := p.send(ctx, st); err != nil {
 			return err
 		}
+		// Before the status, so that a Database that shows Applied has its finalizer.
+		if !st.deleting() {
+			if err := p.setFinalizer(ctx, st, st.drops()); err != nil {
+				return err
+			}
+		}
 	}
 	switch {
 	case st.deleting() && (!st.finalizer || st.result.applied()):

@@ -87,10 +87,17 @@ func (s *snapshot) step(sub *subject, duplicate string) step {
 		st.result = failure(api.ReasonForeignObject,
 			"Secret %s belongs to another Cluster or controller: set passwordSecret, or rename the role", sub.passwords[0].Name)
 	default:
-		st.finalizer, st.generate = sub.dropOnDelete, s.needsSecret(sub)
+		st.generate = s.needsSecret(sub)
 		s.schedule(&st)
+		st.finalizer = st.drops()
 	}
 	return st
+}
+
+// drops reports whether deleting a valid subject drops it. A schema has no owner, and may be older than its Database, so
+// a Database must have been applied first.
+func (st *step) drops() bool {
+	return st.dropOnDelete && (st.declaration.Schema == nil || st.finalized() || st.result.applied())
 }
 
 // needsSecret reports whether to generate a role's Secret. One that was in use is not generated again, because a new

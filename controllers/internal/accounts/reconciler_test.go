@@ -227,6 +227,33 @@ func TestADeletedObjectLeavesAnAccountThatItNeverOwned(t *testing.T) {
 	w.hasPassword("ann", "manual")
 }
 
+func TestADeletedDatabaseDropsItsSchemaOnlyIfItWasApplied(t *testing.T) {
+	for name, tc := range map[string]struct {
+		prepare func(*world)
+		kept    bool
+	}{
+		"a conflict":       {func(w *world) { w.server.accounts["ann@%"] = account{password: "manual"} }, true},
+		"a missing Secret": {func(w *world) { w.delete(w.secret("pw")) }, true},
+		"no primary":       {func(w *world) { w.server.report = nil }, true},
+		"applied earlier":  {func(w *world) { w.pass(); w.delete(w.secret("pw")) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.server.schemas["shop"] = true
+			d := w.database("shop", "", api.DropPolicyDelete, "ann")
+			tc.prepare(w)
+			w.settle()
+			w.delete(d)
+			w.server.report = primaryReport(1)
+			w.settle()
+			w.gone(d)
+			if w.server.schemas["shop"] != tc.kept {
+				t.Errorf("the schema was kept: %t, want %t", !tc.kept, tc.kept)
+			}
+		})
+	}
+}
+
 func TestAnObjectThatWasStoredInvalidIsNotSentAndBlocksNoOther(t *testing.T) {
 	w := newWorld(t)
 	invalid, valid := w.user("root", "", api.DropPolicyDelete), w.user("ann", "", "")
