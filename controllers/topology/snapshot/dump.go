@@ -78,8 +78,23 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 		EnablePrimaryLease: s.EnablePrimaryLease, EnablePDB: s.EnablePDB, EnableSwitchoverOnDrain: s.EnableSwitchoverOnDrain, NodeMaintenanceWindow: s.NodeMaintenanceWindow, FailoverPolicy: s.FailoverPolicy,
 	}
 	kept.Spec.VolumeRetention = s.VolumeRetention
-	kept.Spec.ImageCatalogRef = s.ImageCatalogRef
+	kept.Spec.ImageCatalogRef, kept.Spec.PrimaryUpdateStrategy = s.ImageCatalogRef, s.PrimaryUpdateStrategy
+	if r := kept.Status.Rollout; r != nil {
+		r.Stable, r.TargetInputs = onlyImage(c, r.Stable), onlyImage(c, r.TargetInputs)
+		for n := range r.Superseded {
+			r.Superseded[n].Inputs = onlyImage(c, r.Superseded[n].Inputs)
+		}
+	}
 	return kept
+}
+
+// onlyImage strips a revision's inputs, which include the environment and the parameters, down to the image.
+func onlyImage(c *api.Cluster, inputs string) string {
+	built, ok := c.WithInputs(inputs)
+	if !ok {
+		return ""
+	}
+	return (&api.Cluster{Spec: api.ClusterSpec{ImageName: built.Spec.ImageName}}).RevisionInputs()
 }
 
 // The user data that servers quote in errors, and its replacement.

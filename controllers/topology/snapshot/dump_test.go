@@ -3,7 +3,10 @@ package snapshot
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -15,7 +18,8 @@ func TestEachFieldOfTheSpecificationIsWrittenDownOrLeftOutOnPurpose(t *testing.T
 		"Description", "InheritedMetadata", "ImagePullPolicy", "ImagePullSecrets", "Storage", "BinlogStorage", "Bootstrap", "RootPasswordSecret",
 		"EnableSuperuserAccess", "Certificates", "Resources", "Affinity", "TopologySpreadConstraints", "PriorityClassName", "SchedulerName", "Env",
 		"EnvFrom", "PodSecurityContext", "SecurityContext", "ServiceAccountTemplate", "MaxStartDelay", "MaxStopDelay", "LogLevel", "Managed",
-		"Backup", "ExternalClusters",
+		"Backup", "ExternalClusters", "Upgrade", "PrimaryUpdateMethod", "MinReadySeconds", "PasswordGracePeriod", "Monitoring", "Sidecars",
+		"Volumes", "VolumeMounts",
 	}
 	full := &api.Cluster{}
 	fill(reflect.ValueOf(&full.Spec).Elem(), 6)
@@ -52,5 +56,20 @@ func fill(v reflect.Value, depth int) {
 		v.SetBool(true)
 	case reflect.Int32, reflect.Int64:
 		v.SetInt(1)
+	}
+}
+
+func TestADumpHasOnlyTheImageOfARevision(t *testing.T) {
+	c := &api.Cluster{Spec: api.ClusterSpec{ImageName: "mysql:8.4", PrimaryUpdateStrategy: api.UpdateUnsupervised}}
+	c.Spec.Env = []corev1.EnvVar{{Name: "TOKEN", Value: "private"}}
+	c.Spec.MySQL.Parameters = map[string]string{"init_connect": "private"}
+	inputs := c.RevisionInputs()
+	c.Status.Rollout = &api.RolloutStatus{Stable: inputs, TargetInputs: inputs, Superseded: []api.SupersededRevision{{Inputs: inputs}}}
+	c.Spec.ImageName = "mysql:9.7"
+	if raw, err := (Snapshot{Cluster: c}).Dump(); err != nil || strings.Contains(string(raw), "private") {
+		t.Errorf("%s, %v", raw, err)
+	}
+	if image := ruleInputs(c).ForInstance("c1-1").Spec.ImageName; image != "mysql:8.4" || c.Status.Rollout.Stable != inputs {
+		t.Errorf("the stable image is %s, and the original has %s", image, c.Status.Rollout.Stable)
 	}
 }
