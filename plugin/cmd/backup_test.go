@@ -294,6 +294,24 @@ func TestRecoverDryRunPrintsPlanAndManifestWithoutWhatIsTheSourcesAlone(t *testi
 	}
 }
 
+func TestRecoverRequestsTheGrownSizeAndAdoptsNoVolumes(t *testing.T) {
+	source := storedCluster()
+	source.Spec.VolumeRetention, source.Spec.Storage.MaxSize = api.VolumesRetain, new(resource.MustParse("10Gi"))
+	source.Status.GrownStorage = &api.GrownStorage{Size: new(resource.MustParse("5Gi"))}
+	retained := aClaim(cluster("a", "c2"), "c2-1", "c2-1")
+	retained.OwnerReferences = nil
+	w := newBackupWorld(t, source, retained)
+	_, err := w.line("recover c1 c2")
+	wantError(t, err, "the PVC c2-1")
+	if _, err := w.line("recover c1 c3"); err != nil {
+		t.Fatal(err)
+	}
+	c := &api.Cluster{}
+	if err := w.client.Get(t.Context(), client.ObjectKey{Namespace: "a", Name: "c3"}, c); err != nil || c.Spec.Storage.Size.String() != "5Gi" {
+		t.Errorf("%+v, %v", c.Spec.Storage, err)
+	}
+}
+
 func TestRecoverIsRefusedOnlyForATargetThatCannotBeReached(t *testing.T) {
 	for name, tc := range map[string]struct {
 		instance fakeInstance

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -109,6 +110,9 @@ func (r *recovery) run(cmd *cobra.Command, o Options, sourceName, name string) e
 }
 
 func (r *recovery) create(ctx context.Context, q *request, cluster *api.Cluster, plan []string) error {
+	if err := refuseRetained(ctx, q.c, cluster); err != nil {
+		return err
+	}
 	if err := q.c.Create(ctx, cluster, fieldOwner); apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("the Cluster %s already exists, and a recovery never overwrites data: choose another name", cluster.Name)
 	} else if err != nil {
@@ -128,6 +132,24 @@ func (r *recovery) create(ctx context.Context, q *request, cluster *api.Cluster,
 		}
 		return recovered(c)
 	})
+}
+
+// refuseRetained keeps a new Cluster from adopting the volumes of an earlier recovery in place of recovering again.
+func refuseRetained(ctx context.Context, c client.Reader, cluster *api.Cluster) error {
+	if !cluster.RetainsVolumes() {
+		return nil
+	}
+	claims := &corev1.PersistentVolumeClaimList{}
+	if err := c.List(ctx, claims, client.InNamespace(cluster.Namespace), client.MatchingLabels(cluster.Selector())); err != nil {
+		return fmt.Errorf("looking for retained PVCs of %s: %w", cluster.Name, permitted(err, "list PVCs"))
+	}
+	for i := range claims.Items {
+		if claim := &claims.Items[i]; claim.DeletionTimestamp == nil && metav1.GetControllerOfNoCopy(claim) == nil {
+			return fmt.Errorf("the PVC %s belongs to a present or deleted Cluster %s, and a recovery never overwrites data: choose another name",
+				claim.Name, cluster.Name)
+		}
+	}
+	return nil
 }
 
 func recovered(c *api.Cluster) (bool, string, error) {

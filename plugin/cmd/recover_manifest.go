@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -39,10 +40,25 @@ func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryCon
 			t.VolumeName, t.DataSource, t.DataSourceRef = "", nil, nil
 		}
 	}
+	if grown := source.Status.GrownStorage; grown != nil {
+		growTo(&s.Storage, grown.Size)
+		growTo(s.BinlogStorage, grown.BinlogSize)
+	}
 	if errs := validate.Cluster(c); len(errs) > 0 {
 		return nil, fmt.Errorf("the new Cluster would be refused: %w", errs.ToAggregate())
 	}
 	return c, nil
+}
+
+// growTo requests the size that automatic growth has reached, since the data may not fit the size in the spec.
+func growTo(storage *api.StorageConfiguration, grown *resource.Quantity) {
+	if storage == nil || grown == nil || grown.Cmp(storage.Size) <= 0 {
+		return
+	}
+	storage.Size = *grown
+	if storage.MaxSize != nil && storage.MaxSize.Cmp(*grown) < 0 {
+		storage.MaxSize = nil
+	}
 }
 
 // printManifest writes valid YAML: the comments, then the Cluster.
