@@ -142,6 +142,15 @@ func TestPasswordRotateWaitsForTheVersionOfTheSecret(t *testing.T) {
 		t.Errorf("%q, %v", how, err)
 	}
 
+	w.update("c1", func(c *api.Cluster) {
+		c.Status.Passwords[0].State, c.Status.Passwords[0].Message = api.RotationFailed, "the password is empty"
+	})
+	if _, _, err := p.look(t.Context()); err == nil {
+		t.Error("a new failure did not end the wait")
+	}
+	w.expect("password rotate app --yes --wait --timeout 1ms", ExitTimeUp, "the last failure was: the password is empty")
+
+	w.exists("c1-app", secret)
 	secret.OwnerReferences = nil
 	if err := w.client.Update(t.Context(), secret); err != nil {
 		t.Fatal(err)

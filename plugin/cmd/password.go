@@ -47,6 +47,8 @@ type rotation struct {
 	account string
 	role    *api.ManagedRole
 	secret  api.SecretKeySelector
+	// failed is the failure that the status showed before the request. It is not the new password's.
+	failed string
 }
 
 func newRotation(r *request, c *api.Cluster, account string) (*rotation, error) {
@@ -57,9 +59,13 @@ func newRotation(r *request, c *api.Cluster, account string) (*rotation, error) 
 	p := &rotation{request: r, account: account}
 	if name, is := builtin[account]; is {
 		// The operator only records the first value that it sees.
-		if p.builtinStatus(c) == nil {
+		s := p.builtinStatus(c)
+		if s == nil {
 			return nil, fmt.Errorf("the operator does not follow the password of %s yet: see the condition %s in kubectl cnmsql status %s",
 				account, api.ConditionPasswordsApplied, c.Name)
+		}
+		if s.State == api.RotationFailed {
+			p.failed = s.Message
 		}
 		p.secret = api.SecretKeySelector{Name: name, Key: api.SecretKeyPassword}
 		return p, nil
@@ -144,8 +150,10 @@ func (p *rotation) look(ctx context.Context) (done bool, how string, err error) 
 	switch s := p.builtinStatus(c); {
 	case s == nil:
 		return false, pending, nil
-	case s.State == api.RotationFailed:
+	case s.State == api.RotationFailed && s.Message != p.failed:
 		return false, "", errors.New(s.Message)
+	case s.State == api.RotationFailed:
+		return false, pending + "; the last failure was: " + s.Message, nil
 	case s.SecretName == secret.Name && s.SecretResourceVersion == secret.ResourceVersion:
 		return true, works, nil
 	case s.State == api.RotationApplied || s.Message == "":
