@@ -64,7 +64,8 @@ type DatabaseSpec struct {
 	// +optional
 	Ensure Ensure `json:"ensure,omitempty"`
 
-	// ReclaimPolicy is retain, or delete to drop the schema and its accounts when this object is deleted. Default: retain.
+	// ReclaimPolicy is retain, or delete to drop the schema and its accounts when this object is deleted. An object
+	// that was never applied drops nothing. Default: retain.
 	// +optional
 	ReclaimPolicy DropPolicy `json:"reclaimPolicy,omitempty"`
 

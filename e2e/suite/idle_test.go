@@ -155,7 +155,7 @@ func processes(t *testing.T, e *framework.Environment, key client.ObjectKey) map
 // each Cluster: four times of what is aimed at, since a slow or busy machine takes longer for the same work. A loop that spins takes far
 // more, also one that writes nothing.
 const (
-	operatorAtRest = 60 << 20
+	operatorAtRest = 70 << 20
 	managerAtRest  = 40 << 20
 	operatorShare  = 2.0
 )

@@ -214,8 +214,8 @@ type MetricsSQL struct {
 	InnoDB, Heartbeat string
 	// Isolation is the name of the variable with the transaction isolation level.
 	Isolation string
-	// CustomSession makes a session read-only, and has the server end its statements after 6 s.
-	CustomSession []string
+	// CustomLimits has the server end a session's statements after 6 s. CustomReadOnly makes the session read-only.
+	CustomLimits, CustomReadOnly string
 }
 
 // MetricNames export a flavor's metrics under MySQL's names.

@@ -54,7 +54,8 @@ func mariadbEnableEvent(schema, name, definer string) string {
 }
 
 var mariadbMetrics = MetricsSQL{
-	CustomSession: []string{"SET autocommit = 1, max_statement_time = 6, sql_select_limit = 1001", "SET SESSION TRANSACTION READ ONLY"},
+	CustomLimits:   "SET autocommit = 1, max_statement_time = 6, sql_select_limit = 1001",
+	CustomReadOnly: "SET SESSION TRANSACTION READ ONLY",
 
 	Ping:      "SELECT 1",
 	Status:    "SHOW GLOBAL STATUS",

@@ -197,7 +197,8 @@ var mysqlClone = CloneSQL{
 }
 
 var mysqlMetrics = MetricsSQL{
-	CustomSession: []string{"SET autocommit = 1, max_execution_time = 6000, sql_select_limit = 1001", "SET SESSION TRANSACTION READ ONLY"},
+	CustomLimits:   "SET autocommit = 1, max_execution_time = 6000, sql_select_limit = 1001",
+	CustomReadOnly: "SET SESSION TRANSACTION READ ONLY",
 
 	Ping:      "SELECT 1",
 	Status:    "SHOW GLOBAL STATUS",

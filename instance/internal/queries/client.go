@@ -142,7 +142,7 @@ func (c *client) run(ctx context.Context, q protocol.CustomQuery) (result, error
 
 // prepare restricts a session and returns its ID.
 func (c *client) prepare(ctx context.Context, s *session) (id uint64, err error) {
-	for _, statement := range c.dialect.Metrics.CustomSession {
+	for _, statement := range []string{c.dialect.Metrics.CustomLimits, c.dialect.Metrics.CustomReadOnly} {
 		if _, err := s.ExecContext(ctx, statement); err != nil {
 			return 0, err
 		}

@@ -125,7 +125,7 @@ func (f *fixture) limits(t *testing.T) {
 	g, c := NewWithT(t), f.client(t)
 	// Without the server's own limit, only the kill can end the statement.
 	unlimited := *c.dialect
-	unlimited.Metrics.CustomSession = nil
+	unlimited.Metrics.CustomLimits, unlimited.Metrics.CustomReadOnly = "DO 0", "DO 0"
 	c.dialect = &unlimited
 	for statement, want := range map[string]string{
 		slow: "takes longer than 5s",
@@ -164,7 +164,7 @@ func (f *fixture) certificate(t *testing.T) {
 func (f *fixture) stepDown(t *testing.T) {
 	g, c := NewWithT(t), f.client(t)
 	unlimited := *c.dialect
-	unlimited.Metrics.CustomSession = unlimited.Metrics.CustomSession[1:] // only read-only
+	unlimited.Metrics.CustomLimits = "DO 0" // only read-only
 	c.dialect, c.timeout = &unlimited, time.Hour
 	ended := make(chan error, 1)
 	go func() {
