@@ -101,8 +101,9 @@ spec:
                 maxLength: 64
                 type: string
               reclaimPolicy:
-                description: 'ReclaimPolicy is retain, or delete to drop the schema
-                  and its accounts when this object is deleted. Default: retain.'
+                description: |-
+                  ReclaimPolicy is retain, or delete to drop the schema and its accounts when this object is deleted. An object
+                  that was never applied drops nothing. Default: retain.
                 enum:
                 - retain
                 - delete
