@@ -3,6 +3,7 @@ package sidecar
 import (
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -56,6 +57,10 @@ func TestACommandThatHasRunIsRestartedInPlace(t *testing.T) {
 
 func TestSignalsReachTheCommand(t *testing.T) {
 	g := NewWithT(t)
+	// Under nohup the shell would inherit SIGHUP as ignored, unless this process handles it as the real program does.
+	handled := make(chan os.Signal, 1)
+	signal.Notify(handled, syscall.SIGHUP)
+	defer signal.Stop(handled)
 	r := supervise(t, Times{Stop: time.Hour}, `trap 'echo hup >> "$0"' HUP; trap 'exit 7' TERM; echo ready >> "$0"; while :; do sleep 0.05; done`)
 	g.Eventually(r.lines, patience).Should(Equal([]string{"ready"}))
 	r.signals <- syscall.SIGHUP
