@@ -61,19 +61,25 @@ func (a *Applier) write(ctx context.Context, generation int64, steps []accountpl
 		if err := run(preamble); err != nil {
 			return err
 		}
-		for _, s := range steps {
-			err := run(s.SQL)
-			if mysql.MissingTable(err) && s.IfNoTable != nil {
-				err = run(s.IfNoTable)
-			}
-			if err != nil {
-				return fmt.Errorf("step %q: %w", s.Change, err)
-			}
-			changes = append(changes, s.Change)
-		}
-		return nil
+		changes, err = runSteps(steps, run)
+		return err
 	})
 	return changes, classify(err)
+}
+
+// runSteps stops at the first error, and returns the changes of the steps before it.
+func runSteps(steps []accountplan.Step, run func(statements []string) error) (changes []string, err error) {
+	for _, s := range steps {
+		err := run(s.SQL)
+		if mysql.MissingTable(err) && s.IfNoTable != nil {
+			err = run(s.IfNoTable)
+		}
+		if err != nil {
+			return changes, fmt.Errorf("step %q: %w", s.Change, err)
+		}
+		changes = append(changes, s.Change)
+	}
+	return changes, nil
 }
 
 // prepare gives the writer its privileges, and returns the statements that precede a change.
