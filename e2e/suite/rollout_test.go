@@ -31,7 +31,8 @@ func TestRolloutSwitchesOverOnce(t *testing.T) {
 	before := status(t, e, key).Status
 	t.Run("rollout", func(t *testing.T) {
 		rolling = whileWritingInPeace(t, e, key, func() {
-			patch(fmt.Sprintf(`{"spec":{"minReadySeconds":1,"env":[{"name":"ROLLOUT","value":"%d"}]}}`, time.Now().Unix()))(t, e, key)
+			// Any sooner, and kube-proxy would delay the switchover's change of routing behind that of the last replica.
+			patch(fmt.Sprintf(`{"spec":{"minReadySeconds":3,"env":[{"name":"ROLLOUT","value":"%d"}]}}`, time.Now().Unix()))(t, e, key)
 			rolloutReaches(t, e, key, api.RolloutComplete)
 		})
 	})

@@ -49,7 +49,10 @@ func (p *pass) run() {
 	}
 	p.releaseSuperseded()
 	if p.r.State == api.RolloutHalted {
-		p.restore()
+		if p.restore(); p.r.Step == nil {
+			// Another instance may have received the target before the halt.
+			p.haltOnFailure()
+		}
 		return
 	}
 	p.progress()

@@ -29,6 +29,9 @@ func (p *pass) haltOnFailure() bool {
 		if i.Pod == nil || i.Stopping() || i.Revision != p.target || excused || !p.unfenced(i) {
 			continue
 		}
+		if p.r.State == api.RolloutHalted && slices.Contains(p.verdict().Upgraded, name) {
+			continue // it cannot be restored
+		}
 		if reason, message := p.failure(i); message != "" {
 			p.halt(reason, message, i)
 			return true

@@ -1,12 +1,17 @@
 package primary
 
 import (
+	"time"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
+
+// newPodTimeout is how long the manager of the primary's new Pod may be unreachable. Its node may have been lost.
+const newPodTimeout = 90 * time.Second
 
 // primaryUpdating waits for a primary whose Pod a rollout recreates without a switchover. Anything known to keep the
 // primary from returning ends the wait, and a failover follows.
@@ -37,5 +42,8 @@ func returning(p *plan.Plan, i *snapshot.Instance, oldPod string) bool {
 		// A Pod on a lost node stays Terminating.
 		return i.Stopping() && (i.Report != nil || i.Unread < snapshot.ReturnTimeout)
 	}
-	return !i.Writable(p.Status.CurrentPrimaryGeneration) && (i.Report == nil || i.Report.Role.ResumeRefused == "")
+	if i.Report == nil {
+		return i.Unread < newPodTimeout
+	}
+	return !i.Writable(p.Status.CurrentPrimaryGeneration) && i.Report.Role.ResumeRefused == ""
 }
