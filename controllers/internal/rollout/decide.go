@@ -49,7 +49,7 @@ func (p *pass) run() {
 	}
 	p.releaseSuperseded()
 	if p.r.State == api.RolloutHalted {
-		if p.restore(); p.r.Step == nil {
+		if p.restore(); !p.restoring() {
 			// Another instance may have received the target before the halt.
 			p.haltOnFailure()
 		}

@@ -125,3 +125,13 @@ func (p *pass) restore() {
 		p.r.Step = nil
 	}
 }
+
+// restoring reports whether the halt's step is still needed. A replica that runs the previous spec does not hold up the
+// next failed instance: it may become Ready only once that one is back and a failover has completed.
+func (p *pass) restoring() bool {
+	if p.r.Step == nil {
+		return false
+	}
+	i := p.instance(p.r.Step.Instance)
+	return p.isPrimary(i) || !i.Running() || i.Stopping() || i.Revision != p.want(i.Name)
+}
