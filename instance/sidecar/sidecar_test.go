@@ -15,7 +15,7 @@ import (
 
 // The tests do not run in parallel: Run reaps every child of the process.
 
-const patience = time.Minute
+const awaitTimeout = time.Minute
 
 type running struct {
 	signals chan os.Signal
@@ -39,7 +39,7 @@ func (r *running) lines() []string {
 func TestACommandThatFailsAtItsFirstStartEndsTheContainer(t *testing.T) {
 	g := NewWithT(t)
 	for script, want := range map[string]int{"exit 3": 3, "kill -9 $$": 137, "true": 0} {
-		g.Eventually(supervise(t, Times{Started: time.Hour}, script).status, patience).Should(Receive(Equal(want)), script)
+		g.Eventually(supervise(t, Times{Started: time.Hour}, script).status, awaitTimeout).Should(Receive(Equal(want)), script)
 	}
 	var log strings.Builder
 	g.Expect(Run([]string{"no-such-program"}, PodTimes, nil, &log)).To(Equal(exitNotRunnable))
@@ -49,10 +49,10 @@ func TestACommandThatFailsAtItsFirstStartEndsTheContainer(t *testing.T) {
 func TestACommandThatHasRunIsRestartedInPlace(t *testing.T) {
 	g := NewWithT(t)
 	r := supervise(t, Times{FirstPause: time.Millisecond, LongestPause: time.Millisecond, Stop: time.Hour}, `echo started >> "$0"; exit 1`)
-	g.Eventually(func() int { return len(r.lines()) }, patience).Should(BeNumerically(">=", 3))
+	g.Eventually(func() int { return len(r.lines()) }, awaitTimeout).Should(BeNumerically(">=", 3))
 	g.Expect(r.status).NotTo(Receive())
 	r.signals <- syscall.SIGTERM
-	g.Eventually(r.status, patience).Should(Receive())
+	g.Eventually(r.status, awaitTimeout).Should(Receive())
 }
 
 func TestSignalsReachTheCommand(t *testing.T) {
@@ -62,21 +62,21 @@ func TestSignalsReachTheCommand(t *testing.T) {
 	signal.Notify(handled, syscall.SIGHUP)
 	defer signal.Stop(handled)
 	r := supervise(t, Times{Stop: time.Hour}, `trap 'echo hup >> "$0"' HUP; trap 'exit 7' TERM; echo ready >> "$0"; while :; do sleep 0.05; done`)
-	g.Eventually(r.lines, patience).Should(Equal([]string{"ready"}))
+	g.Eventually(r.lines, awaitTimeout).Should(Equal([]string{"ready"}))
 	r.signals <- syscall.SIGHUP
-	g.Eventually(r.lines, patience).Should(Equal([]string{"ready", "hup"}))
+	g.Eventually(r.lines, awaitTimeout).Should(Equal([]string{"ready", "hup"}))
 	r.signals <- syscall.SIGTERM
-	g.Eventually(r.status, patience).Should(Receive(Equal(7)))
+	g.Eventually(r.status, awaitTimeout).Should(Receive(Equal(7)))
 }
 
 func TestACommandThatIgnoresSIGTERMIsKilled(t *testing.T) {
 	g := NewWithT(t)
 	r := supervise(t, Times{Stop: 50 * time.Millisecond}, `trap '' TERM; echo ready >> "$0"; exec sleep 600`)
-	g.Eventually(r.lines, patience).ShouldNot(BeEmpty())
+	g.Eventually(r.lines, awaitTimeout).ShouldNot(BeEmpty())
 	r.signals <- syscall.SIGTERM
-	g.Eventually(r.status, patience).Should(Receive(Equal(137)))
+	g.Eventually(r.status, awaitTimeout).Should(Receive(Equal(137)))
 	g.Eventually(func() error {
 		_, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
 		return err
-	}, patience).Should(MatchError(syscall.ECHILD))
+	}, awaitTimeout).Should(MatchError(syscall.ECHILD))
 }

@@ -27,7 +27,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const patience = 2 * time.Minute
+const awaitTimeout = 2 * time.Minute
 
 // manager plays one instance manager.
 type manager struct {
@@ -130,7 +130,7 @@ func TestMonitoringFollowsTheSpecAndTheFiles(t *testing.T) {
 		return pod.Labels, err
 	}
 
-	g.Eventually(condition, patience).Should(And(HaveField("Reason", api.ReasonPodMonitorUnavailable),
+	g.Eventually(condition, awaitTimeout).Should(And(HaveField("Reason", api.ReasonPodMonitorUnavailable),
 		HaveField("Message", And(ContainSubstring("is not installed"), ContainSubstring("the ConfigMap does not exist")))))
 	g.Expect(labels()).NotTo(HaveKey(api.LabelOwnScrape), "the shared PodMonitor must keep scraping")
 
@@ -138,8 +138,8 @@ func TestMonitoringFollowsTheSpecAndTheFiles(t *testing.T) {
 	crd, configMap := &unstructured.Unstructured{}, &corev1.ConfigMap{ObjectMeta: named, Data: map[string]string{"k": queryText("a")}}
 	g.Expect(yaml.Unmarshal([]byte(podMonitorCRD), &crd.Object)).To(Succeed())
 	b.Create(t, crd, configMap, &corev1.Secret{ObjectMeta: named, StringData: map[string]string{"k": queryText("b")}})
-	g.Eventually(condition, patience).Should(HaveField("Status", metav1.ConditionTrue))
-	g.Eventually(labels, patience).Should(HaveKey(api.LabelOwnScrape))
+	g.Eventually(condition, awaitTimeout).Should(HaveField("Status", metav1.ConditionTrue))
+	g.Eventually(labels, awaitTimeout).Should(HaveKey(api.LabelOwnScrape))
 	g.Expect(b.manager.names()).To(Equal([]string{"a", "b"}))
 
 	podMonitor := objects.PodMonitor(b.cluster)
@@ -150,23 +150,23 @@ func TestMonitoringFollowsTheSpecAndTheFiles(t *testing.T) {
 	}
 	passes := func() int { _, asked := b.manager.counts(); return asked }
 	before := state()
-	g.Eventually(passes, patience).Should(BeNumerically(">", passes()+5))
+	g.Eventually(passes, awaitTimeout).Should(BeNumerically(">", passes()+5))
 	g.Expect(state()).To(Equal(before), "nothing is written or sent at rest")
 
 	patch(configMap, `{"data":{"k":"["}}`)
-	g.Eventually(condition, patience).Should(HaveField("Reason", api.ReasonQueryInvalid))
+	g.Eventually(condition, awaitTimeout).Should(HaveField("Reason", api.ReasonQueryInvalid))
 	g.Expect(b.manager.names()).To(Equal([]string{"b"}))
 
 	g.Expect(b.manager.SetQueries(ctx, types.NamespacedName{}, "", protocol.QuerySet{})).To(Succeed())
-	g.Eventually(b.manager.names, patience).Should(Equal([]string{"b"}), "a restarted manager gets them again")
+	g.Eventually(b.manager.names, awaitTimeout).Should(Equal([]string{"b"}), "a restarted manager gets them again")
 
 	patch(b.cluster, `{"spec":{"monitoring":{"tls":{"enabled":true}}}}`)
-	g.Eventually(func() (any, error) { err := get(podMonitor); return podMonitor.Object["spec"], err }, patience).Should(
+	g.Eventually(func() (any, error) { err := get(podMonitor); return podMonitor.Object["spec"], err }, awaitTimeout).Should(
 		HaveKeyWithValue("podMetricsEndpoints", ConsistOf(HaveKeyWithValue("scheme", "https"))))
 
 	patch(b.cluster, `{"spec":{"monitoring":null}}`)
-	g.Eventually(condition, patience).Should(BeZero())
-	g.Eventually(labels, patience).ShouldNot(HaveKey(api.LabelOwnScrape))
+	g.Eventually(condition, awaitTimeout).Should(BeZero())
+	g.Eventually(labels, awaitTimeout).ShouldNot(HaveKey(api.LabelOwnScrape))
 	g.Expect(get(podMonitor)).To(MatchError(apierrors.IsNotFound, "IsNotFound"))
 	g.Expect(b.manager.names()).To(BeEmpty())
 }
