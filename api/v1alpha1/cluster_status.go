@@ -55,7 +55,8 @@ type ClusterStatus struct {
 	LatestGeneratedNode int32 `json:"latestGeneratedNode,omitempty"`
 
 	// CurrentPrimary is the instance that has the primary role. The promoted instance writes it, in one update with the
-	// generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
+	// generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID. With Group Replication the operator
+	// writes them, from the group's view.
 	// +optional
 	CurrentPrimary string `json:"currentPrimary,omitempty"`
 	// CurrentPrimaryTimestamp is when the primary recorded its promotion, by its node's clock.
@@ -133,6 +134,10 @@ type ClusterStatus struct {
 	// SemiSync is the state of semi-synchronous replication.
 	// +optional
 	SemiSync *SemiSyncStatus `json:"semiSync,omitempty"`
+
+	// GroupReplication is the state of the group, in the mode groupReplication.
+	// +optional
+	GroupReplication *GroupReplicationStatus `json:"groupReplication,omitempty"`
 
 	// DivergedInstances have errant transactions, which the primary does not have. They keep their data and stay
 	// read-only and out of every Service until you re-clone them (kubectl cnmsql reinit, or the annotation

@@ -88,10 +88,15 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.maxReadyLag) || !has(self.heartbeat) || !has(self.heartbeat.enabled) || self.heartbeat.enabled",message="maxReadyLag needs the heartbeat to measure lag: enable it, or remove maxReadyLag"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxReadyLag) || duration(self.maxReadyLag) >= (has(self.heartbeat) && has(self.heartbeat.interval) ? duration(self.heartbeat.interval) + duration(self.heartbeat.interval) + duration(self.heartbeat.interval) : duration('3s'))",message="maxReadyLag must be at least three intervals of the heartbeat (3s by default), because a replica that is caught up can show one interval of lag"
 type ReplicationConfiguration struct {
-	// Mode is the kind of replication. Immutable. Default: async (also the mode for semi-synchronous replication).
-	// +kubebuilder:validation:Enum=async
+	// Mode is the kind of replication: async, which includes semi-synchronous replication, or groupReplication.
+	// Immutable. Default: async.
+	// +kubebuilder:validation:Enum=async;groupReplication
 	// +optional
 	Mode ReplicationMode `json:"mode,omitempty"`
+
+	// GroupReplication configures the group. It requires the mode groupReplication.
+	// +optional
+	GroupReplication *GroupReplicationConfiguration `json:"groupReplication,omitempty"`
 
 	// Heartbeat configures how replication lag is measured.
 	// +optional

@@ -98,6 +98,8 @@ type Report struct {
 	Queries *Queries `json:"queries,omitempty"`
 	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
+	// Membership is present with Group Replication.
+	Membership *Membership `json:"membership,omitempty"`
 }
 
 // Certificates are fingerprints (pki.Fingerprint) of the certificates that a manager and its server use: those that they have
@@ -309,6 +311,8 @@ type MySQL struct {
 	// Replication is the state of the channel; nil when none is configured.
 	Replication *Replication `json:"replication,omitempty"`
 	SemiSync    SemiSync     `json:"semiSync"`
+	// Group is present with Group Replication. Replication is then nil.
+	Group *Group `json:"group,omitempty"`
 	// RelayLogLost reports whether the server discarded received transactions before it applied them, and has not caught
 	// up with a primary since. It may have acknowledged more than it holds.
 	RelayLogLost bool `json:"relayLogLost,omitempty"`
@@ -327,6 +331,9 @@ func (m *MySQL) Closed() bool { return m != nil && m.ReadOnly && m.SuperReadOnly
 func (m *MySQL) Held() gtid.Set {
 	if m == nil {
 		return gtid.Set{}
+	}
+	if m.Group != nil {
+		return m.Executed.Union(m.Group.Received)
 	}
 	if m.Replication == nil {
 		return m.Executed
@@ -359,7 +366,7 @@ func (m *MySQL) Coarse() *MySQL {
 	}
 	out := *m.Steady()
 	out.Executed, out.Purged, out.Replicated = m.Strays(), gtid.Set{}, gtid.Set{}
-	out.SemiSync.Waiting = 0
+	out.SemiSync.Waiting, out.Group = 0, m.Group.coarse()
 	if out.Replication != nil {
 		r := *out.Replication
 		r.Received = gtid.Set{}
@@ -370,6 +377,9 @@ func (m *MySQL) Coarse() *MySQL {
 
 // Unapplied is what was received and is not executed.
 func (m *MySQL) Unapplied() gtid.Set {
+	if m != nil && m.Group != nil {
+		return m.Group.Received.Minus(m.Executed)
+	}
 	if m == nil || m.Replication == nil {
 		return gtid.Set{}
 	}
