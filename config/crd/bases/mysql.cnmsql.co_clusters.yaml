@@ -3416,6 +3416,43 @@ spec:
                 description: Replication configures how replicas replicate from the
                   primary.
                 properties:
+                  groupReplication:
+                    description: GroupReplication configures the group. It requires
+                      the mode groupReplication.
+                    properties:
+                      autoRejoinTries:
+                        description: |-
+                          AutoRejoinTries is how often a server that dropped out tries to rejoin by itself. Its instance manager keeps
+                          retrying regardless. Default: 3.
+                        format: int32
+                        maximum: 2016
+                        minimum: 0
+                        type: integer
+                      consistency:
+                        description: |-
+                          Consistency is the default group_replication_consistency of sessions. Default: BEFORE_ON_PRIMARY_FAILOVER, with
+                          which a new primary holds statements until it has applied its backlog.
+                        enum:
+                        - BEFORE_ON_PRIMARY_FAILOVER
+                        - EVENTUAL
+                        - BEFORE
+                        - AFTER
+                        - BEFORE_AND_AFTER
+                        type: string
+                      exitStateAction:
+                        description: 'ExitStateAction is what a server does when it
+                          drops out of the group. Default: READ_ONLY.'
+                        enum:
+                        - READ_ONLY
+                        - OFFLINE_MODE
+                        - ABORT_SERVER
+                        type: string
+                      groupName:
+                        description: 'GroupName is the UUID in the group''s GTIDs.
+                          Immutable. Default: the Cluster''s UID.'
+                        maxLength: 36
+                        type: string
+                    type: object
                   heartbeat:
                     description: Heartbeat configures how replication lag is measured.
                     properties:
@@ -3446,10 +3483,12 @@ spec:
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
                   mode:
-                    description: 'Mode is the kind of replication. Immutable. Default:
-                      async (also the mode for semi-synchronous replication).'
+                    description: |-
+                      Mode is the kind of replication: async, which includes semi-synchronous replication, or groupReplication.
+                      Immutable. Default: async.
                     enum:
                     - async
+                    - groupReplication
                     type: string
                 type: object
                 x-kubernetes-validations:
@@ -6214,7 +6253,8 @@ spec:
               currentPrimary:
                 description: |-
                   CurrentPrimary is the instance that has the primary role. The promoted instance writes it, in one update with the
-                  generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID.
+                  generation, the timestamp, promotionGTIDExecuted and currentPrimaryServerUUID. With Group Replication the operator
+                  writes them, from the group's view.
                 type: string
               currentPrimaryGeneration:
                 description: CurrentPrimaryGeneration counts promotions.
@@ -6314,6 +6354,136 @@ spec:
               flavor:
                 description: Flavor is the kind of server that the instances run.
                 type: string
+              groupReplication:
+                description: GroupReplication is the state of the group, in the mode
+                  groupReplication.
+                properties:
+                  admitted:
+                    description: |-
+                      Admitted are the instances that may join the group. An instance is listed before it first joins, so only these can
+                      hold transactions that the others lack. A restart of the group waits for all of them.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: set
+                  bootstrapped:
+                    description: Bootstrapped is true once the group has had a primary.
+                      It is never cleared.
+                    type: boolean
+                  communicationProtocol:
+                    description: CommunicationProtocol is the version of the group's
+                      communication protocol.
+                    type: string
+                  communicationProtocolTarget:
+                    description: |-
+                      CommunicationProtocolTarget is the server version that the protocol was last raised to. It follows an upgrade once
+                      all instances run the new version.
+                    type: string
+                  excluded:
+                    description: |-
+                      Excluded are the instances that kubectl cnmsql group recover went on without. They do not join until the operator
+                      has checked their transactions.
+                    items:
+                      description: ExcludedMember is an instance that a recovery of
+                        the group went on without.
+                      properties:
+                        gtidSet:
+                          description: |-
+                            GTIDSet is what the recovered group started from. The group reuses the GTIDs beyond it, so an instance that holds
+                            more has diverged.
+                          type: string
+                        instance:
+                          description: Instance is the excluded instance.
+                          type: string
+                      required:
+                      - gtidSet
+                      - instance
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - instance
+                    x-kubernetes-list-type: map
+                  groupName:
+                    description: GroupName is the UUID in the group's GTIDs. It never
+                      changes.
+                    maxLength: 36
+                    type: string
+                  hasQuorum:
+                    description: HasQuorum is true while a majority of the current
+                      view's members report that view and the same primary.
+                    type: boolean
+                  members:
+                    description: Members are the members of that view.
+                    items:
+                      description: GroupMember is one member of a view.
+                      properties:
+                        instance:
+                          description: Instance is the member's name.
+                          type: string
+                        reachable:
+                          description: Reachable is false while the group cannot reach
+                            the member.
+                          type: boolean
+                        role:
+                          description: Role is PRIMARY or SECONDARY.
+                          type: string
+                        state:
+                          description: State is ONLINE, RECOVERING, UNREACHABLE, ERROR
+                            or OFFLINE.
+                          type: string
+                      required:
+                      - instance
+                      - state
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - instance
+                    x-kubernetes-list-type: map
+                  observedOnlineMax:
+                    description: ObservedOnlineMax is the largest number of members
+                      that were ONLINE together.
+                    format: int32
+                    type: integer
+                  observedViewMax:
+                    description: ObservedViewMax is the size of the largest view so
+                      far. Quorum depends only on the current view.
+                    format: int32
+                    type: integer
+                  primaryMember:
+                    description: PrimaryMember is the primary of the last view that
+                      a majority agreed on.
+                    maxLength: 63
+                    type: string
+                  restart:
+                    description: Restart is set while a restart of the group waits
+                      for instances.
+                    properties:
+                      attempt:
+                        description: Attempt is the primaryTransition.attempt that
+                          this describes.
+                        type: string
+                      awaited:
+                        description: Awaited are the instances that have not reported
+                          their transactions.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: set
+                      candidate:
+                        description: Candidate is the instance that would start the
+                          group without them; absent if there is none.
+                        type: string
+                      gtidSet:
+                        description: GTIDSet is what the candidate holds.
+                        type: string
+                    required:
+                    - attempt
+                    type: object
+                  viewId:
+                    description: ViewID identifies that view. The part before the
+                      colon changes with every bootstrap.
+                    type: string
+                type: object
               grownStorage:
                 description: GrownStorage is how far the volumes have grown beyond
                   the sizes in the spec.
@@ -7202,7 +7372,9 @@ spec:
           message: 'must match the instance and generation in status.primaryTransition:
             to change the primary, set targetPrimary or use kubectl cnmsql promote'
           rule: 'self.?status.?currentPrimaryGeneration.orValue(0) <= oldSelf.?status.?currentPrimaryGeneration.orValue(0)
-            || (oldSelf.?status.?primaryTransition.hasValue() ? oldSelf.status.primaryTransition.to
+            || (self.spec.?replication.?mode.orValue("") == "groupReplication" ? self.status.?groupReplication.?hasQuorum.orValue(false)
+            && self.status.?groupReplication.?primaryMember.orValue("") == self.status.?currentPrimary.orValue("")
+            : oldSelf.?status.?primaryTransition.hasValue() ? oldSelf.status.primaryTransition.to
             == self.status.?currentPrimary.orValue("") && oldSelf.status.primaryTransition.generation
             == self.status.currentPrimaryGeneration : oldSelf.?status.?currentPrimary.orValue("")
             == "")'
