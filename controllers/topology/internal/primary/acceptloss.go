@@ -23,7 +23,7 @@ func lossAccepted(p *plan.Plan) bool {
 	if !there || p.Status.CurrentPrimary == "" {
 		return false
 	}
-	to, accepted, problem := readAcceptance(p, text)
+	to, accepted, problem := ReadAcceptance(p, text)
 	v := Evidence(p, p.Primary())
 	if problem == "" {
 		problem = needless(p, v)
@@ -33,7 +33,7 @@ func lossAccepted(p *plan.Plan) bool {
 	case unsettled(p, v) != "":
 		return false
 	case !p.Snapshot.Lease.Free():
-		markFailing(p)
+		MarkFailing(p)
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s will be promoted with an accepted loss; waiting until the lease of %s is released or expired", to, p.Snapshot.Lease.Holder)
 		p.Recheck(p.Snapshot.Lease.Remaining())
 		stopPrimaryPod(p, v.Why)
@@ -57,7 +57,7 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 	if !there {
 		return false
 	}
-	to, accepted, problem := readAcceptance(p, text)
+	to, accepted, problem := ReadAcceptance(p, text)
 	switch {
 	case problem != "":
 	case p.Snapshot.Lease.Free() && whoMayWrite(p) != "" && PeersConfirmLease(p):
@@ -119,25 +119,27 @@ func whoMayWrite(p *plan.Plan) string {
 // answer removes the annotation and, unless there is a problem, starts the promotion. It reports whether it did.
 func answer(p *plan.Plan, text, to string, accepted gtid.Set, problem string) bool {
 	if problem != "" {
-		refuseLoss(p, text, problem)
+		RefuseLoss(p, text, problem)
 		return false
 	}
-	answered(p, text)
+	ClearAcceptance(p, text)
 	promoteWithLoss(p, to, accepted)
 	return true
 }
 
-func refuseLoss(p *plan.Plan, text, why string) {
-	answered(p, text)
+// RefuseLoss removes the accept-loss annotation with this value, and says why.
+func RefuseLoss(p *plan.Plan, text, why string) {
+	ClearAcceptance(p, text)
 	p.Warn(api.EventAcceptLossRefused, "the annotation %s=%s was refused: %s", api.AnnotationAcceptLoss, text, why)
 }
 
-func answered(p *plan.Plan, text string) {
+// ClearAcceptance removes the accept-loss annotation with this value.
+func ClearAcceptance(p *plan.Plan, text string) {
 	p.ClearAcceptLoss = &plan.Action{Kind: plan.ClearAcceptLoss, Instance: p.Cluster.Name, Value: text, Why: "the request was handled"}
 }
 
-// readAcceptance reads "<instance>=<GTID set>".
-func readAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, problem string) {
+// ReadAcceptance reads "<instance>=<GTID set>".
+func ReadAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, problem string) {
 	to, loss, ok := strings.Cut(text, "=")
 	to = strings.TrimSpace(to)
 	if !ok {
@@ -166,7 +168,7 @@ func acceptable(p *plan.Plan, to string, accepted gtid.Set) string {
 // them and their data is kept. The chosen instance is authoritative from now on.
 func promoteWithLoss(p *plan.Plan, to string, accepted gtid.Set) {
 	if p.Status.CurrentPrimary != "" {
-		markFailing(p)
+		MarkFailing(p)
 	}
 	p.Status.Divergence = slices.DeleteFunc(p.Status.Divergence, func(d api.Divergence) bool { return d.Instance == to })
 	for _, h := range election.Holders(p.View, to) {
@@ -183,7 +185,7 @@ func unrestorable(p *plan.Plan) string {
 	switch {
 	case p.Pending() != nil:
 		return p.Pending().To + " is being promoted"
-	case !inherit(p):
+	case !Inherit(p):
 		return nothingInherited
 	}
 	return whoMayWrite(p)

@@ -14,16 +14,16 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// adopt takes over the volumes of an earlier Cluster. It commits status.adoptedFrom, which allows the managers to rewrite
+// Adopt takes over the volumes of an earlier Cluster. It commits status.adoptedFrom, which allows the managers to rewrite
 // their state files and the volumes reconciler to mark the PVCs. It returns false when there is nothing to adopt, or
 // when only the election is left.
-func adopt(p *plan.Plan) bool {
+func Adopt(p *plan.Plan) bool {
 	a := p.Snapshot.Adoption
 	switch {
 	case a == nil:
 		return awaitAdoptedVolumes(p)
 	case a.Problem != "":
-		refuseBootstrap(p, "the PVCs of an earlier Cluster of this name cannot be adopted: %s", a.Problem)
+		RefuseBootstrap(p, "the PVCs of an earlier Cluster of this name cannot be adopted: %s", a.Problem)
 		return true
 	case p.Snapshot.SpecProblem != "":
 		p.SetOutcome(api.PhaseBlocked, api.ReasonInvalid, "the spec is invalid: %s", p.Snapshot.SpecProblem)
@@ -55,11 +55,11 @@ func awaitAdoptedVolumes(p *plan.Plan) bool {
 			"see the condition %s, and delete PVCs of another Cluster that were added meanwhile", strings.Join(foreign, ", "), api.ConditionVolumesReady)
 		return true
 	}
-	if _, accepted := p.Cluster.Annotations[api.AnnotationAcceptLoss]; accepted || !inherit(p) {
+	if _, accepted := p.Cluster.Annotations[api.AnnotationAcceptLoss]; accepted || !Inherit(p) {
 		return false
 	}
 	for _, name := range p.Status.InstanceNames {
-		if i := p.Instance(name); !p.Fenced(name) && !withoutData(i) && (!i.Running() || !i.Joined()) {
+		if i := p.Instance(name); !p.Fenced(name) && !WithoutData(i) && (!i.Running() || !i.Joined()) {
 			awaitInstance(p, name, "start")
 			return true
 		}
@@ -79,8 +79,8 @@ func awaitInstance(p *plan.Plan, name, to string) {
 	}
 }
 
-// withoutData reports whether an instance's volume is empty or was never fully cloned.
-func withoutData(i *snapshot.Instance) bool {
+// WithoutData reports whether an instance's volume is empty or was never fully cloned.
+func WithoutData(i *snapshot.Instance) bool {
 	return i != nil && i.Report != nil && i.Report.Provision != nil && i.Report.Provision.Step == protocol.StepAwaitingAdoption
 }
 
@@ -88,7 +88,7 @@ func withoutData(i *snapshot.Instance) bool {
 // write, so it must have its data. Another one wins only if it holds more and all of that came from the recorded
 // primary, as when the volumes were snapshotted one after another.
 func adoptedPrimary(p *plan.Plan, recorded string) (to, problem string) {
-	names := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return withoutData(p.Instance(name)) })
+	names := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return WithoutData(p.Instance(name)) })
 	if !slices.Contains(names, recorded) {
 		return "", fmt.Sprintf("the volume of %s, the last primary, is missing or empty, and the others may lack acknowledged writes", recorded)
 	}

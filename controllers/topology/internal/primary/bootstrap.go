@@ -18,11 +18,13 @@ func statusLost(p *plan.Plan) bool {
 	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
 		return false
 	}
-	if adopt(p) || recoverStatus(p) {
-		return true
-	}
+	return Adopt(p) || recoverStatus(p) || RefuseEmptyPrimary(p)
+}
+
+// RefuseEmptyPrimary blocks the first bootstrap if anything shows that the Cluster had data, and reports whether it did.
+func RefuseEmptyPrimary(p *plan.Plan) bool {
 	if p.Cluster.Established() {
-		refuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and recreate it from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
+		RefuseBootstrap(p, "the status names no primary although the Cluster once had one (generation %d); restore status.currentPrimary, with currentPrimaryGeneration %d in the same write, or delete the Cluster and recreate it from a backup", p.Status.CurrentPrimaryGeneration, p.Status.CurrentPrimaryGeneration+1)
 		return true
 	}
 	found, going := existingClaims(p)
@@ -32,19 +34,19 @@ func statusLost(p *plan.Plan) bool {
 		return true
 	}
 	if p.Status.Adopting() && (len(found) == 0 || p.Status.AdoptedFrom != "") {
-		refuseBootstrap(p, "the PVCs that this Cluster was adopting are gone; restore them, or delete and recreate the Cluster to start with an empty server")
+		RefuseBootstrap(p, "the PVCs that this Cluster was adopting are gone; restore them, or delete and recreate the Cluster to start with an empty server")
 		return true
 	}
 	if p.Snapshot.Lease.Known && p.Snapshot.Lease.Holder != "" {
-		refuseBootstrap(p, "the Lease %s is held by %s although the status names no primary; delete the Lease if that instance is permanently gone", p.Cluster.LeaseName(), p.Snapshot.Lease.Holder)
+		RefuseBootstrap(p, "the Lease %s is held by %s although the status names no primary; delete the Lease if that instance is permanently gone", p.Cluster.LeaseName(), p.Snapshot.Lease.Holder)
 		return true
 	}
 	if len(found) > 0 {
-		refuseBootstrap(p, "PVCs of an earlier Cluster of this name exist (%s); set spec.volumeRetention to retain to adopt them with their data, delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
+		RefuseBootstrap(p, "PVCs of an earlier Cluster of this name exist (%s); set spec.volumeRetention to retain to adopt them with their data, delete them if their data is not needed, or choose another name", strings.Join(found, ", "))
 		return true
 	}
 	if keys := historyAnnotations(p); len(keys) > 0 {
-		refuseBootstrap(p, "the annotations record a failover, so this Cluster once had data, but no volume exists; to start with an empty server, for example to load a dump, run: kubectl annotate mysql %s -n %s %s-", p.Cluster.Name, p.Cluster.Namespace, strings.Join(keys, "- "))
+		RefuseBootstrap(p, "the annotations record a failover, so this Cluster once had data, but no volume exists; to start with an empty server, for example to load a dump, run: kubectl annotate mysql %s -n %s %s-", p.Cluster.Name, p.Cluster.Namespace, strings.Join(keys, "- "))
 		return true
 	}
 	return false
@@ -63,16 +65,16 @@ func existingClaims(p *plan.Plan) (found, going []string) {
 	return found, going
 }
 
-// refuseBootstrap reports why no empty primary is created, and emits the event once.
-func refuseBootstrap(p *plan.Plan, format string, args ...any) {
+// RefuseBootstrap reports why no empty primary is created, and emits the event once.
+func RefuseBootstrap(p *plan.Plan, format string, args ...any) {
 	if !p.HadReason(api.ReasonBootstrapRefused) {
 		p.Warn(api.EventBootstrapRefused, format, args...)
 	}
 	p.Block(api.ReasonBootstrapRefused, format, args...)
 }
 
-// noPrimaryYet names the first instance once everything that it needs is there.
-func noPrimaryYet(p *plan.Plan) bool {
+// NoPrimaryYet names the first instance once everything that it needs is there.
+func NoPrimaryYet(p *plan.Plan) bool {
 	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
 		return false
 	}
@@ -94,8 +96,8 @@ func noPrimaryYet(p *plan.Plan) bool {
 	return true
 }
 
-// bootstrapRunning waits for the first primary.
-func bootstrapRunning(p *plan.Plan) bool {
+// BootstrapRunning waits for the first primary.
+func BootstrapRunning(p *plan.Plan) bool {
 	t := p.Pending()
 	if t == nil || t.Kind != api.TransitionBootstrap {
 		return false

@@ -52,7 +52,7 @@ func FailoverCooldown(p *plan.Plan) Cooldown {
 // DescribeCooldown returns until when and why the cooldown would block an automatic failover, or "".
 func DescribeCooldown(c *api.Cluster, now time.Time) string {
 	p := plan.New(&snapshot.Snapshot{Now: now, Cluster: c})
-	loadHistory(p)
+	LoadHistory(p)
 	if h := FailoverCooldown(p); h.Active() {
 		return h.String()
 	}

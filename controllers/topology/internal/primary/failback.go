@@ -37,7 +37,7 @@ func failBack(p *plan.Plan) bool {
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CausePreferred, to, "it is preferred")
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s, which is preferred", p.Status.CurrentPrimary, to)
-	reportSwitchover(p, p.Status.PrimaryTransition)
+	ReportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
 
@@ -75,11 +75,11 @@ func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if !health.CaughtUp(p.View, p.Instance(to)) {
 		return "it to catch up", plan.PollInterval
 	}
-	return failbackPaused(p, to)
+	return FailbackPaused(p, to)
 }
 
-// failbackPaused returns until when switchovers to an instance are paused because the last one was aborted.
-func failbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
+// FailbackPaused returns until when switchovers to an instance are paused because the last one was aborted.
+func FailbackPaused(p *plan.Plan, to string) (why string, left time.Duration) {
 	f := p.Status.Failback
 	if f == nil || f.Instance != to && f.Instance != p.Status.CurrentPrimary {
 		return "", 0
@@ -100,9 +100,9 @@ func FailbackPause(attempts int32) time.Duration {
 	return min(pause, LongestFailbackPause)
 }
 
-// rememberFailback records an aborted automatic switchover and the instance at fault, so that it is not retried at
+// RememberFailback records an aborted automatic switchover and the instance at fault, so that it is not retried at
 // once. The pause covers switchovers to that instance or, if it is the primary, away from it.
-func rememberFailback(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
+func RememberFailback(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
 	if t.Cause != api.CausePreferred && t.Cause != api.CauseCordoned && t.Cause != api.CauseRestart {
 		return
 	}

@@ -23,7 +23,7 @@ func primaryFailed(p *plan.Plan) bool {
 	if v.State != health.Failed {
 		return false
 	}
-	if markFailing(p) {
+	if MarkFailing(p) {
 		p.Warn(api.EventPrimaryFailing, "the primary %s has failed: %s", p.Status.CurrentPrimary, v.Why)
 	}
 	if onlyOne(p) {

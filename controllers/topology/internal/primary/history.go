@@ -37,11 +37,11 @@ type recordCopy struct {
 	unreadable, dropped string
 }
 
-// loadHistory reads both copies independently and merges them. An unreadable copy yields to the other, with an event.
+// LoadHistory reads both copies independently and merges them. An unreadable copy yields to the other, with an event.
 // If both are unreadable, nothing is changed and the last failover is unknown.
 //
 // Without a primary the annotations may be all that is left of a Cluster, so they stay until the user removes them.
-func loadHistory(p *plan.Plan) {
+func LoadHistory(p *plan.Plan) {
 	if p.Status.CurrentPrimary == "" {
 		return
 	}

@@ -13,9 +13,9 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// mayTakeOver selects the successors of a primary that is restarted. In a rollout the successor must be updated, or a
+// MayTakeOver selects the successors of a primary that is restarted. In a rollout the successor must be updated, or a
 // second switchover would follow.
-func mayTakeOver(p *plan.Plan) func(*snapshot.Instance) bool {
+func MayTakeOver(p *plan.Plan) func(*snapshot.Instance) bool {
 	rollout := lifecycle.UpdatesPrimary(p)
 	return func(i *snapshot.Instance) bool { return i.Pod.Ready && (!rollout || !i.Pod.Behind) }
 }
@@ -25,20 +25,20 @@ func primaryRestarts(p *plan.Plan) bool {
 	if !lifecycle.PrimaryRestartDue(p) {
 		return false
 	}
-	to, why := successor(p, mayTakeOver(p))
+	to, why := successor(p, MayTakeOver(p))
 	if why != "" {
 		return false
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseRestart, to, "the primary needs a restart")
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary needs a restart", p.Status.CurrentPrimary, to)
-	reportSwitchover(p, p.Status.PrimaryTransition)
+	ReportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
 
 // Handover returns what a primary that needs a restart waits for before a replica takes over, or "".
 func Handover(p *plan.Plan) string {
-	_, why := successor(p, mayTakeOver(p))
-	if why != "" && !lifecycle.UpdatesPrimary(p) && election.BestReplica(p.View, mayTakeOver(p)) == "" {
+	_, why := successor(p, MayTakeOver(p))
+	if why != "" && !lifecycle.UpdatesPrimary(p) && election.BestReplica(p.View, MayTakeOver(p)) == "" {
 		// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.
 		why += " (repair a replica, or set spec.enableSwitchoverOnDrain to false to restart the primary in place, with downtime)"
 	}
@@ -57,7 +57,7 @@ func primaryStopping(p *plan.Plan) bool {
 	if to := election.BestReplica(p.View, nil); to != "" {
 		p.StartTransition(api.TransitionSwitchover, api.CauseStopping, to, "the primary's Pod is being stopped")
 		p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's Pod is being stopped", i.Name, to)
-		reportSwitchover(p, p.Status.PrimaryTransition)
+		ReportSwitchover(p, p.Status.PrimaryTransition)
 	}
 	return true
 }
@@ -80,7 +80,7 @@ func primaryCordoned(p *plan.Plan) bool {
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseCordoned, to, "the primary's node is cordoned")
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's node is cordoned", i.Name, to)
-	reportSwitchover(p, p.Status.PrimaryTransition)
+	ReportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
 
@@ -98,7 +98,7 @@ func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string)
 		p.Recheck(plan.PollInterval)
 		return "", fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(late, " or "))
 	}
-	if until, left := failbackPaused(p, to); until != "" {
+	if until, left := FailbackPaused(p, to); until != "" {
 		p.Recheck(left)
 		return "", fmt.Sprintf("the switchover to %s starts at %s", to, until)
 	}

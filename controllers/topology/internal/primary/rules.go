@@ -10,8 +10,8 @@ func Observe(p *plan.Plan) {
 	if leaseSuperseded(p) {
 		p.Snapshot.Lease.Kept, p.Snapshot.Lease.Unchanged = false, api.PrimaryLeaseTTL
 	}
-	loadHistory(p)
-	completeTransition(p)
+	LoadHistory(p)
+	CompleteTransition(p)
 	trackServerStarts(p)
 	trackRouting(p)
 	trackHealthyPeriod(p)
@@ -39,6 +39,11 @@ type Rule struct {
 	apply  func(*plan.Plan) bool
 }
 
+// NewRule returns a rule for another mode's list. apply reports whether the rule has decided.
+func NewRule(code, name string, apply func(*plan.Plan) bool, does string, phases ...api.Phase) Rule {
+	return Rule{Code: code, Name: name, Does: does, Phases: phases, apply: apply}
+}
+
 // Rules is in priority order: the first rule that applies decides.
 var Rules = []Rule{
 	// No empty primary is created when volumes, a Lease or failover annotations show that there was one. An instance
@@ -55,13 +60,13 @@ var Rules = []Rule{
 	},
 	// The first instance is named and a bootstrap transition to it is written.
 	{
-		Code: "NoPrimary", Name: "no primary yet", apply: noPrimaryYet,
+		Code: "NoPrimary", Name: "no primary yet", apply: NoPrimaryYet,
 		Does:   "Names the first instance and starts the bootstrap.",
 		Phases: []api.Phase{api.PhaseProvisioning, api.PhaseBlocked},
 	},
 	// Waits until the first instance has initialized its server and recorded its promotion.
 	{
-		Code: "Bootstrapping", Name: "the first primary is being made", apply: bootstrapRunning,
+		Code: "Bootstrapping", Name: "the first primary is being made", apply: BootstrapRunning,
 		Does:   "Waits until the first instance is initialized and has become the primary.",
 		Phases: []api.Phase{api.PhaseProvisioning, api.PhaseBlocked},
 	},
@@ -92,7 +97,7 @@ var Rules = []Rule{
 	// The user requested it (mysql.cnmsql.co/hibernation). No instance is promoted and no Pod is created. After waking,
 	// waits up to ten minutes for the primary; the user may request another meanwhile.
 	{
-		Code: "Hibernated", Name: "the Cluster is hibernated", apply: hibernated,
+		Code: "Hibernated", Name: "the Cluster is hibernated", apply: Hibernated,
 		Does:   "Promotes no instance; after waking, waits up to 10 minutes for the primary.",
 		Phases: []api.Phase{api.PhaseHibernated, api.PhaseProvisioning},
 	},

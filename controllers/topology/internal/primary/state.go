@@ -37,7 +37,7 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	if v.State != health.StorageFailed {
 		return false
 	}
-	if markFailing(p) {
+	if MarkFailing(p) {
 		p.Warn(api.EventVolumeNotWritable, "the primary %s cannot write: %s", p.Status.CurrentPrimary, v.Why)
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonVolumeNotWritable, "the primary %s cannot write: %s; if the volume is full, free disk space or expand it; if it is read-only, failing or hung, check the disk", p.Status.CurrentPrimary, v.Why)
@@ -73,8 +73,8 @@ func trackServerStarts(p *plan.Plan) {
 	}
 }
 
-// markFailing starts the failure timer, unless it is already running.
-func markFailing(p *plan.Plan) (first bool) {
+// MarkFailing starts the failure timer, unless it is already running.
+func MarkFailing(p *plan.Plan) (first bool) {
 	if p.Status.PrimaryFailingSince != nil {
 		return false
 	}
@@ -91,7 +91,7 @@ func primaryFenced(p *plan.Plan) bool {
 	if p.Pending() != nil || v.State != health.Fencing {
 		return false
 	}
-	markFailing(p)
+	MarkFailing(p)
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFenced, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
 	p.Recheck(v.Again)
 	return true
@@ -129,7 +129,7 @@ func primaryOpening(p *plan.Plan) bool {
 	if v.State != health.Opening {
 		return false
 	}
-	markFailing(p)
+	MarkFailing(p)
 	phase := api.PhaseFailingOver
 	switch {
 	case p.Status.EstablishedAt == nil:
@@ -159,8 +159,8 @@ func primaryHealthy(p *plan.Plan) bool {
 	return true
 }
 
-// hibernated handles a Cluster that is hibernated or waking up. Having no serving instance is not a failure then.
-func hibernated(p *plan.Plan) bool {
+// Hibernated handles a Cluster that is hibernated or waking up. Having no serving instance is not a failure then.
+func Hibernated(p *plan.Plan) bool {
 	asleep := p.Hibernated()
 	if !asleep && p.Waking() == nil {
 		return false

@@ -14,15 +14,8 @@ import (
 // recoverStatus identifies the primary of a Cluster that lost its status but kept its volumes. Every instance must be
 // reachable, since an unreachable one might be the primary. It returns false unless all volumes belong to this Cluster.
 func recoverStatus(p *plan.Plan) bool {
-	if !inherit(p) {
-		if text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
-			refuseLoss(p, text, nothingInherited)
-		}
-		going := ownClaimsGoing(p)
-		if len(going) > 0 {
-			refuseBootstrap(p, "the status names no primary; waiting for PVCs that are being deleted (%s); a PVC is removed after its Pod, so if the node is down, run kubectl delete node; keep the other PVCs", strings.Join(going, ", "))
-		}
-		return len(going) > 0
+	if !Inherit(p) {
+		return AwaitDeletedClaims(p)
 	}
 	if lossAcceptedWithoutStatus(p) {
 		return true
@@ -30,10 +23,10 @@ func recoverStatus(p *plan.Plan) bool {
 	to, problem := formerPrimary(p)
 	switch {
 	case problem != "":
-		if whoMayWrite(p) == "" && !slices.ContainsFunc(election.NotRead(p.View), func(name string) bool { return !withoutData(p.Instance(name)) }) {
+		if whoMayWrite(p) == "" && !slices.ContainsFunc(election.NotRead(p.View), func(name string) bool { return !WithoutData(p.Instance(name)) }) {
 			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what promoting an instance would lose, and promotes it"
 		}
-		refuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances' data does not identify it: %s", problem)
+		RefuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances' data does not identify it: %s", problem)
 	case !p.Snapshot.Lease.Free():
 		p.Block(api.ReasonLeaseHeld, "the status names no primary; waiting until the lease is released or expired before promoting %s", to)
 		p.Recheck(p.Snapshot.Lease.Remaining())
@@ -45,6 +38,19 @@ func recoverStatus(p *plan.Plan) bool {
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted because the status named no primary", to)
 	}
 	return true
+}
+
+// AwaitDeletedClaims handles a lost status for which Inherit found no instances. It refuses accept-loss, and reports
+// whether it waits for some of the Cluster's own PVCs to be deleted.
+func AwaitDeletedClaims(p *plan.Plan) bool {
+	if text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
+		RefuseLoss(p, text, nothingInherited)
+	}
+	going := ownClaimsGoing(p)
+	if len(going) > 0 {
+		RefuseBootstrap(p, "the status names no primary; waiting for PVCs that are being deleted (%s); a PVC is removed after its Pod, so if the node is down, run kubectl delete node; keep the other PVCs", strings.Join(going, ", "))
+	}
+	return len(going) > 0
 }
 
 // nothingInherited is why accept-loss is refused when there is no instance to choose.
@@ -73,8 +79,8 @@ func ownClaimsGoing(p *plan.Plan) []string {
 	return going
 }
 
-// inherit adopts the instances that have a volume as members, and reports whether there are any.
-func inherit(p *plan.Plan) bool {
+// Inherit adopts the instances that have a volume as members, and reports whether there are any.
+func Inherit(p *plan.Plan) bool {
 	names, latest := inherited(p)
 	if len(names) > 0 {
 		p.Status.InstanceNames, p.Status.LatestGeneratedNode = names, max(p.Status.LatestGeneratedNode, latest)

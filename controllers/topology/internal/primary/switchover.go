@@ -18,7 +18,7 @@ func switchoverRunning(p *plan.Plan) bool {
 	if t == nil || t.Kind != api.TransitionSwitchover {
 		return false
 	}
-	reportSwitchover(p, t)
+	ReportSwitchover(p, t)
 	targetHasLease := p.Snapshot.Lease.HeldBy(t.To)
 	if p.Status.TargetPrimary == t.From && !targetHasLease {
 		abortSwitchover(p, t, t.To, "it was cancelled")
@@ -46,7 +46,8 @@ func switchoverRunning(p *plan.Plan) bool {
 	return true
 }
 
-func reportSwitchover(p *plan.Plan, t *api.PrimaryTransition) {
+// ReportSwitchover sets the outcome of a switchover in progress.
+func ReportSwitchover(p *plan.Plan, t *api.PrimaryTransition) {
 	p.SetOutcome(api.PhaseSwitchover, api.ReasonSwitchover, "switching over from %s to %s (%s)", t.From, t.To, t.Reason)
 }
 
@@ -62,7 +63,7 @@ func remaining(p *plan.Plan, t *api.PrimaryTransition) time.Duration {
 func abortSwitchover(p *plan.Plan, t *api.PrimaryTransition, fault, why string) {
 	p.Status.PrimaryTransition = nil
 	p.Status.TargetPrimary = t.From
-	rememberFailback(p, t, fault, why)
+	RememberFailback(p, t, fault, why)
 	if p.Status.PrimaryFailingSince != nil {
 		// The next attempt waits as long as the first.
 		now := p.Now()
@@ -112,7 +113,7 @@ func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 		return v.Why
 	case health.Opening:
 		// Its server hangs, so the failure timer runs.
-		markFailing(p)
+		MarkFailing(p)
 		p.Recheck(v.Again)
 		return ""
 	default:
@@ -139,7 +140,7 @@ func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
 
 // replaceSwitchover turns a switchover whose old primary died into a failover.
 func replaceSwitchover(p *plan.Plan, t *api.PrimaryTransition, why string) {
-	markFailing(p)
+	MarkFailing(p)
 	if !p.Snapshot.Lease.Free() && !p.Snapshot.Lease.HeldBy(t.To) {
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "%s failed during the switchover (%s); waiting until its lease is released or expired", t.From, why)
 		p.Recheck(p.Snapshot.Lease.Remaining())
@@ -239,7 +240,7 @@ func switchoverRequested(p *plan.Plan) bool {
 	}
 	if p.Primary().StorageProblem() != "" {
 		// It may be unable to hand over, so the failure timer runs.
-		markFailing(p)
+		MarkFailing(p)
 	}
 	pause := ""
 	if !health.HasRecorded(p.View, to) {
@@ -250,6 +251,6 @@ func switchoverRequested(p *plan.Plan) bool {
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseAsked, to, "requested")
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s%s", p.Status.CurrentPrimary, to, pause)
-	reportSwitchover(p, p.Status.PrimaryTransition)
+	ReportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }

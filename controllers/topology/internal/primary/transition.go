@@ -17,8 +17,8 @@ func leaseSuperseded(p *plan.Plan) bool {
 	return l.Kept && len(p.Snapshot.Instances) == 1 && i != nil && i.Pod != nil && i.Report != nil && l.Holder != api.LeaseHolder(i.Name, i.Pod.UID)
 }
 
-// completeTransition finishes a transition whose target has recorded its promotion.
-func completeTransition(p *plan.Plan) {
+// CompleteTransition finishes a transition whose target has recorded its promotion.
+func CompleteTransition(p *plan.Plan) {
 	t := p.Status.PrimaryTransition
 	if t == nil || p.Pending() != nil {
 		return

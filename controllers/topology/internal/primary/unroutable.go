@@ -81,7 +81,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseUnreachable, to, "-rw does not route to the primary")
 	p.Warn(api.EventSwitchoverStarted, "switching over from %s to %s because -rw does not route to the primary", i.Name, to)
-	reportSwitchover(p, p.Status.PrimaryTransition)
+	ReportSwitchover(p, p.Status.PrimaryTransition)
 	return true
 }
 
