@@ -33,6 +33,9 @@ import (
 // +kubebuilder:validation:XValidation:rule=`(has(self.status) && has(self.status.currentPrimary) ? self.status.currentPrimary : "") == (has(oldSelf.status) && has(oldSelf.status.currentPrimary) ? oldSelf.status.currentPrimary : "") || (has(self.status) && has(self.status.currentPrimaryGeneration) ? self.status.currentPrimaryGeneration : 0) == (has(oldSelf.status) && has(oldSelf.status.currentPrimaryGeneration) ? oldSelf.status.currentPrimaryGeneration : 0) + 1`,fieldPath=".status.currentPrimary",message="is written only by the promoted instance: to change the primary, set targetPrimary or use kubectl cnmsql promote"
 // +kubebuilder:validation:XValidation:rule=`self.?status.?currentPrimaryGeneration.orValue(0) <= oldSelf.?status.?currentPrimaryGeneration.orValue(0) || (self.spec.?replication.?mode.orValue("") == "groupReplication" ? self.status.?groupReplication.?hasQuorum.orValue(false) && self.status.?groupReplication.?primaryMember.orValue("") == self.status.?currentPrimary.orValue("") : oldSelf.?status.?primaryTransition.hasValue() ? oldSelf.status.primaryTransition.to == self.status.?currentPrimary.orValue("") && oldSelf.status.primaryTransition.generation == self.status.currentPrimaryGeneration : oldSelf.?status.?currentPrimary.orValue("") == "")`,fieldPath=".status.currentPrimary",message="must match the instance and generation in status.primaryTransition: to change the primary, set targetPrimary or use kubectl cnmsql promote"
 // +kubebuilder:validation:XValidation:rule=`!has(self.status) || !has(self.status.targetPrimary) || self.status.targetPrimary == "" || has(oldSelf.status) && has(oldSelf.status.targetPrimary) && self.status.targetPrimary == oldSelf.status.targetPrimary || has(self.status.currentPrimary) && self.status.targetPrimary == self.status.currentPrimary || has(self.status.primaryTransition) && self.status.targetPrimary == self.status.primaryTransition.to || has(self.status.instanceNames) && self.status.targetPrimary in self.status.instanceNames`,fieldPath=".status.targetPrimary",message="there is no such instance: name one of status.instanceNames"
+// +kubebuilder:validation:XValidation:rule=`self.spec.?replication.?groupReplication.?groupName.orValue("") == oldSelf.spec.?replication.?groupReplication.?groupName.orValue("") || !oldSelf.spec.?replication.?groupReplication.?groupName.hasValue() && self.spec.replication.groupReplication.groupName == oldSelf.?status.?groupReplication.?groupName.orValue("")`,fieldPath=".spec.replication.groupReplication.groupName",message="is immutable, because the group's GTIDs contain it: revert the change"
+// +kubebuilder:validation:XValidation:rule=`!oldSelf.?status.?groupReplication.?groupName.hasValue() || self.?status.?groupReplication.?groupName.orValue("") == oldSelf.status.groupReplication.groupName`,fieldPath=".status.groupReplication.groupName",message="is set once, because the group's GTIDs contain it: revert the change"
+// +kubebuilder:validation:XValidation:rule=`!oldSelf.?status.?groupReplication.?bootstrapped.orValue(false) || self.?status.?groupReplication.?bootstrapped.orValue(false)`,fieldPath=".status.groupReplication.bootstrapped",message="is never cleared, because a second group must not be initialized: revert the change"
 type Cluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -61,13 +64,19 @@ type ClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || !has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.minSyncReplicas <= self.maxSyncReplicas",message="minSyncReplicas must not exceed maxSyncReplicas: lower it or raise maxSyncReplicas"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas < self.instances",message="maxSyncReplicas must be below instances, because only replicas acknowledge commits"
 // +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || self.minSyncReplicas == 0 || self.minSyncReplicas < self.instances",message="minSyncReplicas must be below instances, because only replicas acknowledge commits"
-// +kubebuilder:validation:XValidation:rule="!has(self.mysql) || !has(self.mysql.semiSync) || !has(self.mysql.semiSync.enabled) || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas >= 1)",message="mysql.semiSync.enabled needs minSyncReplicas of at least 1: the number of replicas that must acknowledge each commit"
-// +kubebuilder:validation:XValidation:rule="!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances == 1",message="enablePrimaryLease: false is for a single instance, because the lease prevents split-brain when the primary is unreachable: set it to true, or instances to 1"
+// +kubebuilder:validation:XValidation:rule="!has(self.mysql) || !has(self.mysql.semiSync) || !has(self.mysql.semiSync.enabled) || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas >= 1) || self.?replication.?mode.orValue('') == 'groupReplication'",message="mysql.semiSync.enabled needs minSyncReplicas of at least 1: the number of replicas that must acknowledge each commit"
+// +kubebuilder:validation:XValidation:rule="!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances == 1 || self.?replication.?mode.orValue('') == 'groupReplication'",message="enablePrimaryLease: false is for a single instance, because the lease prevents split-brain when the primary is unreachable: set it to true, or instances to 1"
 // +kubebuilder:validation:XValidation:rule="!has(self.smartShutdownTimeout) || self.smartShutdownTimeout < (has(self.maxStopDelay) ? self.maxStopDelay : 1800)",fieldPath=".smartShutdownTimeout",message="must be below maxStopDelay, after which the server is killed: lower it, or raise maxStopDelay"
 // +kubebuilder:validation:XValidation:rule="!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag) || !has(self.replication) || !has(self.replication.heartbeat) || !has(self.replication.heartbeat.enabled) || self.replication.heartbeat.enabled",fieldPath=".failoverPolicy.maxReplicationLag",message="needs the heartbeat to measure lag: enable spec.replication.heartbeat, or remove this field"
 // +kubebuilder:validation:XValidation:rule="!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag) || duration(self.failoverPolicy.maxReplicationLag) >= duration(self.?replication.?heartbeat.?interval.orValue('1s'))",fieldPath=".failoverPolicy.maxReplicationLag",message="must be at least one interval of the heartbeat (1s by default), because a replica that is caught up can show one interval of lag"
 // +kubebuilder:validation:XValidation:rule="self.?securityContext.?runAsUser.orValue(999) != 0",fieldPath=".securityContext.runAsUser",message="mysqld must not run as root: use another UID (999 in the official images), or remove this field"
 // +kubebuilder:validation:XValidation:rule="self.?podSecurityContext.?runAsUser.orValue(999) != 0 || self.?securityContext.?runAsUser.hasValue()",fieldPath=".podSecurityContext.runAsUser",message="mysqld must not run as root: use another UID (999 in the official images), or remove this field"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || self.instances <= 9",fieldPath=".instances",message="a replication group has at most 9 members: use 9 or fewer"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || self.?flavor.orValue('mysql') == 'mysql'",fieldPath=".flavor",message="Group Replication needs MySQL: set flavor to mysql, or replication.mode to async"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || !self.?mysql.?semiSync.?enabled.orValue(false)",fieldPath=".mysql.semiSync.enabled",message="does not work with Group Replication, where a majority receives every commit: remove mysql.semiSync"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || self.?minSyncReplicas.orValue(0) == 0",fieldPath=".minSyncReplicas",message="is for semi-synchronous replication, not for Group Replication: remove it"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || self.?maxSyncReplicas.orValue(0) == 0",fieldPath=".maxSyncReplicas",message="is for semi-synchronous replication, not for Group Replication: remove it"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?mode.orValue('') != 'groupReplication' || self.?mysql.?binlogFormat.orValue('ROW') == 'ROW'",fieldPath=".mysql.binlogFormat",message="Group Replication needs row-based logging: set it to ROW, or remove it"
 type ClusterSpec struct {
 	// Description is free text for your own use.
 	// +optional
@@ -125,7 +134,7 @@ type ClusterSpec struct {
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 
 	// Instances is the number of servers: one primary and its replicas. Use three or more for automatic failover.
-	// Scaling down deletes Pods, never PVCs.
+	// With Group Replication, use an odd number up to 9. Scaling down deletes Pods, never PVCs.
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
@@ -303,7 +312,7 @@ type ClusterSpec struct {
 
 	// EnablePrimaryLease makes the primary renew its lease, without which it does not accept writes. false is allowed
 	// only for a single instance: it acquires the lease once and never renews it. That saves one API server write every
-	// 5 s, but the lease no longer shows whether the primary has stopped. Default: true.
+	// 5 s, but the lease no longer shows whether the primary has stopped. Group Replication uses no lease. Default: true.
 	// +optional
 	EnablePrimaryLease *bool `json:"enablePrimaryLease,omitempty"`
 

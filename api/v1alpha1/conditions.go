@@ -24,7 +24,7 @@ const (
 	// ConditionServicesReady: the Services exist and match the spec.
 	ConditionServicesReady = "ServicesReady"
 	// ConditionLeaseReady: the primary Lease and each instance's ServiceAccount, Role and RoleBinding exist, which
-	// instances need to take their roles.
+	// instances need to take their roles. Group Replication needs no Lease.
 	ConditionLeaseReady = "LeaseReady"
 	// ConditionSemiSyncReady: semi-synchronous replication works as configured.
 	ConditionSemiSyncReady = "SemiSyncReady"

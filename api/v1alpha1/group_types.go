@@ -1,6 +1,9 @@
 package v1alpha1
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // ReplicationGroup is MySQL Group Replication in single-primary mode. The group elects its primary.
 const ReplicationGroup ReplicationMode = "groupReplication"
@@ -25,6 +28,7 @@ type GroupReplicationConfiguration struct {
 	AutoRejoinTries *int32 `json:"autoRejoinTries,omitempty"`
 	// GroupName is the UUID in the group's GTIDs. Immutable. Default: the Cluster's UID.
 	// +kubebuilder:validation:MaxLength=36
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')",message="must be a UUID: use the output of uuidgen, or remove it"
 	// +optional
 	GroupName string `json:"groupName,omitempty"`
 }
@@ -72,6 +76,6 @@ func (c *Cluster) GroupSettings() GroupReplicationConfiguration {
 	if s := c.Status.GroupReplication; s != nil {
 		g.GroupName = cmp.Or(g.GroupName, s.GroupName)
 	}
-	g.GroupName = cmp.Or(g.GroupName, string(c.UID))
+	g.GroupName = strings.ToLower(cmp.Or(g.GroupName, string(c.UID))) // as in GTIDs
 	return g
 }

@@ -56,6 +56,38 @@ type configInputs struct {
 	Files        map[string]string `json:"additionalConfigFiles,omitempty"`
 	Plugins      []string          `json:"plugins,omitempty"`
 	Components   []string          `json:"components,omitempty"`
+	Group        groupInputs       `json:"groupReplication,omitzero"`
+}
+
+// groupInputs are the settings of Group Replication that can change.
+type groupInputs struct {
+	Consistency     GroupConsistency     `json:"consistency,omitempty"`
+	ExitStateAction GroupExitStateAction `json:"exitStateAction,omitempty"`
+	AutoRejoinTries *int32               `json:"autoRejoinTries,omitempty"`
+}
+
+func (c *Cluster) groupInputs() groupInputs {
+	g := c.GroupSettings()
+	in := groupInputs{
+		Consistency:     unless(g.Consistency, ConsistencyBeforeOnPrimaryFailover),
+		ExitStateAction: unless(g.ExitStateAction, ExitReadOnly),
+	}
+	if *g.AutoRejoinTries != DefaultAutoRejoinTries {
+		in.AutoRejoinTries = g.AutoRejoinTries
+	}
+	return in
+}
+
+// applyTo replaces the block, which is shared with the original Cluster, and keeps the group's name.
+func (in groupInputs) applyTo(r *ReplicationConfiguration) {
+	if r.GroupReplication == nil && in == (groupInputs{}) {
+		return
+	}
+	g := &GroupReplicationConfiguration{Consistency: in.Consistency, ExitStateAction: in.ExitStateAction, AutoRejoinTries: in.AutoRejoinTries}
+	if r.GroupReplication != nil {
+		g.GroupName = r.GroupReplication.GroupName
+	}
+	r.GroupReplication = g
 }
 
 // Revision identifies what the spec puts into Pods and my.cnf. It depends neither on the operator's image nor on
@@ -129,6 +161,7 @@ func (c *Cluster) WithInputs(encoded string) (_ *Cluster, ok bool) {
 	m.Parameters, m.AdditionalConfigFiles = in.Config.Parameters, in.Config.Files
 	m.Plugins, m.Components = in.Config.Plugins, in.Config.Components
 	m.BinlogFormat = cmp.Or(in.Config.BinlogFormat, DefaultBinlogFormat)
+	in.Config.Group.applyTo(&out.Spec.Replication)
 	return &out, true
 }
 
@@ -174,6 +207,7 @@ func (c *Cluster) inputs() *revisionInputs {
 		Config: configInputs{
 			Parameters: s.MySQL.Parameters, BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),
 			Files: s.MySQL.AdditionalConfigFiles, Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
+			Group: c.groupInputs(),
 		},
 	}
 }

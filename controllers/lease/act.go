@@ -27,9 +27,10 @@ import (
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinationv1.Lease) (ctrl.Result, error) {
 	result := r.identities(ctx, c)
 	sweepErr := sweep.Removed(ctx, r.Client, r.Live, c, &rbacv1.RoleBindingList{}, &rbacv1.RoleList{}, &corev1.ServiceAccountList{})
+	ready := "the primary Lease and every instance's ServiceAccount, Role and RoleBinding exist"
 	switch {
 	case !c.UsesLease():
-		lease = nil
+		lease, ready = nil, "every instance's ServiceAccount, Role and RoleBinding exist; this replication mode needs no Lease"
 	case lease == nil:
 		var made apply.Result
 		lease, made = r.make(ctx, client.ObjectKeyFromObject(c))
@@ -41,7 +42,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 	case !metav1.IsControlledBy(lease, c):
 		lease, result = nil, foreignLease(lease).And(result)
 	}
-	now := result.Condition(api.ConditionLeaseReady, "the primary Lease and every instance's ServiceAccount, Role and RoleBinding exist")
+	now := result.Condition(api.ConditionLeaseReady, ready)
 	status.Tell(r.Events, c, now)
 	before := c.Status.PrimaryLease
 	holder, later := shown(before, lease), time.Duration(0)

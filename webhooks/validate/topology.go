@@ -33,8 +33,8 @@ func flavorAndMode(c *api.Cluster) field.ErrorList {
 	if flavors := []api.Flavor{api.FlavorMySQL, api.FlavorMariaDB}; !slices.Contains(flavors, c.Spec.Flavor) {
 		errs = append(errs, field.NotSupported(spec.Child("flavor"), c.Spec.Flavor, flavors))
 	}
-	if c.Spec.Replication.Mode != api.ReplicationAsync {
-		errs = append(errs, field.NotSupported(spec.Child("replication", "mode"), c.Spec.Replication.Mode, []api.ReplicationMode{api.ReplicationAsync}))
+	if modes := []api.ReplicationMode{api.ReplicationAsync, api.ReplicationGroup}; !slices.Contains(modes, c.Spec.Replication.Mode) {
+		errs = append(errs, field.NotSupported(spec.Child("replication", "mode"), c.Spec.Replication.Mode, modes))
 	}
 	return errs
 }
@@ -48,7 +48,7 @@ func instanceCount(c *api.Cluster) field.ErrorList {
 
 // primaryLease: only a single instance does without.
 func primaryLease(c *api.Cluster) field.ErrorList {
-	if !c.LeaseEnabled() && c.Spec.Instances > 1 {
+	if c.UsesLease() && !c.LeaseEnabled() && c.Spec.Instances > 1 {
 		return field.ErrorList{field.Invalid(spec.Child("enablePrimaryLease"), false,
 			"is for a single instance, because the lease prevents split-brain when the primary is unreachable: set it to "+
 				"true, or instances to 1")}
