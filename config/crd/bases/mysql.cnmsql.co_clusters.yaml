@@ -1969,7 +1969,7 @@ spec:
                 description: |-
                   EnablePrimaryLease makes the primary renew its lease, without which it does not accept writes. false is allowed
                   only for a single instance: it acquires the lease once and never renews it. That saves one API server write every
-                  5 s, but the lease no longer shows whether the primary has stopped. Default: true.
+                  5 s, but the lease no longer shows whether the primary has stopped. Group Replication uses no lease. Default: true.
                 type: boolean
               enableSuperuserAccess:
                 description: |-
@@ -2564,7 +2564,7 @@ spec:
                 default: 1
                 description: |-
                   Instances is the number of servers: one primary and its replicas. Use three or more for automatic failover.
-                  Scaling down deletes Pods, never PVCs.
+                  With Group Replication, use an odd number up to 9. Scaling down deletes Pods, never PVCs.
                 format: int32
                 maximum: 100
                 minimum: 1
@@ -3452,6 +3452,10 @@ spec:
                           Immutable. Default: the Cluster''s UID.'
                         maxLength: 36
                         type: string
+                        x-kubernetes-validations:
+                        - message: 'must be a UUID: use the output of uuidgen, or
+                            remove it'
+                          rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')
                     type: object
                   heartbeat:
                     description: Heartbeat configures how replication lag is measured.
@@ -3503,6 +3507,11 @@ spec:
                     && has(self.heartbeat.interval) ? duration(self.heartbeat.interval)
                     + duration(self.heartbeat.interval) + duration(self.heartbeat.interval)
                     : duration(''3s''))'
+                - fieldPath: .groupReplication
+                  message: 'needs the mode groupReplication: set replication.mode
+                    in a new Cluster, or remove this block'
+                  rule: '!has(self.groupReplication) || self.?mode.orValue('''') ==
+                    ''groupReplication'''
               resources:
                 description: |-
                   Resources of the server's container. The memory limit also sizes the InnoDB buffer pool, unless mysql.parameters
@@ -5975,12 +5984,12 @@ spec:
                 the number of replicas that must acknowledge each commit'
               rule: '!has(self.mysql) || !has(self.mysql.semiSync) || !has(self.mysql.semiSync.enabled)
                 || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas
-                >= 1)'
+                >= 1) || self.?replication.?mode.orValue('''') == ''groupReplication'''
             - message: 'enablePrimaryLease: false is for a single instance, because
                 the lease prevents split-brain when the primary is unreachable: set
                 it to true, or instances to 1'
               rule: '!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances
-                == 1'
+                == 1 || self.?replication.?mode.orValue('''') == ''groupReplication'''
             - fieldPath: .smartShutdownTimeout
               message: 'must be below maxStopDelay, after which the server is killed:
                 lower it, or raise maxStopDelay'
@@ -6005,6 +6014,34 @@ spec:
               message: 'mysqld must not run as root: use another UID (999 in the official
                 images), or remove this field'
               rule: self.?podSecurityContext.?runAsUser.orValue(999) != 0 || self.?securityContext.?runAsUser.hasValue()
+            - fieldPath: .instances
+              message: 'a replication group has at most 9 members: use 9 or fewer'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.instances
+                <= 9
+            - fieldPath: .flavor
+              message: 'Group Replication needs MySQL: set flavor to mysql, or replication.mode
+                to async'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?flavor.orValue('mysql')
+                == 'mysql'
+            - fieldPath: .mysql.semiSync.enabled
+              message: 'does not work with Group Replication, where a majority receives
+                every commit: remove mysql.semiSync'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || !self.?mysql.?semiSync.?enabled.orValue(false)
+            - fieldPath: .minSyncReplicas
+              message: 'is for semi-synchronous replication, not for Group Replication:
+                remove it'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?minSyncReplicas.orValue(0)
+                == 0
+            - fieldPath: .maxSyncReplicas
+              message: 'is for semi-synchronous replication, not for Group Replication:
+                remove it'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?maxSyncReplicas.orValue(0)
+                == 0
+            - fieldPath: .mysql.binlogFormat
+              message: 'Group Replication needs row-based logging: set it to ROW,
+                or remove it'
+              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?mysql.?binlogFormat.orValue('ROW')
+                == 'ROW'
           status:
             description: Status is the observed state and the operator's decisions.
             properties:
@@ -7386,6 +7423,23 @@ spec:
             self.status.targetPrimary == self.status.currentPrimary || has(self.status.primaryTransition)
             && self.status.targetPrimary == self.status.primaryTransition.to || has(self.status.instanceNames)
             && self.status.targetPrimary in self.status.instanceNames'
+        - fieldPath: .spec.replication.groupReplication.groupName
+          message: 'is immutable, because the group''s GTIDs contain it: revert the
+            change'
+          rule: self.spec.?replication.?groupReplication.?groupName.orValue("") ==
+            oldSelf.spec.?replication.?groupReplication.?groupName.orValue("") ||
+            !oldSelf.spec.?replication.?groupReplication.?groupName.hasValue() &&
+            self.spec.replication.groupReplication.groupName == oldSelf.?status.?groupReplication.?groupName.orValue("")
+        - fieldPath: .status.groupReplication.groupName
+          message: 'is set once, because the group''s GTIDs contain it: revert the
+            change'
+          rule: '!oldSelf.?status.?groupReplication.?groupName.hasValue() || self.?status.?groupReplication.?groupName.orValue("")
+            == oldSelf.status.groupReplication.groupName'
+        - fieldPath: .status.groupReplication.bootstrapped
+          message: 'is never cleared, because a second group must not be initialized:
+            revert the change'
+          rule: '!oldSelf.?status.?groupReplication.?bootstrapped.orValue(false) ||
+            self.?status.?groupReplication.?bootstrapped.orValue(false)'
     served: true
     storage: true
     subresources:
