@@ -87,7 +87,7 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.maxReadyLag) || !has(self.heartbeat) || !has(self.heartbeat.enabled) || self.heartbeat.enabled",message="maxReadyLag needs the heartbeat to measure lag: enable it, or remove maxReadyLag"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxReadyLag) || duration(self.maxReadyLag) >= (has(self.heartbeat) && has(self.heartbeat.interval) ? duration(self.heartbeat.interval) + duration(self.heartbeat.interval) + duration(self.heartbeat.interval) : duration('3s'))",message="maxReadyLag must be at least three intervals of the heartbeat (3s by default), because a replica that is caught up can show one interval of lag"
-// +kubebuilder:validation:XValidation:rule="!has(self.groupReplication) || self.?mode.orValue('') == 'groupReplication'",fieldPath=".groupReplication",message="needs the mode groupReplication: set replication.mode in a new Cluster, or remove this block"
+// +kubebuilder:validation:XValidation:rule="!has(self.groupReplication) || self.?mode.orValue('async') == 'groupReplication'",fieldPath=".groupReplication",message="needs the mode groupReplication: set replication.mode in a new Cluster, or remove this block"
 type ReplicationConfiguration struct {
 	// Mode is the kind of replication: async, which includes semi-synchronous replication, or groupReplication.
 	// Immutable. Default: async.
