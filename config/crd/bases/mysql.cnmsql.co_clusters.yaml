@@ -3510,8 +3510,8 @@ spec:
                 - fieldPath: .groupReplication
                   message: 'needs the mode groupReplication: set replication.mode
                     in a new Cluster, or remove this block'
-                  rule: '!has(self.groupReplication) || self.?mode.orValue('''') ==
-                    ''groupReplication'''
+                  rule: '!has(self.groupReplication) || self.?mode.orValue(''async'')
+                    == ''groupReplication'''
               resources:
                 description: |-
                   Resources of the server's container. The memory limit also sizes the InnoDB buffer pool, unless mysql.parameters
@@ -5984,12 +5984,12 @@ spec:
                 the number of replicas that must acknowledge each commit'
               rule: '!has(self.mysql) || !has(self.mysql.semiSync) || !has(self.mysql.semiSync.enabled)
                 || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas
-                >= 1) || self.?replication.?mode.orValue('''') == ''groupReplication'''
+                >= 1) || self.?replication.?mode.orValue(''async'') == ''groupReplication'''
             - message: 'enablePrimaryLease: false is for a single instance, because
                 the lease prevents split-brain when the primary is unreachable: set
                 it to true, or instances to 1'
               rule: '!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances
-                == 1 || self.?replication.?mode.orValue('''') == ''groupReplication'''
+                == 1 || self.?replication.?mode.orValue(''async'') == ''groupReplication'''
             - fieldPath: .smartShutdownTimeout
               message: 'must be below maxStopDelay, after which the server is killed:
                 lower it, or raise maxStopDelay'
@@ -6016,32 +6016,33 @@ spec:
               rule: self.?podSecurityContext.?runAsUser.orValue(999) != 0 || self.?securityContext.?runAsUser.hasValue()
             - fieldPath: .instances
               message: 'a replication group has at most 9 members: use 9 or fewer'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.instances
-                <= 9
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || self.instances <= 9
             - fieldPath: .flavor
               message: 'Group Replication needs MySQL: set flavor to mysql, or replication.mode
                 to async'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?flavor.orValue('mysql')
-                == 'mysql'
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || self.?flavor.orValue('mysql') == 'mysql'
             - fieldPath: .mysql.semiSync.enabled
               message: 'does not work with Group Replication, where a majority receives
                 every commit: remove mysql.semiSync'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || !self.?mysql.?semiSync.?enabled.orValue(false)
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || !self.?mysql.?semiSync.?enabled.orValue(false)
             - fieldPath: .minSyncReplicas
               message: 'is for semi-synchronous replication, not for Group Replication:
                 remove it'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?minSyncReplicas.orValue(0)
-                == 0
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || self.?minSyncReplicas.orValue(0) == 0
             - fieldPath: .maxSyncReplicas
               message: 'is for semi-synchronous replication, not for Group Replication:
                 remove it'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?maxSyncReplicas.orValue(0)
-                == 0
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || self.?maxSyncReplicas.orValue(0) == 0
             - fieldPath: .mysql.binlogFormat
               message: 'Group Replication needs row-based logging: set it to ROW,
                 or remove it'
-              rule: self.?replication.?mode.orValue('') != 'groupReplication' || self.?mysql.?binlogFormat.orValue('ROW')
-                == 'ROW'
+              rule: self.?replication.?mode.orValue('async') != 'groupReplication'
+                || self.?mysql.?binlogFormat.orValue('ROW') == 'ROW'
           status:
             description: Status is the observed state and the operator's decisions.
             properties:
