@@ -213,6 +213,9 @@ func env(c *api.Cluster, instance string) []corev1.EnvVar {
 			ResourceFieldRef: &corev1.ResourceFieldSelector{ContainerName: ContainerMySQL, Resource: "limits.memory"},
 		}})
 	}
+	if c.UsesGroup() {
+		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_REPLICATION_MODE", Value: string(api.ReplicationGroup)})
+	}
 	return slices.Concat(vars, FlavorEnv(c), c.Spec.Env)
 }
 
