@@ -104,8 +104,8 @@ func (i *Instance) Provisioned() {
 	i.changed()
 }
 
-// leave makes the server count as not running: its connections are about to be closed.
-func (i *Instance) leave() {
+// Leave makes the server count as not running: its connections are about to be closed.
+func (i *Instance) Leave() {
 	i.mu.Lock()
 	i.leaving = true
 	i.mu.Unlock()
@@ -149,8 +149,8 @@ func (i *Instance) Running() bool {
 	return ready && i.State().Server == protocol.ServerRunning
 }
 
-// serving ends with the server, too: one that was killed answers nothing more, and may keep its connections open.
-func (i *Instance) serving(ctx context.Context) (context.Context, context.CancelFunc) {
+// Serving returns a context that also ends with the server. A killed server may keep its connections open.
+func (i *Instance) Serving(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		defer cancel()

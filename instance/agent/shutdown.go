@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
@@ -17,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/stop"
 	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -68,108 +68,32 @@ func NewShutdown(o ShutdownOptions) *Shutdown { return &Shutdown{o: o} }
 // Run waits for a signal and ends the server; a second signal ends the waiting for others. It returns when
 // no server is left, or with ctx.
 func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
-	ordered := make(chan struct{})
-	go s.orderedBefore(ctx, ordered)
-	signalled := false
-	select {
-	case <-ctx.Done():
+	order := stop.Await(ctx, stop.Options{Cluster: s.o.Watcher.Cluster, Ordered: s.o.Ordered, Grace: s.o.Grace, Log: s.o.Log}, signals)
+	if order == nil {
 		return nil
-	case <-signals:
-		signalled = true
-	case <-ordered:
 	}
-	s.o.Log.Info("the Pod is being stopped", "signal", signalled)
+	defer order.Close()
 	s.answered = time.Now()
-	grace, smart := api.DefaultMaxStopDelay, api.DefaultSmartShutdownTimeout
-	cluster := s.o.Watcher.Cluster()
-	if cluster != nil {
-		grace, smart = cluster.Spec.MaxStopDelay, ptr.Deref(cluster.Spec.SmartShutdownTimeout, 0)
-	}
-	limit := time.Duration(grace) * time.Second
-	if s.o.Grace > 0 {
-		limit = min(limit, s.o.Grace)
-	}
-	limit = pace.ShutdownFor(limit)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
-	defer cancel()
-	hurry, hurried := context.WithCancel(ctx)
-	defer hurried()
-	go func() {
-		for {
-			select {
-			case <-signals:
-			case <-ctx.Done():
-				return
-			}
-			if signalled {
-				s.o.Log.Info("received a second signal; stopping without waiting for a switchover")
-				hurried()
-				return
-			}
-			// The signal of the stop that was seen in the Pod.
-			signalled = true
-		}
-	}()
 	s.o.Abandon()
-	s.o.Stopping.asked.Store(true)
+	s.o.Stopping.Request()
 	s.o.Wake()
-	readOnly := s.giveUpRole(ctx, hurry, cluster, min(time.Duration(smart)*time.Second, limit/2))
-	return s.stopServer(ctx, readOnly)
-}
-
-// orderedBefore closes the channel when the Pod was to be stopped before this process could hear of it: the kubelet sends
-// its signal once, and the kernel drops what reaches process 1 before it listens. The stop is written into the Pod before the
-// signal is sent, so to ask once is enough.
-func (s *Shutdown) orderedBefore(ctx context.Context, ordered chan<- struct{}) {
-	for ctx.Err() == nil {
-		asked, cancel := context.WithTimeout(ctx, kube.CallTimeout)
-		stopping, err := s.o.Ordered(asked)
-		cancel()
-		if err == nil {
-			if stopping {
-				close(ordered)
-			}
-			return
-		}
-		s.o.Log.V(1).Info("cannot check whether the Pod is being stopped", "error", err.Error())
-		wake.Sleep(ctx, pace.LastRepeat)
-	}
-}
-
-// patience ends with hurry, and soon where nobody has deleted the Pod. Nothing waits for the API server to tell: a Pod that is deleted
-// by force is left with a second.
-func (s *Shutdown) patience(hurry context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(hurry)
-	go func() {
-		if !s.announced(ctx) {
-			wake.Sleep(ctx, pace.Unannounced)
-			cancel()
-		}
-	}()
-	return ctx, cancel
-}
-
-// announced tells that the Pod is being deleted, or that nobody knows.
-func (s *Shutdown) announced(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	stopping, err := s.o.Ordered(ctx)
-	return stopping || err != nil
+	return s.stopServer(order.Ctx, s.giveUpRole(order))
 }
 
 // giveUpRole returns whether the server is confirmed to take no writes.
-func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, smart time.Duration) bool {
+func (s *Shutdown) giveUpRole(order *stop.Order) bool {
+	ctx, cluster, smart := order.Ctx, order.Cluster, order.Smart
 	writable := s.primary(ctx)
 	hasPeers := cluster != nil && len(kube.OtherInstances(cluster, s.o.Name)) > 0 && !s.o.Watcher.Deleted()
 	if writable && hasPeers {
 		s.o.Log.Info("waiting for a switchover", "atMost", smart.String())
-		patience, impatient := s.patience(hurry)
+		patience, impatient := order.Patience()
 		defer impatient()
 		s.until(patience, smart, func() bool {
 			return s.unrelieved() || !s.primary(ctx) || s.hangs() || s.noRoom()
 		})
 	}
-	s.o.Stopping.stepDown.Store(true)
+	s.o.Stopping.StepDown()
 	s.o.Wake()
 	bound := pace.CloseBound(s.noRoom())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -184,7 +108,7 @@ func (s *Shutdown) giveUpRole(ctx, hurry context.Context, cluster *api.Cluster, 
 		s.until(ctx, min(releaseBound, bound), func() bool { return s.released() || !s.o.Instance.Running() })
 	}
 	if writable && hasPeers && readOnly && !s.o.Watcher.Deleted() {
-		s.awaitReplica(hurry, cluster)
+		s.awaitReplica(order.Hurry, cluster)
 	}
 	return readOnly
 }
@@ -279,7 +203,7 @@ func (s *Shutdown) stopServer(ctx context.Context, readOnly bool) error {
 		s.o.Instance.Kill()
 	}
 	started := time.Now()
-	s.o.Instance.leave()
+	s.o.Instance.Leave()
 	s.awaitStep(ctx)
 	s.o.Disconnect()
 	if err := s.o.Instance.Stop(ctx); err != nil {
@@ -292,7 +216,7 @@ func (s *Shutdown) stopServer(ctx context.Context, readOnly bool) error {
 	return nil
 }
 
-// awaitStep lets the last statement of the role loop end; after leave there are no more. A server that gets SIGTERM while it starts
+// awaitStep lets the last statement of the role loop end; after Leave there are no more. A server that gets SIGTERM while it starts
 // replication may never end: the one waits for the list of threads, the other for the thread that is to be added to it.
 func (s *Shutdown) awaitStep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pace.StepTimeout)

@@ -149,7 +149,7 @@ func (l *Loop) demote(ctx context.Context, reads bool) error {
 	l.letGo.Store(0)
 	opened := l.closing.opened
 	l.closing.opened = 0
-	serving, end := l.o.Instance.serving(ctx)
+	serving, end := l.o.Instance.Serving(ctx)
 	err := l.o.Server.Demote(serving, mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: reads})
 	end()
 	if err == nil {
@@ -157,7 +157,7 @@ func (l *Loop) demote(ctx context.Context, reads bool) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pace.ReadTimeout)
 	defer cancel()
-	serving, end = l.o.Instance.serving(ctx)
+	serving, end = l.o.Instance.Serving(ctx)
 	defer end()
 	if m, readErr := l.o.Server.Read(serving); readErr == nil && m.Writable() {
 		l.closing.opened = opened

@@ -14,3 +14,9 @@ func (s *Stopping) Facts() (shuttingDown, stepDownDue bool) {
 
 // Requested reports whether the Pod is being stopped.
 func (s *Stopping) Requested() bool { return s.asked.Load() }
+
+// Request records that the Pod is being stopped.
+func (s *Stopping) Request() { s.asked.Store(true) }
+
+// StepDown records that the role must be given up now.
+func (s *Stopping) StepDown() { s.stepDown.Store(true) }

@@ -49,7 +49,7 @@ type Watcher struct {
 	deleted    bool
 }
 
-// NewWatcher returns a Watcher that passes every Lease it reads to leases.
+// NewWatcher returns a Watcher that passes every Lease it reads to leases. If that is nil, it never reads the Lease.
 func NewWatcher(a API, c clock.Clock, leases LeaseObserver, changed func(), log logr.Logger) *Watcher {
 	return &Watcher{api: a, clock: c, leases: leases, changed: changed, log: log}
 }
@@ -82,7 +82,9 @@ func (w *Watcher) Age() time.Duration {
 func (w *Watcher) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { w.follow(ctx, "Cluster", w.api.WatchCluster) })
-	group.Go(func() { w.follow(ctx, "Lease", w.api.WatchLease) })
+	if w.leases != nil {
+		group.Go(func() { w.follow(ctx, "Lease", w.api.WatchLease) })
+	}
 	group.Wait()
 	return nil
 }
@@ -94,12 +96,14 @@ func (w *Watcher) Live(ctx context.Context) (*api.Cluster, error) {
 	requested := w.clock.Now()
 	var leaseErr error
 	var group sync.WaitGroup
-	group.Go(func() {
-		var lease *coordinationv1.Lease
-		if lease, leaseErr = w.api.Lease(ctx); leaseErr == nil {
-			w.leases.Observe(lease, requested)
-		}
-	})
+	if w.leases != nil {
+		group.Go(func() {
+			var lease *coordinationv1.Lease
+			if lease, leaseErr = w.api.Lease(ctx); leaseErr == nil {
+				w.leases.Observe(lease, requested)
+			}
+		})
+	}
 	cluster, err := w.api.Cluster(ctx)
 	group.Wait()
 	if err = errors.Join(err, leaseErr); err != nil {

@@ -59,7 +59,9 @@ type Options struct {
 	Stopping func() bool
 	Reader   Reader
 	Watcher  *kube.Watcher
-	// Lease returns the state of the primary lease.
+	// Group selects the reports of Group Replication; see PublishGroup.
+	Group bool
+	// Lease returns the state of the primary lease; nil for none.
 	Lease         func() protocol.Lease
 	Clock         clock.Clock
 	Configuration func() Configuration
@@ -104,6 +106,7 @@ type Reporter struct {
 	readWall time.Time
 	version  string
 	decision role.Decision
+	member   Decision // with Options.Group, in place of decision
 	volumes  []volumeProbe
 	stalled  bool // acknowledgements have stopped arriving
 	lapse    *lapse
@@ -167,7 +170,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		r.refresh(ctx)
-		r.wake.Wait(ctx, r.broadcast())
+		r.wake.Wait(ctx, min(r.broadcast(), r.untilRead()))
 	}
 	group.Wait()
 	return nil
@@ -183,6 +186,7 @@ func (r *Reporter) watchServer(ctx context.Context) {
 			r.mu.Lock()
 			r.facts, r.version = nil, ""
 			r.readAt = -1
+			r.member = r.member.withoutAnswer()
 			r.mu.Unlock()
 			r.wake.Set()
 			r.o.Changed()
@@ -201,7 +205,7 @@ func (r *Reporter) refresh(ctx context.Context) {
 		return
 	}
 	r.mu.Lock()
-	old := r.o.Clock.Now()-r.readAt >= pace.FactsEvery || r.facts == nil
+	old := r.o.Clock.Now()-r.readAt >= r.readEvery() || r.facts == nil
 	before, version := r.facts, r.version
 	r.mu.Unlock()
 	if !old {
@@ -245,7 +249,7 @@ func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
 	defer cancel()
 	started := r.o.Clock.Now()
 	if r.o.Server.Running() {
-		r.read(ctx)
+		r.reread(ctx)
 	}
 	report := r.Report()
 	r.mu.Lock()
@@ -260,7 +264,10 @@ func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
 // Report returns the current report, with the server state as last read.
 func (r *Reporter) Report() protocol.Report {
 	st, provisioning := r.o.Server.Stage()
-	lease := r.o.Lease()
+	lease := protocol.Lease{RenewedAgoMillis: -1}
+	if r.o.Lease != nil {
+		lease = r.o.Lease()
+	}
 	cluster := r.o.Watcher.Cluster()
 	config := r.o.Configuration()
 	stopping := r.o.Stopping()
@@ -282,6 +289,35 @@ func (r *Reporter) Report() protocol.Report {
 		},
 		Lease: lease,
 	}
+	r.addParts(&out)
+	out.Server.ConfigHash, out.Server.WantedConfigHash = config.Running, config.Wanted
+	out.Server.ConfigError, out.Server.ConfigGeneration = config.Refused, config.Generation
+	out.Server.Reload = config.Reload
+	out.Server.LoginRefused = r.o.LoginRefused != nil && out.Server.State == protocol.ServerStarting && r.o.LoginRefused()
+	if out.Role.Name == "" {
+		out.Role.Name = role.None
+	}
+	out.Role.Attempt = new("")
+	if cluster != nil {
+		out.Role.Generation = cluster.Status.CurrentPrimaryGeneration
+		if t := cluster.Status.PrimaryTransition; t != nil {
+			out.Role.Attempt = &t.Attempt
+		}
+	}
+	if r.o.Server.Running() {
+		if r.lapse.recorded(cluster, r.o.Clock.Now()) {
+			r.lapse = nil
+		}
+		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
+	}
+	if r.o.Group {
+		r.member.addTo(&out)
+	}
+	return out
+}
+
+// addParts adds the optional parts of a report.
+func (r *Reporter) addParts(out *protocol.Report) {
 	if r.o.Heartbeat != nil {
 		out.Heartbeat = r.o.Heartbeat()
 	}
@@ -309,27 +345,6 @@ func (r *Reporter) Report() protocol.Report {
 	if r.o.Reasserts != nil {
 		out.Role.Reasserts = r.o.Reasserts()
 	}
-	out.Server.ConfigHash, out.Server.WantedConfigHash = config.Running, config.Wanted
-	out.Server.ConfigError, out.Server.ConfigGeneration = config.Refused, config.Generation
-	out.Server.Reload = config.Reload
-	out.Server.LoginRefused = r.o.LoginRefused != nil && out.Server.State == protocol.ServerStarting && r.o.LoginRefused()
-	if out.Role.Name == "" {
-		out.Role.Name = role.None
-	}
-	out.Role.Attempt = new("")
-	if cluster != nil {
-		out.Role.Generation = cluster.Status.CurrentPrimaryGeneration
-		if t := cluster.Status.PrimaryTransition; t != nil {
-			out.Role.Attempt = &t.Attempt
-		}
-	}
-	if r.o.Server.Running() {
-		if r.lapse.recorded(cluster, r.o.Clock.Now()) {
-			r.lapse = nil
-		}
-		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
-	}
-	return out
 }
 
 func serverOf(st mysqld.State, version string) protocol.Server {
