@@ -4,189 +4,117 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
-	"sync"
+	"io/fs"
+	"os"
 	"time"
 
+	"github.com/go-logr/logr"
+
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/archiver"
-	"cnmsql.co/operator/instance/internal/branch"
+	"cnmsql.co/operator/instance/internal/archiving"
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
 )
 
-// archiving is the manager's side of continuous archiving: it serves the archiver, answers the primary's requests for
-// transactions, and keeps Report.Archive.
-type archiving struct {
-	Config
-	// cluster is the cached Cluster, liveCluster reads it from the API server.
-	cluster     func() *api.Cluster
-	liveCluster func(context.Context) (*api.Cluster, error)
-	read        func(context.Context) (*protocol.MySQL, error)
-	ask         archiver.Asker
-	fetch       func(ctx context.Context, peer string, want gtid.Set) (io.ReadCloser, error)
-	binlogDir   func() string
-	changed     func()
-	// exporting admits one request of a peer at a time, which bounds the manager's memory.
-	exporting sync.Mutex
+// confirmTimeout bounds the archiver's read of the Cluster.
+const confirmTimeout = 5 * time.Second
 
-	mu sync.Mutex
-	// reported is the archiver's last report, purgedUncovered this instance's own addition.
-	reported        protocol.Archive
-	purgedUncovered gtid.Set
-	// final is the view that the archiver gets once the instance stops.
-	final *archiver.View
-}
+// RunArchiver is the process that Config.Archiver starts. It returns when ctx ends or after its final upload.
+func RunArchiver(ctx context.Context, log logr.Logger) error { return archiving.RunArchiver(ctx, log) }
 
-// generation is the one in which this instance should archive; 0 if it should not.
-func (a *archiving) generation(c *api.Cluster) int64 {
-	if c == nil || string(c.UID) != a.ClusterUID || !c.Archiving().Enabled || c.Status.CurrentPrimary != a.Instance {
-		return 0
+// assembleArchiving creates the parts of continuous archiving. They idle in a Cluster without it.
+func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
+	m.archiving = &archiving.Source{
+		ClusterName: m.Cluster, ClusterUID: m.ClusterUID, Instance: m.Instance, Dialect: m.Dialect,
+		Cluster: m.watcher.Cluster, Read: m.server.Read, Ask: m.server.Ask, FromPeer: others.Binlog,
+		LiveCluster: func(ctx context.Context) (*api.Cluster, error) {
+			ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+			defer cancel()
+			return client.Cluster(ctx)
+		},
+		BinlogDir: func() string { return m.configurer.layout().Binlog },
+		Changed:   func() { m.reporter.Wake() },
 	}
-	return c.Status.CurrentPrimaryGeneration
-}
-
-// viewOf is the view without the server.
-func (a *archiving) viewOf(c *api.Cluster) archiver.View {
-	if c == nil {
-		return archiver.View{}
+	m.archiver = &archiving.Process{
+		Source: m.archiving, Command: m.Archiver, RunDir: m.Paths.Run, StoreDir: m.Paths.Store, Reaper: m.reaper, Log: m.log.WithName("archiver"),
+		Writable: func() bool { return m.instance.Running() && m.reporter.Report().MySQL.Writable() },
 	}
-	var pruned, backedUp int64
-	if t := c.Status.LastRetentionRunTime; t != nil {
-		pruned = t.Unix()
-	}
-	if b := c.Status.Backup; b != nil && b.LastSuccessful != nil {
-		backedUp = b.LastSuccessful.Unix()
-	}
-	return archiver.View{
-		Generation: a.generation(c), RPO: time.Duration(c.Archiving().TargetRPOSeconds) * time.Second,
-		Revision: fmt.Sprintf("%d/%d", pruned, backedUp), Peers: a.peers(c),
+	m.purger = &archiving.Purger{
+		Source: m.archiving, Execute: m.server.Execute, Peers: others,
+		ReadRetention: m.readRetention, Configure: m.configurer.setArchiving, Log: m.log.WithName("purge"),
+		ServerSince: func() time.Time {
+			if !m.instance.Running() {
+				return time.Time{}
+			}
+			return m.supervisor.State().Since
+		},
 	}
 }
 
-func (a *archiving) peers(c *api.Cluster) []string {
-	return slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == a.Instance })
+func (m *manager) readRetention(ctx context.Context) (r mycnf.BinlogRetention, err error) {
+	r.ExpireSeconds, r.MaxSize, err = m.server.BinlogSettings(ctx)
+	return r, err
 }
 
-func (a *archiving) readServer(ctx context.Context, c *api.Cluster) (s archiver.Server, writable bool, err error) {
-	started := time.Now()
-	m, err := a.read(ctx)
+// loadRecovered reads Report.Recovered, once the data is complete.
+func (m *manager) loadRecovered() {
+	recovered, err := provision.ReadRecovered(m.configurer.layout().State)
 	if err != nil {
-		return s, false, err
+		m.log.Error(err, "the report lacks the outcome of the recovery")
 	}
-	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}
-	var timeline gtid.Timeline
-	if c != nil {
-		timeline = protocol.TimelineOf(&c.Status)
-	}
-	s, err = (&archiver.Log{Dir: a.binlogDir()}).Complete(ctx, s, a.Dialect, timeline.Entries(), a.ask)
-	return s, m.Writable(), err
+	m.recovered.Store(recovered)
 }
 
-// withServer is the view, with the server if it is the writable primary. A server that is down is not a failure of
-// archiving, and is reported elsewhere.
-func (a *archiving) withServer(ctx context.Context, c *api.Cluster) archiver.View {
-	v := a.viewOf(c)
-	if v.Generation != 0 {
-		if s, writable, err := a.readServer(ctx, c); err == nil && writable {
-			v.Server = &s
-		}
-	}
-	return v
+// backupReport is the part of the report that concerns backups.
+func (m *manager) backupReport() (*protocol.Archive, *protocol.Recovered) {
+	return m.archiving.Status(), m.recovered.Load()
 }
 
-// View implements archiver.Manager.
-func (a *archiving) View(ctx context.Context) (archiver.View, error) {
-	a.mu.Lock()
-	final := a.final
-	a.mu.Unlock()
-	if final != nil {
-		return *final, nil
-	}
-	return a.withServer(ctx, a.cluster()), nil
-}
+// The archiving section of my.cnf follows the Cluster at once and is in no hash: its options are also set in the
+// running server, so they never call for a restart.
 
-// Confirm implements archiver.Manager.
-func (a *archiving) Confirm(ctx context.Context) (archiver.View, error) {
-	c, err := a.liveCluster(ctx)
+// withoutArchiving is the my.cnf that is hashed and compared.
+func withoutArchiving(text string) string { return mycnf.WithArchiving(text, mycnf.Archiving{}) }
+
+// setArchiving updates the section in an existing my.cnf. It reports whether the file has ever had the section while
+// this process ran.
+func (c *configurer) setArchiving(a mycnf.Archiving) (bool, error) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	before, err := os.ReadFile(c.file())
+	if err == nil {
+		err = c.replace(string(before), mycnf.WithArchiving(string(before), a))
+	}
 	if err != nil {
-		return archiver.View{}, fmt.Errorf("confirming that this instance is the primary: %w", err)
+		return false, fmt.Errorf("updating my.cnf: %w", err)
 	}
-	return a.withServer(ctx, c), nil
+	return c.archived, nil
 }
 
-// Fetch implements archiver.Manager.
-func (a *archiving) Fetch(ctx context.Context, peer string, want gtid.Set) (io.ReadCloser, error) {
-	if _, is := api.InstanceOrdinal(a.Cluster, peer); !is {
-		return nil, fmt.Errorf("%q is not an instance of this Cluster", peer)
-	}
-	return a.fetch(ctx, peer, want)
-}
-
-// Report implements archiver.Manager.
-func (a *archiving) Report(_ context.Context, r protocol.Archive) error {
-	a.update(func(now *protocol.Archive) { *now = r })
-	return nil
-}
-
-func (a *archiving) update(change func(*protocol.Archive)) {
-	a.mu.Lock()
-	change(&a.reported)
-	a.mu.Unlock()
-	a.changed()
-}
-
-// report is Report.Archive.
-func (a *archiving) report() *protocol.Archive {
-	c := a.cluster()
-	if c == nil || !c.Archiving().Enabled {
-		return nil
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	r := a.reported
-	if generation := a.generation(c); generation == 0 || r.State != nil && r.State.Generation != generation {
-		r = protocol.Archive{}
-	}
-	r.PurgedUncovered = branch.Plain(a.purgedUncovered)
-	return &r
-}
-
-// finish fixes the archiver's last view, before the server stops. The server is read-only by now. Its last
-// transactions are included unless a successor will archive them: that one alone knows which of them survive.
-func (a *archiving) finish(ctx context.Context) {
-	c := a.cluster()
-	v := a.viewOf(c)
-	if v.Final = true; v.Generation != 0 && c.Status.PrimaryTransition == nil {
-		if s, _, err := a.readServer(ctx, c); err == nil {
-			v.Server = &s
-		}
-	}
-	a.mu.Lock()
-	a.final = &v
-	a.mu.Unlock()
-}
-
-// ambiguous reports whether the server's GTIDs may stand for other transactions than the Cluster's. A MariaDB primary
-// reuses the numbers of a dead branch.
-func (a *archiving) ambiguous(c *api.Cluster, s archiver.Server) bool {
-	return s.MariaDB != nil && slices.Contains(c.Status.DivergedInstances, a.Instance)
-}
-
-// Export implements server.Binlogs.
-func (a *archiving) Export(ctx context.Context, want gtid.Set, out io.Writer) error {
-	if !a.exporting.TryLock() {
-		return errors.New("another request for transactions is in progress")
-	}
-	defer a.exporting.Unlock()
-	c := a.cluster()
-	s, _, err := a.readServer(ctx, c)
-	if err != nil {
+// write stores my.cnf with the Cluster's archiving section, or with the previous one if the Cluster is unknown.
+func (c *configurer) write(text string) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	stored, err := os.ReadFile(c.file())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if a.ambiguous(c, s) {
-		return errors.New("this instance has diverged")
+	before := string(stored)
+	if cluster := c.cluster(); cluster != nil {
+		return c.replace(before, mycnf.WithArchiving(text, archiving.Options(cluster)))
 	}
-	return archiver.Export(out, a.binlogDir(), s, want)
+	return c.replace(before, text+before[len(withoutArchiving(before)):])
+}
+
+// replace writes my.cnf if it changes. c.writing is held.
+func (c *configurer) replace(before, after string) error {
+	c.archived = c.archived || before != withoutArchiving(before) || after != withoutArchiving(after)
+	if before == after {
+		return nil
+	}
+	return file.Replace(c.file(), []byte(after), 0o640)
 }

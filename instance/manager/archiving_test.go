@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
+	"cnmsql.co/operator/instance/internal/archiving"
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/repository"
@@ -110,7 +111,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 		return string(text)
 	}
 	plain, pid := cnf(), m.supervisor.State().Pid
-	if a := m.reporter.Report().Archive; a != nil || m.archiver.running.Load() != nil {
+	if a := m.reporter.Report().Archive; a != nil || m.archiver.Running() != nil {
 		t.Errorf("archiving is off: %+v", a)
 	}
 
@@ -124,7 +125,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	m.await("archived", time.Minute, covering(executed))
 	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
 
-	c.must(m.archiver.running.Load().Kill())
+	c.must(m.archiver.Running().Kill())
 	m.await("reporting the archiver's exit", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
 	executed = m.commit("INSERT INTO d.t VALUES ('after the restart')")
 	m.await("archived by a new archiver", time.Minute, covering(executed))
@@ -133,15 +134,15 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
 	m.awaitRetention("0 16777216")
 	m.await("purging", time.Minute, func(r protocol.Report) bool {
-		usage, err := volumeUsage(m.archiving.binlogDir())
+		usage, err := archiving.VolumeUsage(m.archiving.BinlogDir())
 		c.must(err)
-		c.must(m.purger.purge(t.Context(), m.watcher.Cluster(), usage))
+		c.must(m.purger.Purge(t.Context(), m.watcher.Cluster(), usage))
 		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1
 	})
 
 	c.setArchiving(api.ContinuousArchiving{})
 	m.awaitRetention("604800 1073741824")
-	report := m.await("without an archiver", time.Minute, func(protocol.Report) bool { return m.archiver.running.Load() == nil })
+	report := m.await("without an archiver", time.Minute, func(protocol.Report) bool { return m.archiver.Running() == nil })
 	if report.Archive != nil || cnf() != plain {
 		t.Errorf("archiving is off again: %+v\n%s", report.Archive, cnf())
 	}
@@ -177,7 +178,7 @@ func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
 	executed := second.commit("INSERT INTO d.t VALUES ('new primary')")
 	second.await("archived", time.Minute, covering(executed))
 	c.expectRecovery(r, executed)
-	if a := first.reporter.Report().Archive; a == nil || a.State != nil || first.archiver.running.Load() != nil {
+	if a := first.reporter.Report().Archive; a == nil || a.State != nil || first.archiver.Running() != nil {
 		t.Errorf("the replica reports %+v", a)
 	}
 
@@ -186,7 +187,7 @@ func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
 	second.await("failing", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
 	unarchived := second.commit("INSERT INTO d.t VALUES ('during the outage')", "FLUSH BINARY LOGS").Minus(executed)
 	report := second.await("purging", time.Minute, func(r protocol.Report) bool {
-		c.must(second.purger.purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
+		c.must(second.purger.Purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
 		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
 	})
 	if !branch.Numbers(report.Archive.PurgedUncovered).Equal(branch.Numbers(unarchived).Minus(branch.Numbers(executed))) {
@@ -196,7 +197,7 @@ func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
 	second.await("archived", time.Minute, covering(unarchived))
 	c.expectRecovery(r, executed.Union(unarchived))
 
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", second.archiver.running.Load().Pid()))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", second.archiver.Running().Pid()))
 	c.must(err)
 	var peakKiB int
 	_, peak, _ := strings.Cut(string(status), "VmHWM:")

@@ -2,8 +2,6 @@ package manager
 
 import (
 	"context"
-	stdlog "log"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -19,6 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/accounts"
+	"cnmsql.co/operator/instance/internal/archiving"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/declared"
@@ -62,9 +61,9 @@ type manager struct {
 	events       *scheduler.Scheduler
 	eventSwitch  *scheduler.Switch
 	reporter     *report.Reporter
-	archiving    *archiving
-	archiver     *archiverProcess
-	purger       *purger
+	archiving    *archiving.Source
+	archiver     *archiving.Process
+	purger       *archiving.Purger
 	copies       *copies
 	recovered    atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
@@ -173,7 +172,7 @@ func (m *manager) answers(ctx context.Context) error {
 // disconnect ends everybody's connections to a server that is about to be stopped, our own for good.
 func (m *manager) disconnect() {
 	defer m.server.Close()
-	m.archiver.beginFinalUpload()
+	m.archiver.BeginFinalUpload()
 	if m.supervisor.State().Server != protocol.ServerRunning {
 		return
 	}
@@ -228,7 +227,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		err := m.shutdown.Run(ctx, signals)
 		if ctx.Err() == nil {
 			<-provisioned
-			m.archiver.awaitFinalUpload()
+			m.archiver.AwaitFinalUpload()
 			end()
 		}
 		return err
@@ -308,12 +307,6 @@ func (m *manager) control(ctx context.Context) *server.Listener {
 func (m *manager) listener(port int, h http.Handler) *server.Listener {
 	return &server.Listener{
 		Address: net.JoinHostPort(m.Listen, strconv.Itoa(port)), Handler: h,
-		Errors: errorLog(m.log.WithName("http")),
+		Errors: server.ErrorLog(m.log.WithName("http")),
 	}
-}
-
-// errorLog is for what the HTTP servers say of single connections: scanners and clients that go away are no
-// event of the instance.
-func errorLog(log logr.Logger) *stdlog.Logger {
-	return slog.NewLogLogger(logr.ToSlogHandler(log.V(1)), slog.LevelInfo)
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/archiving"
 	"cnmsql.co/operator/instance/internal/reload"
 )
 
@@ -24,7 +25,7 @@ func (m *manager) newReloader() *reload.Reloader {
 
 func (m *manager) settledInRole() bool {
 	c, r := m.watcher.Cluster(), m.reporter.Report()
-	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL != nil && settled(r.MySQL)
+	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL != nil && archiving.Settled(r.MySQL)
 }
 
 func reloadRequest(c *api.Cluster) string { return c.Annotations[api.AnnotationReload] }

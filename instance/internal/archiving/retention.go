@@ -1,4 +1,4 @@
-package manager
+package archiving
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 //
 // mysqld deadlocks for good if SET GLOBAL max_binlog_size runs while START REPLICA starts its threads. So the size is
 // left alone after a start, where my.cnf has set it, and a change waits until the server has settled in its role.
-func (p *purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention) (done bool, err error) {
-	have, err := p.readRetention(ctx)
+func (p *Purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention) (done bool, err error) {
+	have, err := p.ReadRetention(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -27,27 +27,23 @@ func (p *purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention)
 	if have.MaxSize == want.MaxSize {
 		return true, nil
 	}
-	m, err := p.read(ctx)
-	if err != nil || !settled(m) {
+	m, err := p.Read(ctx)
+	if err != nil || !Settled(m) {
 		return false, err
 	}
 	err = p.setGlobal(ctx, "max_binlog_size", want.MaxSize)
 	return err == nil, err
 }
 
-// settled reports whether the server is a writable primary or a connected replica: no START REPLICA is due then.
-func settled(m *protocol.MySQL) bool {
-	return m.Writable() || m.Replication != nil && m.Replication.Connected
+// Settled reports whether the server is a writable primary, a connected replica or an ONLINE group member. No
+// replication threads are about to start then.
+func Settled(m *protocol.MySQL) bool {
+	return m.Writable() || m.Replication != nil && m.Replication.Connected || m.Group.Serves()
 }
 
-func (p *purger) setGlobal(ctx context.Context, name string, value uint64) error {
-	if err := p.execute(ctx, flavor.SetGlobal(name, strconv.FormatUint(value, 10))); err != nil {
+func (p *Purger) setGlobal(ctx context.Context, name string, value uint64) error {
+	if err := p.Execute(ctx, flavor.SetGlobal(name, strconv.FormatUint(value, 10))); err != nil {
 		return fmt.Errorf("setting %s: %w", name, err)
 	}
 	return nil
-}
-
-func (m *manager) readRetention(ctx context.Context) (r mycnf.BinlogRetention, err error) {
-	r.ExpireSeconds, r.MaxSize, err = m.server.BinlogSettings(ctx)
-	return r, err
 }

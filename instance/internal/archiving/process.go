@@ -1,4 +1,4 @@
-package manager
+package archiving
 
 import (
 	"context"
@@ -41,7 +41,7 @@ const (
 // archiverSettings is what the archiver reads from descriptor 3.
 type archiverSettings struct{ Socket, ClusterUID, BinlogDir, DestinationFile string }
 
-// RunArchiver is the process that Config.Archiver starts. It returns when ctx ends or after its final upload.
+// RunArchiver is the process that Process.Command starts. It returns when ctx ends or after its final upload.
 func RunArchiver(ctx context.Context, log logr.Logger) error {
 	signals, wake := make(chan os.Signal, 1), make(chan struct{}, 1)
 	signal.Notify(signals, syscall.SIGUSR1)
@@ -64,25 +64,33 @@ func RunArchiver(ctx context.Context, log logr.Logger) error {
 	return nil
 }
 
-// archiverProcess runs the archiver while this instance is the primary of a Cluster with archiving.
-type archiverProcess struct {
-	*archiving
-	reaper   *mysqld.Reaper
-	writable func() bool
-	log      logr.Logger
+// Process runs the archiver while this instance is the primary of a Cluster with archiving.
+type Process struct {
+	*Source
+	// Command is the program that calls RunArchiver; nil for none.
+	Command func() mysqld.Command
+	// RunDir holds the socket, StoreDir the mounted settings of the store.
+	RunDir, StoreDir string
+	Reaper           *mysqld.Reaper
+	// Writable reports whether the server accepts writes.
+	Writable func() bool
+	Log      logr.Logger
 
 	running atomic.Pointer[mysqld.Process]
 	// finishedAt is when the final upload was requested; nil before.
 	finishedAt atomic.Pointer[time.Time]
 }
 
+// Running returns the archiver, or nil.
+func (p *Process) Running() *mysqld.Process { return p.running.Load() }
+
 // Run supervises until ctx ends. No failure of the archiver ends the manager.
-func (p *archiverProcess) Run(ctx context.Context) error {
+func (p *Process) Run(ctx context.Context) error {
 	first := wait.Backoff{Duration: archiverCheckEvery, Factor: 2, Cap: maxArchiverBackoff, Steps: math.MaxInt}
 	backoff := first
-	for p.Archiver != nil && sleep(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
-		generation := p.generation(p.cluster())
-		if generation == 0 || !p.writable() {
+	for p.Command != nil && pause(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
+		generation := p.generation(p.Cluster())
+		if generation == 0 || !p.Writable() {
 			backoff = first
 			continue
 		}
@@ -93,7 +101,7 @@ func (p *archiverProcess) Run(ctx context.Context) error {
 		}
 		if err != nil {
 			backoff.Step()
-			p.log.Error(err, "restarting the archiver", "after", backoff.Duration.String())
+			p.Log.Error(err, "restarting the archiver", "after", backoff.Duration.String())
 			p.update(func(r *protocol.Archive) {
 				if r.Failure == nil {
 					r.FailingSince = time.Now()
@@ -106,10 +114,10 @@ func (p *archiverProcess) Run(ctx context.Context) error {
 }
 
 // runOnce runs one archiver until it exits or the generation is over. It is killed, since nothing it writes can be torn.
-func (p *archiverProcess) runOnce(ctx context.Context, generation int64) error {
+func (p *Process) runOnce(ctx context.Context, generation int64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	socket := filepath.Join(p.Paths.Run, "archiver.sock")
+	socket := filepath.Join(p.RunDir, "archiver.sock")
 	listener, err := listenPrivately(ctx, socket)
 	if err != nil {
 		return fmt.Errorf("starting the archiver: %w", err)
@@ -117,14 +125,14 @@ func (p *archiverProcess) runOnce(ctx context.Context, generation int64) error {
 	served := make(chan error, 1)
 	go func() {
 		defer cancel()
-		served <- (&server.Listener{Handler: archiver.Handler(p.archiving), Errors: errorLog(p.log)}).Serve(ctx, listener)
+		served <- (&server.Listener{Handler: archiver.Handler(p.Source), Errors: server.ErrorLog(p.Log)}).Serve(ctx, listener)
 	}()
 	err = p.supervise(ctx, socket, generation)
 	cancel()
 	return errors.Join(err, <-served)
 }
 
-func (p *archiverProcess) supervise(ctx context.Context, socket string, generation int64) error {
+func (p *Process) supervise(ctx context.Context, socket string, generation int64) error {
 	child, err := p.start(socket)
 	if err != nil {
 		return fmt.Errorf("starting the archiver: %w", err)
@@ -133,7 +141,7 @@ func (p *archiverProcess) supervise(ctx context.Context, socket string, generati
 	defer p.running.Store(nil)
 	ticker := time.NewTicker(archiverCheckEvery)
 	defer ticker.Stop()
-	for ctx.Err() == nil && p.generation(p.cluster()) == generation {
+	for ctx.Err() == nil && p.generation(p.Cluster()) == generation {
 		select {
 		case <-child.Gone():
 			if exit, err := child.Wait(ctx); err == nil && p.finishedAt.Load() == nil {
@@ -148,29 +156,29 @@ func (p *archiverProcess) supervise(ctx context.Context, socket string, generati
 	return child.Kill()
 }
 
-func (p *archiverProcess) start(socket string) (*mysqld.Process, error) {
+func (p *Process) start(socket string) (*mysqld.Process, error) {
 	settings, out, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
 	defer settings.Close()
 	err = json.NewEncoder(out).Encode(archiverSettings{
-		Socket: socket, ClusterUID: p.ClusterUID, BinlogDir: p.binlogDir(),
-		DestinationFile: filepath.Join(p.Paths.Store, protocol.ArchiveFile),
+		Socket: socket, ClusterUID: p.ClusterUID, BinlogDir: p.BinlogDir(),
+		DestinationFile: filepath.Join(p.StoreDir, protocol.ArchiveFile),
 	})
 	if err = errors.Join(err, out.Close()); err != nil {
 		return nil, err
 	}
-	command := p.Archiver()
+	command := p.Command()
 	command.Files, command.Output = []*os.File{settings}, p.relay
-	return p.reaper.Start(command)
+	return p.Reaper.Start(command)
 }
 
 // relay logs a line of the archiver's output as the manager's own.
-func (p *archiverProcess) relay(line string) {
+func (p *Process) relay(line string) {
 	var fields map[string]any
 	if json.Unmarshal([]byte(line), &fields) != nil {
-		p.log.Info(line)
+		p.Log.Info(line)
 		return
 	}
 	var values []any
@@ -180,14 +188,14 @@ func (p *archiverProcess) relay(line string) {
 		}
 	}
 	if reason, failed := fields["error"].(string); failed {
-		p.log.Error(errors.New(reason), fmt.Sprint(fields["msg"]), values...)
+		p.Log.Error(errors.New(reason), fmt.Sprint(fields["msg"]), values...)
 		return
 	}
-	p.log.Info(fmt.Sprint(fields["msg"]), values...)
+	p.Log.Info(fmt.Sprint(fields["msg"]), values...)
 }
 
-// beginFinalUpload lets a running archiver upload the rest while the server shuts down.
-func (p *archiverProcess) beginFinalUpload() {
+// BeginFinalUpload lets a running archiver upload the rest while the server shuts down.
+func (p *Process) BeginFinalUpload() {
 	p.finishedAt.Store(new(time.Now()))
 	child := p.running.Load()
 	if child == nil {
@@ -197,20 +205,20 @@ func (p *archiverProcess) beginFinalUpload() {
 	defer cancel()
 	p.finish(ctx)
 	if err := child.Signal(syscall.SIGUSR1); err != nil {
-		p.log.Error(err, "requesting the final upload")
+		p.Log.Error(err, "requesting the final upload")
 	}
 }
 
-// awaitFinalUpload waits for the archiver to exit, unless the store is known to be failing.
-func (p *archiverProcess) awaitFinalUpload() {
-	child, since, r := p.running.Load(), p.finishedAt.Load(), p.report()
+// AwaitFinalUpload waits for the archiver to exit, unless the store is known to be failing.
+func (p *Process) AwaitFinalUpload() {
+	child, since, r := p.running.Load(), p.finishedAt.Load(), p.Status()
 	if child == nil || since == nil || r == nil || r.Failure != nil {
 		return
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), since.Add(finalUploadTimeout))
 	defer cancel()
 	if _, err := child.Wait(ctx); err != nil {
-		p.log.Info("the final upload did not finish in time; the next primary archives the rest")
+		p.Log.Info("the final upload did not finish in time; the next primary archives the rest")
 	}
 }
 
@@ -229,8 +237,8 @@ func listenPrivately(ctx context.Context, path string) (net.Listener, error) {
 	return l, nil
 }
 
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
+// pause returns false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -1,10 +1,11 @@
-package manager
+package archiving
 
 import (
 	"context"
 	"slices"
 	"testing"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -18,6 +19,11 @@ func TestTheBinlogSizeIsNotSetWhileReplicationMayBeStarting(t *testing.T) {
 	replica := func(r *protocol.Replication) *protocol.MySQL {
 		return &protocol.MySQL{ReadOnly: true, SuperReadOnly: true, Replication: r}
 	}
+	member := func(state api.GroupMemberState) *protocol.MySQL {
+		m := replica(nil)
+		m.Group = &protocol.Group{State: state, Members: []protocol.GroupMember{{State: state}}}
+		return m
+	}
 	for name, tc := range map[string]struct {
 		have       mycnf.BinlogRetention
 		server     *protocol.MySQL
@@ -28,14 +34,16 @@ func TestTheBinlogSizeIsNotSetWhileReplicationMayBeStarting(t *testing.T) {
 		"without a role":            {other, replica(nil), []string{expiry}, false},
 		"a replica that connects":   {other, replica(&protocol.Replication{}), []string{expiry}, false},
 		"a replica that replicates": {other, replica(&protocol.Replication{Connected: true}), []string{expiry, size}, true},
+		"a member that catches up":  {other, member(api.MemberRecovering), []string{expiry}, false},
+		"an ONLINE member":          {other, member(api.MemberOnline), []string{expiry, size}, true},
 		"a writable primary":        {other, &protocol.MySQL{}, []string{expiry, size}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var statements []string
-			p := &purger{
-				archiving:     &archiving{read: func(context.Context) (*protocol.MySQL, error) { return tc.server, nil }},
-				readRetention: func(context.Context) (mycnf.BinlogRetention, error) { return tc.have, nil },
-				execute: func(_ context.Context, statement string) error {
+			p := &Purger{
+				Source:        &Source{Read: func(context.Context) (*protocol.MySQL, error) { return tc.server, nil }},
+				ReadRetention: func(context.Context) (mycnf.BinlogRetention, error) { return tc.have, nil },
+				Execute: func(_ context.Context, statement string) error {
 					statements = append(statements, statement)
 					return nil
 				},

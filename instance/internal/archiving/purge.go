@@ -1,4 +1,4 @@
-package manager
+package archiving
 
 import (
 	"context"
@@ -26,19 +26,18 @@ const (
 	purgeTimeout    = 30 * time.Second
 )
 
-// purger replaces the server's expiry of binary logs while archiving is enabled.
-type purger struct {
-	*archiving
-	execute func(ctx context.Context, statement string) error
-	asker   peers.Asker
-	usage   func(dir string) (archiver.Usage, error)
-	// readRetention reads the running server's settings.
-	readRetention func(context.Context) (mycnf.BinlogRetention, error)
-	// serverSince is when the server began to run; zero while it does not, or has no complete data.
-	serverSince func() time.Time
-	// configure updates my.cnf, and reports whether archiving has ever been in it while this process ran.
-	configure func(mycnf.Archiving) (bool, error)
-	log       logr.Logger
+// Purger replaces the server's expiry of binary logs while archiving is enabled.
+type Purger struct {
+	*Source
+	Execute func(ctx context.Context, statement string) error
+	Peers   peers.Asker
+	// ReadRetention reads the running server's settings.
+	ReadRetention func(context.Context) (mycnf.BinlogRetention, error)
+	// ServerSince is when the server began to run; zero while it does not, or has no complete data.
+	ServerSince func() time.Time
+	// Configure updates my.cnf, and reports whether archiving has ever been in it while this process ran.
+	Configure func(mycnf.Archiving) (bool, error)
+	Log       logr.Logger
 
 	// applied is what was last set in a running server.
 	applied struct {
@@ -49,14 +48,14 @@ type purger struct {
 }
 
 // Run purges until ctx ends.
-func (p *purger) Run(ctx context.Context) error {
+func (p *Purger) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.
 	go func() {
 		failing := false
-		for sleep(ctx, purgeCheckEvery) {
+		for pause(ctx, purgeCheckEvery) {
 			err := p.round(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
-				p.log.Error(err, "managing the binary log files")
+				p.Log.Error(err, "managing the binary log files")
 			}
 			failing = err != nil
 		}
@@ -64,8 +63,8 @@ func (p *purger) Run(ctx context.Context) error {
 	return nil
 }
 
-func (p *purger) round(ctx context.Context) error {
-	c, since := p.cluster(), p.serverSince()
+func (p *Purger) round(ctx context.Context) error {
+	c, since := p.Cluster(), p.ServerSince()
 	if c == nil || since.IsZero() {
 		return nil
 	}
@@ -74,16 +73,16 @@ func (p *purger) round(ctx context.Context) error {
 	if err := p.setRetention(ctx, c, since); err != nil || !c.Archiving().Enabled {
 		return err
 	}
-	usage, err := p.usage(p.binlogDir())
+	usage, err := VolumeUsage(p.BinlogDir())
 	if err != nil || !usage.AtLeast(archiver.EarlyPurgeAt) && time.Since(p.purgedAt) < purgeEvery {
 		return err
 	}
 	p.purgedAt = time.Now()
-	return p.purge(ctx, c, usage)
+	return p.Purge(ctx, c, usage)
 }
 
-// archivingOptions is the part of my.cnf that archiving adds.
-func archivingOptions(c *api.Cluster) mycnf.Archiving {
+// Options is the part of my.cnf that archiving adds.
+func Options(c *api.Cluster) mycnf.Archiving {
 	a := c.Archiving()
 	if !a.Enabled {
 		return mycnf.Archiving{}
@@ -93,14 +92,14 @@ func archivingOptions(c *api.Cluster) mycnf.Archiving {
 
 // setRetention applies the archiving options, or takes them back, without a restart. It never touches a server that
 // has not had them.
-func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
-	options := archivingOptions(c)
+func (p *Purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
+	options := Options(c)
 	own := c.ForInstance(p.Instance).Spec.MySQL
 	want := mycnf.Retention(own.Parameters, own.AdditionalConfigFiles, options)
 	if p.applied.server.Equal(since) && p.applied.retention == want {
 		return nil
 	}
-	touched, err := p.configure(options)
+	touched, err := p.Configure(options)
 	if err != nil {
 		return err
 	}
@@ -113,7 +112,8 @@ func (p *purger) setRetention(ctx context.Context, c *api.Cluster, since time.Ti
 	return nil
 }
 
-func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) error {
+// Purge deletes the binary logs that may go now.
+func (p *Purger) Purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) error {
 	server, _, err := p.readServer(ctx, c)
 	if err != nil {
 		return err
@@ -126,7 +126,7 @@ func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	facts.Covered, facts.Healthy = p.coverage(c, server)
 	p.recordUncovered(gtid.Set{}, facts.Covered)
 	// The peers are asked only if there is something to purge without them.
-	log := archiver.Log{Dir: p.binlogDir()}
+	log := archiver.Log{Dir: p.BinlogDir()}
 	d, err := log.Purgeable(facts)
 	if err == nil && d.Before != "" {
 		facts.Peers = p.holdings(ctx, c, server)
@@ -137,26 +137,26 @@ func (p *purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	}
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
-	if err := p.execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
+	if err := p.Execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
 		return fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 	}
 	if d.Uncovered.IsEmpty() {
-		p.log.V(1).Info("purged archived binary logs", "before", d.Before)
+		p.Log.V(1).Info("purged archived binary logs", "before", d.Before)
 	} else {
-		p.log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", branch.Text(d.Uncovered))
+		p.Log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", branch.Text(d.Uncovered))
 	}
 	return nil
 }
 
 // recordUncovered keeps the purged transactions that the archive still lacks. Another instance may supply them later.
-func (p *purger) recordUncovered(more, covered gtid.Set) {
+func (p *Purger) recordUncovered(more, covered gtid.Set) {
 	p.update(func(*protocol.Archive) { p.purgedUncovered = p.purgedUncovered.Union(more).Minus(covered) })
 }
 
 // coverage is the covered set and whether archiving works: by this instance's archiver if it has taken over, else by
 // the status.
-func (p *purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.Set, healthy bool) {
-	if r := p.report(); r != nil && r.State != nil {
+func (p *Purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.Set, healthy bool) {
+	if r := p.Status(); r != nil && r.State != nil {
 		return server.Among(r.State.Covered.String()), r.Failure == nil
 	}
 	if s := c.Status.ContinuousArchiving; s != nil && !p.ambiguous(c, server) {
@@ -166,9 +166,9 @@ func (p *purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.
 }
 
 // holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
-func (p *purger) holdings(ctx context.Context, c *api.Cluster, server archiver.Server) []archiver.Peer {
+func (p *Purger) holdings(ctx context.Context, c *api.Cluster, server archiver.Server) []archiver.Peer {
 	names := slices.DeleteFunc(p.peers(c), func(name string) bool { return slices.Contains(c.Status.DivergedInstances, name) })
-	reports := p.asker.Ask(ctx, names)
+	reports := p.Peers.Ask(ctx, names)
 	peers := make([]archiver.Peer, len(names))
 	for i, name := range names {
 		at := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == name && r.MySQL != nil })
@@ -178,12 +178,13 @@ func (p *purger) holdings(ctx context.Context, c *api.Cluster, server archiver.S
 		}
 		// Executed, not received: a replica discards its relay log when it changes its source.
 		m := reports[at].MySQL
-		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: settled(m)}
+		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: Settled(m)}
 	}
 	return peers
 }
 
-func volumeUsage(dir string) (archiver.Usage, error) {
+// VolumeUsage returns the space on the volume of a directory.
+func VolumeUsage(dir string) (archiver.Usage, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
 		return archiver.Usage{}, fmt.Errorf("reading the free space of %s: %w", dir, err)

@@ -1,0 +1,14 @@
+package server
+
+import (
+	stdlog "log"
+	"log/slog"
+
+	"github.com/go-logr/logr"
+)
+
+// ErrorLog returns a value for Listener.Errors that logs at debug level: scanners and clients that disconnect are no
+// event of the instance.
+func ErrorLog(log logr.Logger) *stdlog.Logger {
+	return slog.NewLogLogger(logr.ToSlogHandler(log.V(1)), slog.LevelInfo)
+}
