@@ -12,6 +12,8 @@ type FactsSQL struct {
 	// Read has three results. The first is one row: uuid, ro, sro, offline, executed, purged. The second describes the
 	// receiver: state, received, beats, queued, queueing, age. The third is the replica status, with ReplicaColumns.
 	Read string
+	// Globals is the first statement of Read. It is empty if the flavor's GTIDs are positions.
+	Globals string
 	// SemiSyncStatus returns the semi-sync status variables.
 	SemiSyncStatus string
 	// Executed returns the executed GTIDs.
@@ -165,6 +167,8 @@ type InternalAccount struct {
 	// Replication is false for the control account. Subject is the certificate subject that replication requires.
 	Replication bool
 	Subject     string
+	// Group: the members of a replication group connect to each other with this account.
+	Group bool
 }
 
 // AccountsSQL manages accounts and initializes a database. An account argument is what Account returns.

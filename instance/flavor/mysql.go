@@ -47,6 +47,7 @@ func mysqlServer(v Version) Server {
 		ClonePlugin:          "mysql_clone.so",
 		TaggedGTIDs:          v.AtLeast(8, 3, 0),
 		CommitOrderPreserved: v.AtLeast(8, 0, 27),
+		GroupReplication:     v.AtLeast(8, 0, 29), // the first with a timeout for a change of primary
 		NativePassword:       !v.AtLeast(8, 4, 0),
 		ShowBinaryLogStatus:  "SHOW BINARY LOG STATUS",
 		ResetBinaryLogs:      "RESET BINARY LOGS AND GTIDS",

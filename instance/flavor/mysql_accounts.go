@@ -5,6 +5,9 @@ import "strings"
 // InternalMaxConnections exempts the internal accounts from the server's max_user_connections.
 const InternalMaxConnections = "100000"
 
+// GroupPrivilege lets a member of a replication group connect to the others.
+const GroupPrivilege = "GROUP_REPLICATION_STREAM"
+
 var mysqlAccounts = AccountsSQL{
 	Read:              ReadAccount,
 	Hosts:             func(user string) string { return "SELECT Host AS host FROM mysql.user WHERE User = " + Quote(user) },
@@ -86,7 +89,11 @@ func mysqlGrant(a InternalAccount) string {
 		return grantAll(a.Name)
 	}
 	// CONNECTION_ADMIN: replicas keep reading from a server that refuses clients or has no connection left.
-	return "GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO " + a.Name
+	privileges := "REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN"
+	if a.Group {
+		privileges += ", " + GroupPrivilege
+	}
+	return "GRANT " + privileges + " ON *.* TO " + a.Name
 }
 
 func grantAll(account string) string { return "GRANT ALL ON *.* TO " + account + " WITH GRANT OPTION" }

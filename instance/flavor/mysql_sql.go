@@ -7,10 +7,12 @@ import (
 	"strings"
 )
 
+const mysqlReadGlobals = `SELECT @@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
+ @@global.gtid_executed AS executed, @@global.gtid_purged AS purged`
+
 // mysqlReadFacts reads the executed set before the received set, so that a transaction that is applied in between is
 // in at least one of them.
-const mysqlReadFacts = `SELECT @@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
- @@global.gtid_executed AS executed, @@global.gtid_purged AS purged;
+const mysqlReadFacts = mysqlReadGlobals + `;
 SELECT SERVICE_STATE AS state, RECEIVED_TRANSACTION_SET AS received, COUNT_RECEIVED_HEARTBEATS AS beats,
  LAST_QUEUED_TRANSACTION AS queued, QUEUEING_TRANSACTION <> '' AS queueing,
  LEAST(
@@ -24,6 +26,7 @@ var mysqlFacts = FactsSQL{
 	Version:        "SELECT VERSION()",
 	ServerUUID:     "SELECT @@global.server_uuid",
 	Read:           mysqlReadFacts,
+	Globals:        mysqlReadGlobals,
 	SemiSyncStatus: `SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl\_semi\_sync\_%'`,
 	Executed:       "SELECT @@global.gtid_executed",
 }

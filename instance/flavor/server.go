@@ -43,6 +43,8 @@ type Server struct {
 	// CommitOrderPreserved: the applier commits in the source's order and in parallel unless told otherwise. Where it
 	// is false, both have to be configured.
 	CommitOrderPreserved bool
+	// GroupReplication: the operator can run a replication group of such servers.
+	GroupReplication bool
 	// NativePassword: accounts with the old mysql_native_password can log in without further settings.
 	NativePassword bool
 

@@ -32,6 +32,8 @@ type Target struct {
 	SemiSync bool
 	// BinlogFormat is the Cluster's; empty means ROW.
 	BinlogFormat string
+	// Mode is the Cluster's.
+	Mode Mode
 }
 
 // Check returns the problems of user parameters, for whatever server, in order of their keys.

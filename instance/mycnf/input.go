@@ -30,6 +30,8 @@ type Input struct {
 
 	Mode     Mode
 	SemiSync SemiSync
+	// Group is needed in the mode GroupReplication, which ignores SemiSync.
+	Group Group
 	// BinlogFormat is ROW, MIXED or STATEMENT; empty means ROW.
 	BinlogFormat string
 	// MemoryLimitBytes is what the server may use in all, 0 when there is no limit.
@@ -83,8 +85,12 @@ func (in Input) validate() error {
 		fail(!isPath(in.TLS.CA) || !isPath(in.TLS.Cert) || !isPath(in.TLS.Key), "TLS needs the absolute paths of CA, certificate and key, got %+v", in.TLS)
 	}
 	fail(modeSections[in.Mode] == nil, "the replication mode %.40q is not supported", in.Mode)
-	fail(in.SemiSync.TimeoutMillis < 1, "the semi-sync timeout is %d ms", in.SemiSync.TimeoutMillis)
-	fail(in.SemiSync.WaitForReplicaCount < 1, "semi-sync waits for %d replicas", in.SemiSync.WaitForReplicaCount)
+	if in.Mode == GroupReplication {
+		errs = append(errs, in.validateGroup())
+	} else {
+		fail(in.SemiSync.TimeoutMillis < 1, "the semi-sync timeout is %d ms", in.SemiSync.TimeoutMillis)
+		fail(in.SemiSync.WaitForReplicaCount < 1, "semi-sync waits for %d replicas", in.SemiSync.WaitForReplicaCount)
+	}
 	fail(!slices.Contains(binlogFormats, in.BinlogFormat), "the binary log format %q is not ROW, MIXED or STATEMENT", in.BinlogFormat)
 	return errors.Join(errs...)
 }

@@ -82,7 +82,7 @@ func (in Input) Fit() Input {
 }
 
 func (in Input) target() Target {
-	return Target{Server: in.Server, SemiSync: in.SemiSync.Enabled, BinlogFormat: in.BinlogFormat}
+	return Target{Server: in.Server, SemiSync: in.SemiSync.Enabled, BinlogFormat: in.BinlogFormat, Mode: in.Mode}
 }
 
 func (in Input) check() []Problem {

@@ -32,3 +32,16 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	s.heartbeat.split(m)
 	return m, nil
 }
+
+// ReadWith is Read without replication and semi-sync. It also returns the rows of further statements, which run
+// afterwards in the same round trip and must contain no user text.
+func ReadWith(ctx context.Context, s *Server, statements string) (*protocol.MySQL, [][]map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	m, results, err := s.facts.ReadWith(ctx, statements)
+	if err != nil {
+		return nil, nil, fmt.Errorf("reading the server state: %w", err)
+	}
+	s.heartbeat.split(m)
+	return m, results, nil
+}

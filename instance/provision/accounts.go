@@ -18,6 +18,8 @@ type Accounts struct {
 	// /CN=cnmsql-replication.
 	Control, Replication Account
 	ReplicationSubject   string
+	// Group lets the members of a replication group connect to each other with the replication account.
+	Group bool
 }
 
 // Account is a name and a password.
@@ -40,7 +42,7 @@ func (a Accounts) control() accounts.Account {
 }
 
 func (a Accounts) replication() accounts.Account {
-	return accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true}
+	return accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true, Group: a.Group}
 }
 
 // statements make the accounts in a server that is being initialised, one to a line.

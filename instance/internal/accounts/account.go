@@ -16,6 +16,8 @@ type Account struct {
 	Replication bool
 	// Subject is the certificate subject that the replication account requires.
 	Subject string
+	// Group: the members of a replication group connect to each other with this account.
+	Group bool
 	// Changing: the password is being rotated, or may be. A changed or a second password is then no damage.
 	Changing bool
 }
@@ -41,7 +43,7 @@ func (a Account) Drop(d *flavor.Dialect) string { return d.Accounts.Drop(a.name(
 func (a Account) restore(d *flavor.Dialect) []string { return d.Accounts.Restore(a.internal()) }
 
 func (a Account) internal() flavor.InternalAccount {
-	return flavor.InternalAccount{Name: a.name(), User: a.User, Password: a.Password, Replication: a.Replication, Subject: a.Subject}
+	return flavor.InternalAccount{Name: a.name(), User: a.User, Password: a.Password, Replication: a.Replication, Subject: a.Subject, Group: a.Group}
 }
 
 // Validate returns an error that names the account if the server or replication cannot use its credentials.

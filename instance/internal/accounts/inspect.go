@@ -77,6 +77,9 @@ func lacksPrivileges(d *flavor.AccountsSQL, a Account, row map[string]string) bo
 	if a.control() {
 		dynamic = d.ControlPrivileges
 	}
+	if a.Group {
+		dynamic = append(slices.Clone(dynamic), flavor.GroupPrivilege)
+	}
 	for column, value := range row {
 		needed := column == "Repl_slave_priv" || a.control() && strings.HasSuffix(column, "_priv")
 		if needed && value != "Y" {

@@ -33,6 +33,9 @@ type Options struct {
 	RootPassword func() (string, error)
 	// Running reports whether the server answers and its data is complete, Primary whether it is the writable primary.
 	Running, Primary func() bool
+	// Outside is nil unless the server belongs to a replication group. It reports whether the server is not a member
+	// now, and returns the replication password with which members connect.
+	Outside func() (password string, outside bool)
 	// Restart is mysqld.Supervisor's.
 	Restart func(within time.Duration)
 	Reaper  *mysqld.Reaper

@@ -63,6 +63,19 @@ func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables stri
 	return m, nil
 }
 
+// ReadWith returns the global variables of a flavor with GTID sets, and the results of further statements.
+func (f *Reader) ReadWith(ctx context.Context, statements string) (*protocol.MySQL, [][]map[string]string, error) {
+	results, err := f.query(ctx, f.Dialect.Facts.Globals+"; "+statements)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(results[0]) != 1 {
+		return nil, nil, fmt.Errorf("unexpected number of rows: %d", len(results[0]))
+	}
+	m, err := Globals(f.Dialect, results[0][0])
+	return m, results[1:], err
+}
+
 func (f *Reader) query(ctx context.Context, statements string) ([][]map[string]string, error) {
 	rows, err := f.DB.QueryContext(ctx, statements)
 	if err != nil {

@@ -1,0 +1,28 @@
+package groupsql
+
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql"
+)
+
+// RefuseClients sets offline_mode and disconnects all clients. Members still connect.
+func (s *Server) RefuseClients(ctx context.Context) error {
+	if err := s.run(ctx, mysql.DefaultTimeout, "refusing clients", flavor.RefuseClients); err != nil {
+		return err
+	}
+	return s.DisconnectClients(ctx)
+}
+
+// AdmitClients clears offline_mode.
+func (s *Server) AdmitClients(ctx context.Context) error { return s.o.SQL.AdmitClients(ctx) }
+
+// DisconnectClients kills the sessions of all clients, and waits until no response can reach them. They may reconnect.
+func (s *Server) DisconnectClients(ctx context.Context) error { return s.o.SQL.KillClients(ctx) }
+
+// MakeReadOnly sets super_read_only on a server that is outside a group. It refuses and disconnects clients, so that
+// their locks cannot delay it.
+func (s *Server) MakeReadOnly(ctx context.Context) error {
+	return s.o.SQL.Demote(ctx, mysql.DemoteOptions{})
+}

@@ -1,0 +1,136 @@
+package groupsql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	applierChannel  = "group_replication_applier"
+	recoveryChannel = "group_replication_recovery"
+)
+
+// readView selects no row outside a group.
+const readView = `SELECT VIEW_ID AS view, COUNT_TRANSACTIONS_IN_QUEUE + COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE AS backlog
+ FROM performance_schema.replication_group_member_stats WHERE MEMBER_ID = @@global.server_uuid LIMIT 1`
+
+// readGroup has one statement for each of the results below. The view is read before and after its members. A user's
+// sql_select_limit does not apply to statements with a LIMIT.
+const readGroup = `SELECT @@global.group_replication_group_name AS name LIMIT 1;
+` + readView + `;
+SELECT MEMBER_ID AS uuid, MEMBER_HOST AS host, MEMBER_PORT AS port, MEMBER_STATE AS state, MEMBER_ROLE AS role, MEMBER_VERSION AS version
+ FROM performance_schema.replication_group_members LIMIT 100;
+` + readView + `;
+SELECT CHANNEL_NAME AS channel, RECEIVED_TRANSACTION_SET AS received, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
+ FROM performance_schema.replication_connection_status LIMIT 1000;
+SELECT CHANNEL_NAME AS channel, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
+ FROM performance_schema.replication_applier_status_by_worker WHERE LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1000`
+
+// The results of readGroup.
+const (
+	nameResult = iota
+	viewBeforeResult
+	membersResult
+	viewResult
+	receiversResult
+	workersResult
+	resultCount
+)
+
+// row is one row by column name.
+type row = map[string]string
+
+var errViewChanged = errors.New("the view changed while it was read")
+
+// Read returns the server's state in one round trip. Group is always set; Replication and SemiSync are not.
+func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
+	for tries := 1; ; tries++ {
+		m, results, err := mysql.ReadWith(ctx, s.o.SQL, readGroup)
+		if err != nil {
+			return nil, err
+		}
+		m.Group, err = parseGroup(results, m.ServerUUID, s.o.Instance)
+		if err == nil {
+			return m, nil
+		}
+		if !errors.Is(err, errViewChanged) || tries == 3 {
+			return nil, fmt.Errorf("reading the group's state: %w", err)
+		}
+	}
+}
+
+func parseGroup(results [][]row, self string, instance func(string, uint16) string) (*protocol.Group, error) {
+	if len(results) != resultCount {
+		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
+	}
+	g := &protocol.Group{Name: first(results[nameResult])["name"], State: api.MemberOffline}
+	if own := find(results[membersResult], "uuid", self); own != nil {
+		g.State = api.GroupMemberState(own["state"])
+	}
+	if g.Joined() {
+		view := first(results[viewResult])
+		if view["view"] != first(results[viewBeforeResult])["view"] {
+			return nil, errViewChanged
+		}
+		g.View = protocol.ViewID(view["view"])
+		g.Backlog, _ = strconv.ParseInt(view["backlog"], 10, 64)
+		g.Members = parseMembers(results[membersResult], instance)
+	}
+	received, err := gtid.Parse(find(results[receiversResult], "channel", applierChannel)["received"])
+	if err != nil {
+		return nil, fmt.Errorf("the received set: %w", err)
+	}
+	g.Received = received.WithoutSource(flavor.HeartbeatSource)
+	g.ApplierErrno, g.ApplierError = lastError(results[workersResult], applierChannel)
+	if g.State != api.MemberOnline {
+		g.RecoveryErrno, g.RecoveryError = lastError(slices.Concat(results[workersResult], results[receiversResult]), recoveryChannel)
+	}
+	return g, nil
+}
+
+func parseMembers(rows []row, instance func(string, uint16) string) []protocol.GroupMember {
+	members := make([]protocol.GroupMember, len(rows))
+	for i, r := range rows {
+		port, _ := strconv.ParseUint(r["port"], 10, 16)
+		members[i] = protocol.GroupMember{
+			Instance: instance(r["host"], uint16(port)), ServerUUID: r["uuid"], State: api.GroupMemberState(r["state"]),
+			Primary: r["role"] == string(api.MemberPrimary), Version: r["version"],
+		}
+	}
+	slices.SortFunc(members, func(a, b protocol.GroupMember) int { return strings.Compare(a.Instance, b.Instance) })
+	return members
+}
+
+// lastError returns the first error of a channel.
+func lastError(rows []row, channel string) (int, string) {
+	for _, r := range rows {
+		if n, _ := strconv.Atoi(r["errno"]); n != 0 && r["channel"] == channel {
+			return n, flavor.WithoutPasswords(r["error"])
+		}
+	}
+	return 0, ""
+}
+
+func first(rows []row) row {
+	if len(rows) == 0 {
+		return nil
+	}
+	return rows[0]
+}
+
+func find(rows []row, column, value string) row {
+	if n := slices.IndexFunc(rows, func(r row) bool { return r[column] == value }); n >= 0 {
+		return rows[n]
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package groupsql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/mysql"
+)
+
+// Options are what a member needs besides its my.cnf.
+type Options struct {
+	SQL *mysql.Server
+	// User is the replication account, with which members connect to each other. Password returns its current password.
+	User     string
+	Password func() (string, error)
+	// Instance names the member that reports this host and port. Default: the host's first label.
+	Instance func(host string, port uint16) string
+}
+
+// Server is one mysqld with the Group Replication plugin. It is safe for concurrent use.
+type Server struct {
+	o Options
+}
+
+// New makes no connection.
+func New(o Options) *Server {
+	if o.Instance == nil {
+		o.Instance = func(host string, _ uint16) string {
+			name, _, _ := strings.Cut(host, ".")
+			return name
+		}
+	}
+	return &Server{o: o}
+}
+
+// run executes a statement. Without a deadline in ctx it waits at most for timeout.
+func (s *Server) run(ctx context.Context, timeout time.Duration, what, statement string) error {
+	if _, bounded := ctx.Deadline(); !bounded {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	if err := s.o.SQL.Execute(ctx, statement); err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return nil
+}
+
+// errno is the server's error number, or 0 if the error is not the server's.
+func errno(err error) uint16 {
+	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
