@@ -44,7 +44,10 @@ var (
 var measures = []interface {
 	prometheus.Collector
 	DeletePartialMatch(prometheus.Labels) int
-}{clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, brake, divergent, lastFailover, certificateEnd}
+}{
+	clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, brake, divergent, lastFailover, certificateEnd,
+	groupQuorum, groupBootstrapped, groupViewSize, groupMembers,
+}
 
 func init() {
 	for _, m := range measures {
@@ -100,6 +103,7 @@ func measure(c *api.Cluster, d core.Decision, committed bool) {
 	}
 	showTime(lastFailover, labels, failedOver)
 	showTime(certificateEnd, labels, firstExpiration(c.Status.Certificates))
+	measureGroup(c, d.Status.GroupReplication)
 	divergent.DeletePartialMatch(labels)
 	for _, i := range d.Status.Divergence {
 		divergent.WithLabelValues(c.Namespace, c.Name, i.Instance).Set(float64(i.Count))

@@ -29,7 +29,7 @@ func shown(t *testing.T, cluster string) map[string]float64 {
 				switch l.GetName() {
 				case "cluster":
 					of = l.GetValue()
-				case "cause", "reason", "instance":
+				case "cause", "reason", "instance", "state":
 					rest = append(rest, l.GetValue())
 				}
 			}

@@ -274,6 +274,33 @@ spec:
         summary: "the primary {{ $labels.namespace }}/{{ $labels.instance }} cannot write its heartbeat"
         description: "{{ $labels.namespace }}/{{ $labels.instance }} cannot write to heartbeat.heartbeat. Replication lag is unknown, and with maxReadyLag the replicas are removed from the read Services."
         runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlheartbeatfails
+    - alert: CnmsqlGroupQuorumLost
+      expr: |-
+        max by (namespace, cluster) (cnmsql_cluster_gr_has_quorum) == 0
+        and on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_cluster_gr_bootstrapped) == 1
+        unless on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_cluster_instances) == 0
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: "the replication group of {{ $labels.namespace }}/{{ $labels.cluster }} has lost its quorum"
+        description: "For two minutes no majority of {{ $labels.namespace }}/{{ $labels.cluster }} has reported a group with a primary. Run kubectl cnmsql group status to see which instances its restart waits for."
+        runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlgroupquorumlost
+    - alert: CnmsqlGroupToleratesNoFailure
+      expr: |-
+        (max by (namespace, cluster) (cnmsql_cluster_gr_members{state="ONLINE"}) - 1) * 2
+        <= max by (namespace, cluster) (cnmsql_cluster_gr_view_size)
+        and on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_cluster_gr_has_quorum) == 1
+        and on (namespace, cluster)
+        max by (namespace, cluster) (cnmsql_cluster_instances) > 2
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: "the replication group of {{ $labels.namespace }}/{{ $labels.cluster }} tolerates no further failure"
+        description: "If one more member of {{ $labels.namespace }}/{{ $labels.cluster }} fails, no majority is ONLINE. Run kubectl cnmsql group status."
+        runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlgrouptoleratesnofailure
   - name: cnmsql-resources
     rules:
     - alert: CnmsqlVolumeFillsUp
