@@ -6492,6 +6492,28 @@ spec:
                       a majority agreed on.
                     maxLength: 63
                     type: string
+                  recoveries:
+                    description: |-
+                      Recoveries are the latest restarts of the group that may have lost transactions, oldest first. The group reuses
+                      the GTIDs of those, so the archive discards them.
+                    items:
+                      description: GroupRecovery is a restart of the group without
+                        the transactions of some instances.
+                      properties:
+                        gtidSet:
+                          description: GTIDSet is what the group restarted from.
+                          type: string
+                        time:
+                          description: Time is when the operator accepted it.
+                          format: date-time
+                          type: string
+                      required:
+                      - gtidSet
+                      - time
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
                   restart:
                     description: Restart is set while a restart of the group waits
                       for instances.
