@@ -1,6 +1,10 @@
 package v1alpha1
 
-import "slices"
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // GroupReplicationStatus is the group as the operator observes it, and who may join it. Only the operator writes it.
 type GroupReplicationStatus struct {
@@ -53,6 +57,29 @@ type GroupReplicationStatus struct {
 	// Restart is set while a restart of the group waits for instances.
 	// +optional
 	Restart *GroupRestart `json:"restart,omitempty"`
+	// Recoveries are the latest restarts of the group that may have lost transactions, oldest first. The group reuses
+	// the GTIDs of those, so the archive discards them.
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=atomic
+	// +optional
+	Recoveries []GroupRecovery `json:"recoveries,omitempty"`
+}
+
+// GroupRecovery is a restart of the group without the transactions of some instances.
+type GroupRecovery struct {
+	// Time is when the operator accepted it.
+	Time metav1.Time `json:"time"`
+	// GTIDSet is what the group restarted from.
+	GTIDSet string `json:"gtidSet"`
+}
+
+// maxGroupRecoveries bounds GroupReplicationStatus.Recoveries.
+const maxGroupRecoveries = 16
+
+// RecordRecovery adds a restart from gtidSet to Recoveries.
+func (g *GroupReplicationStatus) RecordRecovery(at metav1.Time, gtidSet string) {
+	kept := g.Recoveries[max(len(g.Recoveries)+1-maxGroupRecoveries, 0):]
+	g.Recoveries = append(slices.Clip(kept), GroupRecovery{Time: at, GTIDSet: gtidSet})
 }
 
 // GroupMember is one member of a view.

@@ -43,6 +43,8 @@ type BackupJob struct {
 	Checksums bool `json:"checksums,omitempty"`
 	// Timeline is that of a MariaDB Cluster.
 	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
+	// DonorChosenAt is set with Group Replication. It is by the operator's clock, like the times of the group's recoveries.
+	DonorChosenAt time.Time `json:"donorChosenAt,omitzero"`
 }
 
 // Donor is the instance to clone, with the replication account and its TLS material in PEM.

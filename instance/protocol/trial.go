@@ -12,6 +12,8 @@ const (
 type TrialRequest struct {
 	Settings     ServerSettings `json:"settings"`
 	BinlogFormat string         `json:"binlogFormat,omitempty"`
+	// Group is set for a Cluster with Group Replication.
+	Group bool `json:"group,omitempty"`
 }
 
 // TrialResult is the outcome of a trial.
