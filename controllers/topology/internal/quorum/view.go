@@ -1,0 +1,133 @@
+package quorum
+
+import (
+	"slices"
+	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// View is a view of the group that a majority of its members reports.
+type View struct {
+	ID      protocol.ViewID
+	Primary string
+	// Group is the primary's report of it.
+	*protocol.Group
+}
+
+// Agreed returns the view to believe: a majority of its members, the primary among them, report it with the same
+// primary. After Observe, its primary is status.currentPrimary unless the Cluster is hibernated or has lost its status.
+func Agreed(view *plan.View) (View, bool) {
+	var best View
+	recorded := recordedView(view)
+	for n := range view.Snapshot.Instances {
+		v, ok := ledBy(view, &view.Snapshot.Instances[n])
+		if !ok || !credible(view, v) {
+			continue
+		}
+		if best.Group == nil || best.ID.Precedes(v.ID) || !sameGroup(best.ID, recorded) && sameGroup(v.ID, recorded) {
+			best = v
+		}
+	}
+	return best, best.Group != nil
+}
+
+// ledBy returns the view in which an instance is the primary, if a majority of that view confirms it.
+func ledBy(view *plan.View, i *snapshot.Instance) (View, bool) {
+	g := groupOf(view, i)
+	if !g.Serves() || g.Primary() != i.Name || g.View == "" {
+		return View{}, false
+	}
+	votes := 0
+	for _, m := range g.Members {
+		if other := groupOf(view, view.Instance(m.Instance)); other.Joined() && other.View == g.View && other.Primary() == i.Name {
+			votes++
+		}
+	}
+	return View{ID: g.View, Primary: i.Name, Group: g}, 2*votes > len(g.Members)
+}
+
+// credible rules out the views of the past, and those of a group that should not exist.
+func credible(view *plan.View, v View) bool {
+	recorded := recordedView(view)
+	switch t := pendingBootstrap(view); {
+	case v.ID.Precedes(recorded) || excluded(view, v.Primary):
+		return false
+	case t != nil && t.To != "":
+		return v.Primary == t.To
+	case recorded == "" || sameGroup(v.ID, recorded):
+		return true
+	}
+	// The status knows of no such bootstrap: it was restored from a backup, or the user ran one by hand. The group must
+	// meet the conditions of an ordered one.
+	held := view.Instance(v.Primary).Report.MySQL.Held()
+	return !slices.ContainsFunc(voters(view), func(name string) bool {
+		i := view.Instance(name)
+		g := groupOf(view, i)
+		return v.Member(name) == nil && (g == nil || g.Joined() || !held.Contains(i.Report.MySQL.Held().Minus(view.Errant(name))))
+	})
+}
+
+// groupOf is what an instance's running server says of this Cluster's group; nil if it says nothing.
+func groupOf(view *plan.View, i *snapshot.Instance) *protocol.Group {
+	if !i.Running() || !i.Joined() {
+		return nil
+	}
+	g := i.Report.Group()
+	if g.Joined() && !strings.EqualFold(g.Name, view.Cluster.GroupSettings().GroupName) {
+		return nil
+	}
+	return g
+}
+
+func sameGroup(a, b protocol.ViewID) bool { return a.Incarnation() == b.Incarnation() }
+
+func recordedView(view *plan.View) protocol.ViewID {
+	if g := view.Status.GroupReplication; g != nil {
+		return protocol.ViewID(g.ViewID)
+	}
+	return ""
+}
+
+func pendingBootstrap(view *plan.View) *api.PrimaryTransition {
+	if t := view.Pending(); t != nil && t.Kind == api.TransitionBootstrap {
+		return t
+	}
+	return nil
+}
+
+func excluded(view *plan.View, name string) bool {
+	return view.Status.GroupReplication.Exclusion(name) != nil
+}
+
+// voters are the instances that a bootstrap waits for.
+func voters(view *plan.View) []string {
+	g := view.Status.GroupReplication
+	if g == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(g.Admitted), func(name string) bool { return excluded(view, name) })
+}
+
+// majorityAt names an instance that is reported to have a majority; empty for none.
+func majorityAt(view *plan.View) string {
+	for n := range view.Snapshot.Instances {
+		switch i := &view.Snapshot.Instances[n]; {
+		case i.Report.Group().HasMajority():
+			return i.Name
+		case i.Running() && i.Report.Membership != nil && i.Report.Membership.MajorityAt != "":
+			return i.Report.Membership.MajorityAt
+		}
+	}
+	return ""
+}
+
+// unasked reports whether a running manager was not queried yet, as after an operator start. Its silence means nothing.
+func unasked(view *plan.View) bool {
+	return slices.ContainsFunc(view.Snapshot.Instances, func(i snapshot.Instance) bool {
+		return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked
+	})
+}
