@@ -119,6 +119,11 @@ var bounds = map[string]bound{
 	// At least two of flavor.HeartbeatPeriod; at most the server's own default.
 	"replica_net_timeout": {4, 60, "replicas would detect a failed primary too late or too early"},
 	"max_connections":     {20, 100_000, "the instance manager and the replicas need connections of their own"},
+
+	groupPrefix + "member_expel_timeout":         {0, 3600, "it is a number of seconds, at most an hour"},
+	groupPrefix + "unreachable_majority_timeout": {1, 3600, "without a timeout, commits on a primary that lost its majority would hang forever"},
+	groupPrefix + "recovery_reconnect_interval":  {1, 3600, "it is the number of seconds between attempts to catch up"},
+	groupPrefix + "recovery_retry_count":         {1, 1000, "a member that cannot catch up must give up, so that the reason is reported"},
 }
 
 func (b bound) holds(value string) bool {

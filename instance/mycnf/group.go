@@ -19,6 +19,20 @@ type Group struct {
 	TLS TLS
 }
 
+// groupDefaults may be overridden by users.
+var groupDefaults = []setting{
+	// A member is expelled as soon as it is suspected, which is after five seconds of silence.
+	{"group_replication_member_expel_timeout", "0"},
+	// By default a minority waits forever, and so do its clients' commits.
+	{"group_replication_unreachable_majority_timeout", "10"},
+	// The default is a minute.
+	{"group_replication_recovery_reconnect_interval", "1"},
+	// This is the minimum. The default, 1G, would fill up in a container that has no memory to spare for it.
+	{"group_replication_message_cache_size", "128M"},
+	// The group refuses writes to a table without a primary key. This refuses the table instead.
+	{"sql_require_primary_key", "ON"},
+}
+
 func (in Input) validateGroup() error {
 	g := in.Group
 	var errs []error

@@ -32,7 +32,7 @@ func (t Target) Product() string { return t.catalog().product }
 func (t Target) Knows(key string) bool {
 	c := t.catalog()
 	if !c.exact {
-		return isKnown(key)
+		return isKnown(key) || t.tunesGroup(key)
 	}
 	return strings.HasPrefix(plainName(key), "loose_") || slices.ContainsFunc(readings(key), c.has)
 }

@@ -31,9 +31,13 @@ var ownOption = map[string]bool{"innodb_doublewrite": true}
 
 // ruleFor finds the rule about any of the ways to read the key.
 func (t Target) ruleFor(key string) (rule, bool) {
+	if t.tunesGroup(key) {
+		return rule{}, false
+	}
+	rules := t.rules()
 	for _, name := range spellings(key) {
-		for _, option := range t.Server.Dialect().Options.Managed {
-			if r := rule(option); r.matches(name) && (t.SemiSync || !r.SemiSync) {
+		for _, r := range rules {
+			if r.matches(name) {
 				return r, true
 			}
 		}

@@ -12,6 +12,9 @@ func (t Target) redundant(key, value string) bool {
 	if name == "binlog_format" {
 		return strings.EqualFold(value, cmp.Or(t.BinlogFormat, "ROW"))
 	}
+	if t.Mode == GroupReplication && strings.HasPrefix(name, "rpl_semi_sync_") {
+		return false // without the plugins, the server does not know the option
+	}
 	// The old semi-sync plugins are not loaded, so the server does not know their names for these variables.
 	if !strings.HasPrefix(name, "rpl_semi_sync_") {
 		name = modern(name)

@@ -142,6 +142,11 @@ func (in Input) defaults() []setting {
 	for _, s := range own.Defaults {
 		say(s.Name, s.Value)
 	}
+	if in.Mode == GroupReplication {
+		for _, s := range groupDefaults {
+			say(s.key, s.value)
+		}
+	}
 	return out
 }
 

@@ -33,6 +33,9 @@ var valueRules = []valueRule{
 	{"default_tmp_storage_engine", regexp.MustCompile(`(?i)^ *(InnoDB|MEMORY) *$`).MatchString, "clients could not create temporary tables", "remove it, or use MEMORY and remove that engine from " + refusedEngines},
 	{"thread_handling", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "no-threads") }, "only the instance manager could connect", "remove it"},
 	{"innodb_flush_method", func(v string) bool { return !strings.EqualFold(strings.TrimSpace(v), "nosync") }, "commits would not be flushed to disk", "remove it"},
+	{groupPrefix + "message_cache_size", atLeast(128 << 20), "mysqld would raise it to its minimum", "use 128M or more"},
+	{groupPrefix + "flow_control_mode", regexp.MustCompile(`(?i)^ *(QUOTA|DISABLED) *$`).MatchString, "the plugin would not load", "use QUOTA or DISABLED"},
+	{groupPrefix + "transaction_size_limit", isSize, notASize, asASize},
 	{"*_size", isSize, notASize, asASize},
 	{"innodb_redo_log_capacity", isSize, notASize, asASize},
 }
