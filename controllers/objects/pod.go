@@ -114,6 +114,11 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		Containers:                    []corev1.Container{serverContainer(c, instance)},
 		Volumes:                       volumes(c, instance),
 	}
+	if c.UsesGroup() {
+		// Group Replication starts only if the member's own name resolves to a local address. DNS may return the
+		// address of its Service or of its previous Pod, or be down.
+		spec.HostAliases = []corev1.HostAlias{{IP: "127.0.0.1", Hostnames: []string{c.InstanceHost(instance)}}}
+	}
 	addExtras(&spec, c)
 	return spec
 }

@@ -100,3 +100,22 @@ func said(s *corev1.Service) api.ServiceTemplateSpec {
 		ExternalName: s.Spec.ExternalName, HealthCheckNodePort: s.Spec.HealthCheckNodePort,
 	}
 }
+
+// A member that is not ONLINE must get no reads, yet its peers must reach it so that it can join.
+func TestInAGroupOnlyInstanceServicesIgnoreReadiness(t *testing.T) {
+	c := &api.Cluster{}
+	c.Name, c.Spec.Replication.Mode = "c1", api.ReplicationGroup
+	c.Default()
+	for _, s := range objects.RoleServices(c) {
+		if s.Spec.PublishNotReadyAddresses {
+			t.Errorf("%s routes to Pods that are not Ready", s.Name)
+		}
+	}
+	if !objects.InstanceService(c, "c1-2").Spec.PublishNotReadyAddresses {
+		t.Error("the name of an instance that is not Ready does not resolve")
+	}
+	want := []corev1.HostAlias{{IP: "127.0.0.1", Hostnames: []string{c.InstanceHost("c1-2")}}}
+	if got := objects.Pod(c, "c1-2", objects.Options{}).Spec.HostAliases; !reflect.DeepEqual(got, want) {
+		t.Errorf("a member's own name is not local: %v", got)
+	}
+}
