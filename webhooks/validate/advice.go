@@ -20,6 +20,9 @@ var advice = []func(*api.Cluster) string{
 	unacknowledged,
 	everyReplicaNeeded,
 	oneAcknowledgement,
+	evenGroup,
+	asyncOnlyFields,
+	groupCooldown,
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,
@@ -61,7 +64,7 @@ func NewAdvice(before, after *api.Cluster) []string {
 }
 
 func unacknowledged(c *api.Cluster) string {
-	if c.Spec.Instances < 2 || c.SemiSyncEnabled() {
+	if c.Spec.Instances < 2 || c.SemiSyncEnabled() || c.UsesGroup() {
 		return ""
 	}
 	return "spec.mysql.semiSync: is not enabled, so a failover may lose the last committed transactions. To make each " +

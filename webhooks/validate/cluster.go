@@ -14,6 +14,7 @@ import (
 // writes. By what they find no instance gets a Pod, even where it had one.
 var dangers = []func(*api.Cluster) field.ErrorList{
 	flavorAndMode,
+	groupFlavor,
 	primaryLease,
 }
 
@@ -26,6 +27,7 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	instanceCount,
 	syncReplicas,
 	semiSync,
+	groupReplication,
 	heartbeat,
 	image,
 	parameters,
@@ -73,6 +75,7 @@ func find(c *api.Cluster, checks []func(*api.Cluster) field.ErrorList) field.Err
 // changes are what an update must pass besides.
 var changes = []func(before, after *api.Cluster) field.ErrorList{
 	immutable,
+	groupNameChange,
 	storageChange,
 	bootstrapChange,
 	imageChange,

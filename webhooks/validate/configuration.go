@@ -67,7 +67,9 @@ func target(c *api.Cluster) mycnf.Target {
 	if d := dialect(c); err != nil || server.Flavor != d.Flavor {
 		server = flavor.Server{Flavor: d.Flavor}
 	}
-	return mycnf.Target{Server: server, SemiSync: c.SemiSyncEnabled(), BinlogFormat: c.Spec.MySQL.BinlogFormat}
+	return mycnf.Target{
+		Server: server, SemiSync: c.SemiSyncEnabled(), BinlogFormat: c.Spec.MySQL.BinlogFormat, Mode: mycnf.Mode(c.Spec.Replication.Mode),
+	}
 }
 
 // certificates: what would be issued by nobody, or trusted by nobody.

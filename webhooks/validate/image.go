@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -101,5 +102,5 @@ func CatalogImage(c *api.Cluster, entry api.CatalogImage) string {
 		}
 		server = tagged
 	}
-	return onData(server, c)
+	return cmp.Or(tooOldForGroup(c, server), onData(server, c))
 }

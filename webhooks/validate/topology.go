@@ -68,6 +68,9 @@ func maintenance(c *api.Cluster) field.ErrorList {
 
 // syncReplicas: the primary cannot acknowledge to itself.
 func syncReplicas(c *api.Cluster) field.ErrorList {
+	if c.UsesGroup() {
+		return nil // groupReplication refuses any value
+	}
 	s := &c.Spec
 	var errs field.ErrorList
 	for _, f := range []struct {
@@ -93,7 +96,7 @@ func semiSync(c *api.Cluster) field.ErrorList {
 	s := c.Spec.MySQL.SemiSync
 	path := spec.Child("mysql", "semiSync")
 	var errs field.ErrorList
-	if s.Enabled && c.Spec.MinSyncReplicas < 1 {
+	if s.Enabled && c.Spec.MinSyncReplicas < 1 && !c.UsesGroup() {
 		errs = append(errs, field.Invalid(path.Child("enabled"), true,
 			"needs minSyncReplicas of at least 1, the number of replicas that must acknowledge each commit: set it"))
 	}
