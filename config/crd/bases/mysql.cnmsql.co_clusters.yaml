@@ -7433,11 +7433,11 @@ spec:
             to change the primary, set targetPrimary or use kubectl cnmsql promote'
           rule: 'self.?status.?currentPrimaryGeneration.orValue(0) <= oldSelf.?status.?currentPrimaryGeneration.orValue(0)
             || (self.spec.?replication.?mode.orValue("") == "groupReplication" ? self.status.?groupReplication.?hasQuorum.orValue(false)
-            && self.status.?groupReplication.?primaryMember.orValue("") == self.status.?currentPrimary.orValue("")
-            : oldSelf.?status.?primaryTransition.hasValue() ? oldSelf.status.primaryTransition.to
-            == self.status.?currentPrimary.orValue("") && oldSelf.status.primaryTransition.generation
-            == self.status.currentPrimaryGeneration : oldSelf.?status.?currentPrimary.orValue("")
-            == "")'
+            && has(self.status.groupReplication.primaryMember) && self.status.groupReplication.primaryMember
+            == self.status.?currentPrimary.orValue("") : oldSelf.?status.?primaryTransition.hasValue()
+            ? oldSelf.status.primaryTransition.to == self.status.?currentPrimary.orValue("")
+            && oldSelf.status.primaryTransition.generation == self.status.currentPrimaryGeneration
+            : oldSelf.?status.?currentPrimary.orValue("") == "")'
         - fieldPath: .status.targetPrimary
           message: 'there is no such instance: name one of status.instanceNames'
           rule: '!has(self.status) || !has(self.status.targetPrimary) || self.status.targetPrimary
@@ -7449,10 +7449,9 @@ spec:
         - fieldPath: .spec.replication.groupReplication.groupName
           message: 'is immutable, because the group''s GTIDs contain it: revert the
             change'
-          rule: self.spec.?replication.?groupReplication.?groupName.orValue("") ==
-            oldSelf.spec.?replication.?groupReplication.?groupName.orValue("") ||
-            !oldSelf.spec.?replication.?groupReplication.?groupName.hasValue() &&
-            self.spec.replication.groupReplication.groupName == oldSelf.?status.?groupReplication.?groupName.orValue("")
+          rule: 'self.spec.?replication.?groupReplication.?groupName.hasValue() ?
+            self.spec.replication.groupReplication.groupName == oldSelf.spec.?replication.?groupReplication.?groupName.orValue(oldSelf.?status.?groupReplication.?groupName.orValue(""))
+            : !oldSelf.spec.?replication.?groupReplication.?groupName.hasValue()'
         - fieldPath: .status.groupReplication.groupName
           message: 'is set once, because the group''s GTIDs contain it: revert the
             change'
