@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -49,10 +50,11 @@ func clusterCreateCommand(o Options) *cobra.Command {
 	f := cmd.Flags()
 	f.Int32Var(&s.instances, "instances", 3, "number of instances, including the primary")
 	f.StringVar(&s.flavor, "flavor", "", "database server: mysql or mariadb (default: mysql)")
+	f.StringVar(&s.mode, "mode", "", "replication mode: async or groupReplication (default: async)")
 	f.StringVar(&s.image, "image", "", "server image (default: "+api.DefaultImageName+", or "+api.DefaultMariaDBImageName+" for --flavor mariadb)")
 	f.StringVar(&s.storage, "storage", "10Gi", "size of each volume")
 	f.StringVar(&s.class, "storage-class", "", "StorageClass of the volumes (default: the default StorageClass)")
-	f.Int32Var(&s.sync, "sync", -1, "replicas that must acknowledge each commit; 0 disables semi-sync (default: 1 if there are replicas)")
+	f.Int32Var(&s.sync, "sync", -1, "replicas that must acknowledge each commit; 0 disables semi-sync (default: 1 with async replicas)")
 	f.BoolVar(&s.required, "required", false, "block a failover that could lose an acknowledged commit (dataDurability: required)")
 	f.StringVar(&s.database, "database", "", "application database (default: app)")
 	f.StringVar(&s.owner, "owner", "", "application account (default: the database name)")
@@ -65,7 +67,7 @@ func clusterCreateCommand(o Options) *cobra.Command {
 type scaffold struct {
 	instances, sync                                     int32
 	image, storage, class, database, owner, cpu, memory string
-	flavor                                              string
+	flavor, mode                                        string
 	required                                            bool
 }
 
@@ -91,17 +93,8 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 		defaulted.Default()
 		c.Spec.ImageName = defaulted.Spec.ImageName
 	}
-	if s.sync < 0 && s.instances > 1 {
-		s.sync = 1
-	}
-	if s.sync > 0 {
-		c.Spec.MinSyncReplicas = s.sync
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
-		if s.required {
-			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
-		}
-	} else if s.required {
-		return nil, fmt.Errorf("--required needs semi-sync: use at least 2 instances and --sync 1 or more, or omit --required")
+	if err := s.replication(c); err != nil {
+		return nil, err
 	}
 	if s.class != "" {
 		c.Spec.Storage.StorageClass = &s.class
@@ -116,6 +109,30 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 		return nil, fmt.Errorf("the Cluster is invalid: %w", errs.ToAggregate())
 	}
 	return c, nil
+}
+
+func (s scaffold) replication(c *api.Cluster) error {
+	c.Spec.Replication.Mode = api.ReplicationMode(s.mode)
+	switch {
+	case c.UsesGroup() && (s.sync > 0 || s.required):
+		return errors.New("--sync and --required configure semi-sync, which Group Replication does not use: omit them")
+	case c.UsesGroup():
+		return nil
+	case !c.UsesLease():
+		return fmt.Errorf("--mode %s: expected async or groupReplication", s.mode)
+	case s.sync < 0 && s.instances > 1:
+		s.sync = 1
+	}
+	if s.sync > 0 {
+		c.Spec.MinSyncReplicas = s.sync
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		if s.required {
+			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
+		}
+	} else if s.required {
+		return errors.New("--required needs semi-sync: use at least 2 instances and --sync 1 or more, or omit --required")
+	}
+	return nil
 }
 
 func (s scaffold) quantities(c *api.Cluster) error {

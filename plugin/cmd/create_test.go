@@ -41,6 +41,10 @@ spec:
 	if out, err = w.call("cluster", "create", "shop", "--instances", "1"); err != nil || strings.Contains(out, "emiSync") {
 		t.Errorf("a single one: %v:\n%s", err, out)
 	}
+	out, err = w.call("cluster", "create", "shop", "--mode", "groupReplication")
+	if err != nil || strings.Contains(out, "Sync") || !strings.Contains(out, "mode: groupReplication") {
+		t.Errorf("a group: %v:\n%s", err, out)
+	}
 }
 
 func TestAManifestThatWouldBeRefusedIsNotWritten(t *testing.T) {
@@ -48,6 +52,9 @@ func TestAManifestThatWouldBeRefusedIsNotWritten(t *testing.T) {
 	for want, args := range map[string][]string{
 		"metadata.name":     {"Shop"},
 		"--sync 2: with":    {"shop", "--instances", "2", "--sync", "2"},
+		"--mode galera":     {"shop", "--mode", "galera"},
+		"omit them":         {"shop", "--mode", "groupReplication", "--sync", "1"},
+		"at most 9":         {"shop", "--mode", "groupReplication", "--instances", "11"},
 		"--storage":         {"shop", "--storage", "ten"},
 		"--memory":          {"shop", "--memory", "lots"},
 		"needs semi-sync":   {"shop", "--sync", "0", "--required"},

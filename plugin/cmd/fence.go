@@ -19,7 +19,7 @@ func fenceCommand(o Options) *cobra.Command {
 			Use: "on [CLUSTER] INSTANCE", Short: "Take an instance out of service",
 			Long: "Remove an instance from all Services and stop its mysqld. Its Pod and data stay for inspection. " +
 				"A fenced primary hands off its transactions, then a replica is promoted. The fence lasts until fence off, even if the Pod is recreated. " +
-				"If commits would block without the instance's semi-sync acknowledgements, the command asks for confirmation.",
+				"If commits would block without the instance's semi-sync acknowledgements, or no majority of a replication group would be left, the command asks for confirmation.",
 			Example: "  kubectl cnmsql fence on demo 2 --wait",
 		}, "mysqld has stopped"),
 		fenceVerb(o, false, &cobra.Command{
@@ -70,7 +70,7 @@ type fence struct {
 	primary, alone bool
 }
 
-// confirm asks before a new fence that would block commits.
+// confirm asks before a new fence that would block commits or endanger a group.
 func (f *fence) confirm(ctx context.Context, yes bool) error {
 	if !f.on {
 		return nil
@@ -83,7 +83,12 @@ func (f *fence) confirm(ctx context.Context, yes bool) error {
 	if err != nil {
 		return err
 	}
-	if slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), name) || !f.warnOfBlockedCommits(c, []string{name}) {
+	if slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), name) {
+		return nil
+	}
+	if warning := minorityWarning(c, name); warning != "" {
+		f.say("Warning: %s.", warning)
+	} else if !f.warnOfBlockedCommits(c, []string{name}) {
 		return nil
 	}
 	return confirm(f.o, yes, "Fence "+name+"?")

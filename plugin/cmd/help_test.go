@@ -65,7 +65,7 @@ func TestExamplesWork(t *testing.T) {
 			line, _, _ = strings.Cut(line, " | ")
 			line, _, _ = strings.Cut(line, " < ")
 			out, err := demo(t, strings.Fields(strings.TrimPrefix(line, "kubectl cnmsql ")))
-			if code := ExitCode(err); code != 0 && (code != ExitInterrupted || !strings.Contains(line, "--wait")) {
+			if code := ExitCode(err); code != 0 && (code != ExitInterrupted || !waits(line)) {
 				t.Errorf("%s: %v\n%s", example, err, out)
 			}
 			if file != "" {
@@ -80,12 +80,20 @@ func TestExamplesWork(t *testing.T) {
 	}
 }
 
+// waits reports whether a line runs until the operator has acted or the user interrupts it.
+func waits(line string) bool {
+	return slices.ContainsFunc([]string{"--wait", "--follow", "--watch", "group recover"}, func(words string) bool { return strings.Contains(line, words) })
+}
+
 // demo runs a line where there is a Cluster of that name, for a moment, and says yes to every question.
 func demo(t *testing.T, line []string) (string, error) {
 	t.Helper()
 	c := cluster("a", "demo")
 	c.Status.FencedInstances, c.Status.LatestGeneratedNode = nil, 4
 	c.Spec = storedCluster().Spec
+	if line[0] == "group" {
+		c = withoutQuorum("demo")
+	}
 	w := newWorld(t, append(withAccounts(c), c, aClaim(c, "demo-4", "demo-4"),
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}})...)
 	for _, name := range c.Status.InstanceNames {
@@ -113,7 +121,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	if slices.ContainsFunc(line, func(flag string) bool { return slices.Contains([]string{"--wait", "--follow", "--watch"}, flag) }) {
+	if waits(strings.Join(line, " ")) {
 		time.AfterFunc(100*time.Millisecond, stop)
 	}
 	verb := New(o)

@@ -23,6 +23,9 @@ type watchedLease struct {
 
 // look reads the primary Lease. It ages from when this program first saw it as it is, by its own clock.
 func (w *observer) look(ctx context.Context, c *api.Cluster) (snapshot.Lease, error) {
+	if !c.UsesLease() {
+		return snapshot.Lease{}, nil
+	}
 	lease := &coordinationv1.Lease{}
 	err := w.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
 	if apierrors.IsNotFound(err) || err == nil && !metav1.IsControlledBy(lease, c) {

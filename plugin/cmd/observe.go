@@ -108,7 +108,7 @@ func (w *observer) once(ctx context.Context, namespace, name string) (snapshot.S
 	if f.Lease, err = w.look(ctx, c); err != nil {
 		return snapshot.Snapshot{}, err
 	}
-	f.Fresh = f.Lease.Known && w.lease == seen
+	f.Fresh = !c.UsesLease() || f.Lease.Known && w.lease == seen
 	f.Now, f.NewAttempt = w.o.Now(), "not-an-attempt"
 	s := f.Snapshot()
 	if w.claimsAssumed {

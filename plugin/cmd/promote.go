@@ -24,6 +24,7 @@ func promoteCommand(o Options) *cobra.Command {
 		Short: "Make another instance the primary (switchover)",
 		Long: "Make another instance the primary (switchover). No acknowledged write is lost; writes pause for a second or two. " +
 			"If the primary has failed, this skips failoverDelay and minTimeBetweenFailovers, provided the instance has every transaction that the others have. " +
+			"With Group Replication, the instance must be an ONLINE member of a group with quorum. " +
 			asynchronous + " " + namesInstance + " " + namesCluster,
 		Example: `  kubectl cnmsql promote demo 2 --wait
   kubectl cnmsql promote demo-2`,
@@ -125,7 +126,7 @@ func unfit(c *api.Cluster, name string) string {
 	case slices.Contains(st.ReplicationBrokenInstances, name):
 		return fmt.Sprintf("its replication is broken; see kubectl cnmsql status %s", c.Name)
 	}
-	return ""
+	return outsideGroup(c, name)
 }
 
 // settled reports whether the instance is the primary and nobody wants another.

@@ -34,6 +34,9 @@ func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryCon
 	if s.FailoverPolicy != nil {
 		s.FailoverPolicy.PreferredPrimary = nil
 	}
+	if g := s.Replication.GroupReplication; g != nil {
+		g.GroupName = "" // two groups with one name would give different transactions the same GTIDs
+	}
 	for _, storage := range []*api.StorageConfiguration{&s.Storage, s.BinlogStorage} {
 		if storage != nil && storage.PVCTemplate != nil {
 			t := storage.PVCTemplate

@@ -147,6 +147,10 @@ func loss(c *api.Cluster, name string) string {
 			return text + fmt.Sprintf("  It has %d errant transactions, which will be lost: %s", d.Count, d.GTIDSet)
 		}
 	}
+	if c.Status.GroupReplication.Exclusion(name) != nil {
+		// The recovered group reuses GTIDs, so a comparison with the primary would show nothing.
+		return text + "  The group was recovered without it, so it may have acknowledged commits that the group lacks."
+	}
 	if slices.Contains(c.Status.FailedInstances, name) {
 		return text + "  " + lastKnown(c, name)
 	}

@@ -174,6 +174,7 @@ func everyVerb(t *testing.T, r rights) {
 		p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, api.GroupVersion.WithKind("Cluster"))}
 		p.Spec.NodeName, p.Status.PodIP, p.Status.Phase = "n1", "10.0.0.1", corev1.PodRunning
 	}
+	g1 := withoutQuorum("g1")
 	secret := &corev1.Secret{}
 	secret.Namespace, secret.Name = "a", c.ClientTLSSecretName()
 	pods = append(pods, withAccounts(c)...)
@@ -207,6 +208,7 @@ func everyVerb(t *testing.T, r rights) {
 		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "password rotate c1 app --yes",
 		"database create c1 shop", "database list c1", "database drop c1 scratch --yes", "user create c1 report", "user drop c1 legacy --yes",
 		"databaseuser create c1 ann", "databaseuser list c1", "databaseuser drop c1 bob --yes",
+		"group status g1", "group recover g1 --yes --timeout 1ms",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
 		if slices.Contains([]string{"status -w", "logs -f"}, line) {
@@ -216,6 +218,16 @@ func everyVerb(t *testing.T, r rights) {
 		if line == "promote 2 --wait --timeout 5s" {
 			// Somebody takes it back: it looks for the reason.
 			go refuse2(ctx, world)
+		}
+		if line == "group status g1" {
+			// The lines before it need a namespace with only one Cluster.
+			if err := world.Create(ctx, g1); err != nil {
+				t.Fatal(err)
+			}
+			g1.Status = withoutQuorum("g1").Status
+			if err := world.Status().Update(ctx, g1); err != nil {
+				t.Fatal(err)
+			}
 		}
 		root := New(o)
 		root.SetArgs(strings.Fields(line))

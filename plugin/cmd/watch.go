@@ -25,6 +25,7 @@ const clear = "\x1b[H\x1b[2J\x1b[3J"
 type watching struct {
 	o         Options
 	c         client.WithWatch
+	read      fetcher
 	namespace string
 	name      string
 	// drawn is what is on the screen.
@@ -42,11 +43,11 @@ func (w *watching) run(ctx context.Context) error {
 
 // once goes on until a watch ends, which a server may do at any time. What is drawn is read after the watches have begun.
 func (w *watching) once(ctx context.Context) error {
-	s, err := fetch(ctx, w.o, w.c, w.namespace, w.name)
+	s, name, err := w.read(ctx, w.o, w.c, w.namespace, w.name)
 	if err != nil {
 		return ended(ctx, err)
 	}
-	w.name = s.Cluster
+	w.name = name
 	clusters, err := w.c.Watch(ctx, &api.ClusterList{}, client.InNamespace(w.namespace), client.MatchingFields{"metadata.name": w.name})
 	if apierrors.IsForbidden(err) {
 		return w.poll(ctx, s)
@@ -64,7 +65,7 @@ func (w *watching) once(ctx context.Context) error {
 	defer ages.Stop()
 	for again := true; ; {
 		if again {
-			if s, err = fetch(ctx, w.o, w.c, w.namespace, w.name); err != nil {
+			if s, _, err = w.read(ctx, w.o, w.c, w.namespace, w.name); err != nil {
 				return ended(ctx, err)
 			}
 		}
@@ -89,7 +90,7 @@ func (w *watching) once(ctx context.Context) error {
 }
 
 // poll draws the status and waits a tick, for a user who may not watch Clusters.
-func (w *watching) poll(ctx context.Context, s view.Status) error {
+func (w *watching) poll(ctx context.Context, s answer) error {
 	if err := w.draw(s); err != nil {
 		return err
 	}
@@ -109,7 +110,7 @@ func ended(ctx context.Context, err error) error {
 }
 
 // draw replaces what is on a terminal; elsewhere it adds what has changed but ages.
-func (w *watching) draw(s view.Status) error {
+func (w *watching) draw(s answer) error {
 	text := s.Text(w.o.screen())
 	if w.o.Size != nil {
 		if columns, rows := w.o.Size(); columns > 0 {

@@ -59,6 +59,9 @@ func New(in Input) Status {
 	for _, name := range names(c, pods) {
 		s.Instances = append(s.Instances, instance(c, name, pods[name], in.PodsProblem == ""))
 	}
+	if s.Group = NewGroupStatus(c); s.Group != nil {
+		s.inGroup(st)
+	}
 	if in.PodsProblem != "" {
 		s.Notes = append(s.Notes, "cannot read the Pods: "+in.PodsProblem)
 		return s
@@ -243,6 +246,8 @@ func stale(c *api.Cluster, i Instance) bool {
 		return true
 	case ready != nil && (ready.Reason == api.ReasonPrimaryUnreachable || ready.Reason == api.ReasonWaking):
 		return true
+	case c.UsesGroup():
+		return st.GroupReplication == nil || !st.GroupReplication.HasQuorum || i.Ready != nil && !*i.Ready
 	case c.HeartbeatEnabled():
 		// The operator records a lag for every replica that it reads.
 		return i.LagMillis == nil
@@ -365,6 +370,7 @@ var bad = []string{api.ConditionProgressing, api.ConditionDegraded, api.Conditio
 // expected are the reasons of progress and of states that the user requested.
 var expected = []string{
 	api.ReasonProvisioning, api.ReasonSwitchover, api.ReasonHibernating, api.ReasonHibernated, api.ReasonWaking,
+	api.ReasonGroupBootstrapping,
 }
 
 func conditions(st *api.ClusterStatus) []Condition {

@@ -52,7 +52,9 @@ func (e Explained) headText(b *strings.Builder) {
 	} else {
 		row("Primary", fmt.Sprintf("%s in generation %d: %s", e.Primary, e.Generation, e.Evidence))
 	}
-	row("Lease", e.Lease)
+	if e.Lease != "" {
+		row("Lease", e.Lease)
+	}
 	_ = w.Flush()
 }
 

@@ -27,6 +27,8 @@ type Status struct {
 	Transition *Transition `json:"transition"`
 	Lease      Lease       `json:"lease"`
 	SemiSync   *SemiSync   `json:"semiSync"`
+	// Group is absent unless the Cluster uses Group Replication, which has neither a lease nor semi-sync.
+	Group *GroupStatus `json:"group,omitempty"`
 	// Brake is until when, and why, an automatic failover would be held back; empty when it would not.
 	Brake string `json:"brake"`
 	// Certificates are those that the Cluster uses, the next to expire first.
@@ -106,6 +108,8 @@ type Instance struct {
 	Pod string `json:"pod"`
 	// Ready is nil when it is not known.
 	Ready *bool `json:"ready"`
+	// Member is its state in the replication group, as GroupStatus.State returns it; absent in other modes.
+	Member string `json:"member,omitempty"`
 	// Source is the instance that it replicates from, empty for none or not known.
 	Source string `json:"source"`
 	// Behind counts transactions that the primary had and this instance had not executed, when both were

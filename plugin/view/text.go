@@ -23,8 +23,12 @@ func (s Status) Text(on Screen) string {
 	row("Cluster", "%s/%s (%s, image %s)", s.Namespace, s.Cluster, s.Flavor, s.Image)
 	s.stateText(row)
 	s.primaryText(row, on.Now)
-	s.leaseText(row, on.Now)
-	s.semiSyncText(row)
+	if s.Group != nil {
+		row("Quorum", "%s", s.Group.quorumText())
+	} else {
+		s.leaseText(row, on.Now)
+		s.semiSyncText(row)
+	}
 	if s.Brake != "" && !s.hasReason(api.ReasonFailoverBraked, api.ReasonHistoryUnreadable) {
 		row("Failover", "%s", s.Brake)
 	}
@@ -75,6 +79,9 @@ func (s Status) writable() bool {
 	waits := func(c Condition) bool {
 		return slices.Contains([]string{api.ReasonSemiSyncStalled, api.ReasonCommitsWait, api.ReasonVolumeNotWritable, api.ReasonPrimaryUnreachable}, c.Reason)
 	}
+	if s.Group != nil && !s.Group.HasQuorum {
+		return false
+	}
 	return s.Primary.FailingSince == nil && slices.ContainsFunc(s.Instances, serves) && !slices.ContainsFunc(s.Conditions, waits) && !s.tooFewAckers()
 }
 
@@ -114,6 +121,8 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 	case t == nil && p.Asked != "":
 		row("Requested", "switchover to %s; waiting for it to start", p.Asked)
 	case t == nil:
+	case s.Group != nil && t.Kind == string(api.TransitionBootstrap):
+		row("Starting", "the group on %s (running for %s)", cmp.Or(t.To, "an instance that is not chosen yet"), age(now.Sub(t.Since)))
 	case t.From == "":
 		row("Promoting", "%s as the first primary (running for %s)", t.To, age(now.Sub(t.Since)))
 	default:
@@ -222,13 +231,19 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 		head:   []string{"NAME", "ROLE", "READY", "BEHIND", "LAG", "POD", "AGE", "NODE"},
 		spare:  []string{"AGE", "NODE", "LAG", "POD", "BEHIND"},
 	}
+	lagOrMember, values := lagText, "BEHIND and LAG"
+	if s.Group != nil {
+		// A group has no heartbeat to measure lag with.
+		t.head[slices.Index(t.head, "LAG")], t.spare = "MEMBER", []string{"AGE", "NODE", "POD", "BEHIND"}
+		lagOrMember, values = func(i Instance) string { return i.Member }, "it"
+	}
 	tree := s.tree()
 	for n, i := range tree {
-		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i), s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
+		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagOrMember(i), s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
 	}
 	t.write(b, on.Width)
 	if s.RecordedAt != nil {
-		fmt.Fprintf(b, "  (BEHIND counts transactions; BEHIND and LAG last changed %s ago)\n", since(s.RecordedAt, on.Now))
+		fmt.Fprintf(b, "  (BEHIND counts transactions; %s last changed %s ago)\n", values, since(s.RecordedAt, on.Now))
 	}
 	if slices.ContainsFunc(tree, func(i Instance) bool { return i.Stale }) {
 		fmt.Fprint(b, "  (stale: this instance or the primary has stopped reporting)\n")
