@@ -76,7 +76,7 @@ func TestLaterAPIServersJudgeAlike(t *testing.T) {
 // refusal is what the CRD says against a write of the status.
 func (c crd) refusal(t *testing.T, w admissiontest.Write) string {
 	t.Helper()
-	if w.To != admissiontest.ClusterStatus {
+	if w.To != admissiontest.ClusterStatus && w.To != admissiontest.GroupStatus {
 		return ""
 	}
 	before := w.Stored()

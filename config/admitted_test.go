@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -47,6 +48,11 @@ func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
 		raw, err := jsonpatch.MergePatch(table.Works, change)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if chance(t, "group", 25) {
+			if raw, err = jsonpatch.MergePatch(raw, []byte(`{"spec":{"replication":{"mode":"groupReplication"}}}`)); err != nil {
+				t.Fatal(err)
+			}
 		}
 		if len(door.admit(ctx, nil, raw)) > 0 {
 			refused++
@@ -139,7 +145,12 @@ func options(t failer, c *api.Cluster) mycnf.Input {
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
+	g := c.GroupSettings()
 	return mycnf.Input{
+		Mode: mycnf.Mode(c.Spec.Replication.Mode), Group: mycnf.Group{
+			Name: cmp.Or(g.GroupName, nameA), Consistency: string(g.Consistency), ExitStateAction: string(g.ExitStateAction), AutoRejoinTries: *g.AutoRejoinTries,
+			TLS: mycnf.TLS{CA: "/ca.crt", Cert: "/tls.crt", Key: "/tls.key"},
+		},
 		Server: server, InstanceName: c.InstanceName(1), ServerID: 1, ReportHost: c.InstanceHost(c.InstanceName(1)), Port: 3306,
 		DataDir: objects.PathData, BinlogDir: objects.PathData + "/log", SocketPath: objects.PathRun + "/mysql.sock", PidFile: objects.PathRun + "/pid", TmpDir: objects.PathTmp,
 		SemiSync:     mycnf.SemiSync{Enabled: c.SemiSyncEnabled(), TimeoutMillis: c.Spec.MySQL.SemiSync.TimeoutMillis, WaitForReplicaCount: max(int(c.Spec.MinSyncReplicas), 1)},

@@ -18,7 +18,7 @@ import (
 )
 
 // dangerous are the only faults for which an instance that has data does without its Pod.
-var dangerous = []string{"a kind of server that there is not", "another spelling of a flavor", "another replication", "no lease among three"}
+var dangerous = []string{"a kind of server that there is not", "another spelling of a flavor", "another replication", "a group of MariaDB", "no lease among three"}
 
 // What this version refuses an earlier one may have taken, and what is refused here may run there. Whatever it is, an instance
 // that has data gets its Pod again, and a my.cnf, unless that would endanger the data.

@@ -50,7 +50,7 @@ func TestEverySpecFieldIsClassified(t *testing.T) {
 	for name := range strings.FieldsSeq(
 		// They select the image or a mounted Secret.
 		"ImageCatalogRef RootPasswordSecret Certificates Bootstrap " +
-			// They are immutable where they reach a Pod or my.cnf.
+			// They are immutable where they reach a Pod or my.cnf, except for the group's settings, which have their own test.
 			"Flavor Replication BinlogStorage " +
 			// They apply without a restart.
 			`Description InheritedMetadata Upgrade PrimaryUpdateStrategy PrimaryUpdateMethod MinReadySeconds Instances
@@ -91,6 +91,34 @@ func TestEachInputChangesTheRevisionAndIsRestoredFromTheStatus(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestGroupSettingsAreRolledOutAndKeepTheGroupsName(t *testing.T) {
+	with := func(g api.GroupReplicationConfiguration) *api.Cluster {
+		c := revisionCluster()
+		g.GroupName = "aaaaaaaa-0000-4000-8000-000000000001"
+		c.Spec.Replication.Mode, c.Spec.Replication.GroupReplication = api.ReplicationGroup, &g
+		return c
+	}
+	plain := with(api.GroupReplicationConfiguration{})
+	if with(plain.GroupSettings()).Revision() != plain.Revision() {
+		t.Error("writing out the defaults changes the revision")
+	}
+	for _, g := range []api.GroupReplicationConfiguration{
+		{Consistency: api.ConsistencyAfter}, {ExitStateAction: api.ExitAbortServer}, {AutoRejoinTries: new(int32(0))},
+	} {
+		changed := with(g)
+		if a, b := plain.Revision(), changed.Revision(); a == b || !api.SamePod(a, b) {
+			t.Errorf("%+v: revisions %s and %s", g, a, b)
+		}
+		for from, to := range map[*api.Cluster]*api.Cluster{plain: changed, changed: plain} {
+			before := from.DeepCopy()
+			got, ok := from.WithInputs(to.RevisionInputs())
+			if !ok || !equality.Semantic.DeepEqual(got.Spec, to.Spec) || !equality.Semantic.DeepEqual(from, before) {
+				t.Errorf("%+v is not restored, or the original was changed", g)
+			}
+		}
 	}
 }
 

@@ -1,5 +1,5 @@
 # An instance may write only its own promotion to its Cluster, and only when status.primaryTransition names it. The API
-# server enforces this, so a promotion does not need a running operator.
+# server enforces this, so a promotion does not need a running operator. With Group Replication it may write nothing.
 #
 # The first failing validation gives the message. Every expression tolerates missing fields, because an evaluation
 # error would deny the request without a useful message.
@@ -66,6 +66,10 @@ spec:
   - name: targetGeneration
     expression: 'has(variables.was.primaryTransition) ? int(variables.was.primaryTransition.generation) : 0'
   validations:
+  - expression: >-
+      oldObject == null || !has(oldObject.spec.replication) || !has(oldObject.spec.replication.mode) ||
+      oldObject.spec.replication.mode != 'groupReplication'
+    message: an instance may not write to a Cluster with Group Replication, because the operator records the primary
   - expression: request.operation == 'UPDATE' && has(request.subResource) && request.subResource == 'status'
     message: an instance may write only its own promotion to the status of a Cluster
   - expression: variables.home == request.namespace && variables.cluster == request.name

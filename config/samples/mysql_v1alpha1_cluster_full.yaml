@@ -38,6 +38,12 @@ spec:
       dataDurability: required
   replication:
     mode: async
+    # With mode groupReplication, and without semi-sync:
+    # groupReplication:
+    #   consistency: BEFORE_ON_PRIMARY_FAILOVER
+    #   exitStateAction: READ_ONLY
+    #   autoRejoinTries: 3
+    #   groupName: 3e11fa47-71ca-11e1-9e33-c80aa9429562
   enablePrimaryLease: true
   enablePDB: true
   enableSwitchoverOnDrain: true

@@ -12,7 +12,6 @@ spec:
   mysql:
     # Small settings for a laptop. In production, remove these and set resources.limits.memory.
     parameters:
-      group_replication_message_cache_size: 128M
       innodb_buffer_pool_size: 64M
       innodb_redo_log_capacity: 32M
       max_connections: "100"

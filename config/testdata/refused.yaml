@@ -16,7 +16,17 @@ changes:
 - {name: an unknown field deep inside, change: {spec: {mysql: {semiSync: {enable: true}}}}, says: [enable]}
 - {name: a field of another operator, change: {spec: {walStorage: {size: 1Gi}}}, says: [walStorage]}
 - {name: a backup that is not there yet, change: {spec: {backup: {retentionPolicy: 30d}}}, says: [backup]}
-- {name: another replication, change: {spec: {replication: {mode: groupReplication}}}, says: [spec.replication.mode, async]}
+- {name: another replication, change: {spec: {replication: {mode: galera}}}, says: [spec.replication.mode, async]}
+
+- {name: a group of MariaDB, change: {spec: {replication: {mode: groupReplication}, flavor: mariadb, imageName: "mariadb:11.8"}}, says: [spec.flavor, Group Replication needs MySQL]}
+- {name: a group of old servers, change: {spec: {replication: {mode: groupReplication}, imageName: "mysql:8.0.28"}}, says: [spec.imageName, use 8.0.29 or later]}
+- {name: a group of ten, change: {spec: {replication: {mode: groupReplication}, instances: 10}}, says: [spec.instances, use 9 or fewer]}
+- {name: a group with semi-sync, change: {spec: {replication: {mode: groupReplication}, minSyncReplicas: 1, mysql: {semiSync: {enabled: true}}}}, says: [spec.mysql.semiSync.enabled, spec.minSyncReplicas, remove]}
+- {name: a group that logs statements, change: {spec: {replication: {mode: groupReplication}, mysql: {binlogFormat: MIXED}}}, says: [spec.mysql.binlogFormat, set it to ROW]}
+- {name: a group that bootstraps itself, change: {spec: {replication: {mode: groupReplication}, mysql: {parameters: {group_replication_bootstrap_group: "ON"}}}}, says: ["spec.mysql.parameters[group_replication_bootstrap_group]"]}
+- {name: a group name that is no UUID, change: {spec: {replication: {mode: groupReplication, groupReplication: {groupName: shop}}}}, says: [spec.replication.groupReplication.groupName, uuidgen]}
+- {name: an unknown consistency, change: {spec: {replication: {mode: groupReplication, groupReplication: {consistency: STRONG}}}}, says: [spec.replication.groupReplication.consistency, BEFORE_AND_AFTER]}
+- {name: group settings without the mode, change: {spec: {replication: {groupReplication: {consistency: AFTER}}}}, says: [spec.replication.groupReplication, needs the mode groupReplication]}
 
 - {name: no instances, change: {spec: {instances: 0}}, says: [spec.instances, "1"]}
 - {name: fewer than none, change: {spec: {instances: -1}}, says: [spec.instances]}
@@ -247,6 +257,7 @@ later:
 - {name: a smaller volume, change: {spec: {storage: {size: 1Mi}}}, says: [spec.storage, size can only grow]}
 - {name: another storage class, change: {spec: {storage: {storageClass: another}}}, says: [spec.storage.storageClass, storageClass is immutable]}
 - {name: another storage class by the template, change: {spec: {storage: {pvcTemplate: {storageClassName: another}}}}, says: [pvcTemplate.storageClassName, is immutable]}
+- {name: a group later, change: {spec: {replication: {mode: groupReplication}}}, says: [replication.mode is immutable, create a new Cluster]}
 - {name: a second volume later, change: {spec: {binlogStorage: {size: 1Gi}}}, says: [binlogStorage cannot be added or removed later]}
 - {name: another database for what has one, change: {spec: {bootstrap: {initdb: {database: other}}}}, says: [spec.bootstrap]}
 - {name: statements for what is initialised, change: {spec: {bootstrap: {initdb: {postInitSQL: [SELECT 1]}}}}, says: [spec.bootstrap]}

@@ -7,7 +7,7 @@ import (
 
 // Refused are writes by instances that go beyond what they may.
 func Refused() []Write {
-	return slices.Concat(foreignFields(), claims, beyondTheStatus, leases, pods)
+	return slices.Concat(foreignFields(), claims, members, beyondTheStatus, leases, pods)
 }
 
 // Fields are changes of the status that are not an instance's, by field; one has all fields.
@@ -44,6 +44,7 @@ var Fields = map[string]string{
 	"failback":                   `{instance: c1-2, reason: none, attempts: 1, endedAt: "2026-01-02T03:30:00Z"}`,
 	"primaryLease":               `{holder: c1-2/u2}`,
 	"semiSync":                   `{effective: 0}`,
+	"groupReplication":           `{hasQuorum: true, primaryMember: c1-2}`,
 	"divergedInstances":          `[c1-1]`,
 	"divergence":                 `[{instance: c1-1, gtidSet: "22222222-2222-2222-2222-222222222222:1", count: 1}]`,
 	"fencedInstances":            `[c1-1]`,

@@ -3,7 +3,7 @@ package admissiontest
 import "slices"
 
 // Taken are the writes that the protocol consists of, and those of others than instances.
-func Taken() []Write { return slices.Concat(promotions, leasing, others) }
+func Taken() []Write { return slices.Concat(promotions, leasing, others, mirrors) }
 
 // promotion is what c1-2 writes when it has the role.
 const promotion = `{status: {currentPrimary: c1-2, currentPrimaryGeneration: 5, currentPrimaryTimestamp: "2026-01-02T03:30:02.000001Z",

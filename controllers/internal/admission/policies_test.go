@@ -48,7 +48,9 @@ func forge(t *testing.T, e *apitest.Server) *forgery {
 	f := &forgery{Server: e, clients: map[string]client.Client{}}
 	cluster := &unstructured.Unstructured{Object: admissiontest.Write{To: admissiontest.Cluster}.Stored()}
 	must(t, e.Client.Create(t.Context(), cluster))
-	f.promoteOften(t)
+	f.promoteOften(t, admissiontest.Cluster)
+	must(t, e.Client.Create(t.Context(), &unstructured.Unstructured{Object: admissiontest.Write{To: admissiontest.Group}.Stored()}))
+	f.promoteOften(t, admissiontest.Group)
 	for _, to := range []admissiontest.Target{admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
 		o := &unstructured.Unstructured{Object: admissiontest.Write{To: to}.Stored()}
 		o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: cluster.GetAPIVersion(), Kind: cluster.GetKind(), Name: cluster.GetName(), UID: cluster.GetUID()}})
@@ -59,10 +61,10 @@ func forge(t *testing.T, e *apitest.Server) *forgery {
 }
 
 // promoteOften gives the Cluster its generation, which cannot be set to anything.
-func (f *forgery) promoteOften(t *testing.T) {
+func (f *forgery) promoteOften(t *testing.T, cluster admissiontest.Target) {
 	t.Helper()
-	status := admissiontest.Write{To: admissiontest.Cluster}.Stored()["status"].(map[string]any)
-	o := f.live(t, admissiontest.Cluster)
+	status := admissiontest.Write{To: cluster}.Stored()["status"].(map[string]any)
+	o := f.live(t, cluster)
 	for generation := range status["currentPrimaryGeneration"].(int64) {
 		o.Object["status"] = runtime.DeepCopyJSON(status)
 		must(t, unstructured.SetNestedField(o.Object, generation+1, "status", "currentPrimaryGeneration"))
@@ -130,7 +132,7 @@ func (f *forgery) store(t *testing.T, w admissiontest.Write) *unstructured.Unstr
 		live.Object["spec"] = want.Object["spec"]
 	}
 	must(t, f.Client.Update(t.Context(), live))
-	if w.To == admissiontest.Cluster || w.To == admissiontest.ClusterStatus {
+	if w.To.Resource == admissiontest.Cluster.Resource {
 		live.Object["status"] = want.Object["status"]
 		must(t, f.Client.Status().Update(t.Context(), live))
 	}

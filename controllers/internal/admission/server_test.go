@@ -40,6 +40,7 @@ func TestAdmission(t *testing.T) {
 		{"the status keeps its rules", statusKeepsItsRules},
 		{"policies limit instances", policiesLimitInstances},
 		{"shorthand is stored in the released form", shorthandIsExpanded},
+		{"a group scales to nine instances", groupsScaleToNine},
 		{"remedies work", remediesWork},
 		{"durations and quantities stay as written", valuesStayAsWritten},
 	} {
