@@ -174,7 +174,7 @@ test-mysql: ## Tests against a real mysqld and MinIO (FLAVOR=mariadb; MYSQL_VERS
 	@root=$$($(server-root)); toolkit=$$($(LAB) percona-toolkit); \
 	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} || echo "the tests against MinIO are skipped"; \
 	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
-	CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout 1h $(chosen)
+	CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
 
 test-demo: bin/kubectl ## The demonstration on the lab, as a test: no acknowledged write may be missing
 	@.ci/with-lab $(MAKE) demo

@@ -3,8 +3,11 @@ package declared_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/declared"
@@ -15,12 +18,39 @@ import (
 
 func withSemiSync(t *testing.T, c *cluster) {
 	c.semiSync(t)
+	// A commit that still waits would block the following parts.
+	t.Cleanup(func() { must(t, c.primary.SQL.SetSemiSync(context.Background(), false, false, 0)) })
+	stop := reconnectWhenStalled(t, c)
+	defer stop()
 	c.converge(t, user("acknowledged", on("shop_1.*", "SELECT")))
+	stop()
 	must(t, c.replica.SQL.SetSemiSync(t.Context(), false, false, 0))
 	eventually(t, "no replica acknowledges", func() bool { return c.primary.facts(t).SemiSync.Clients == 0 })
 	c.unchanged(t, user("acknowledged", on("shop_1.*", "SELECT")), protocol.ItemApplied)
 	c.unchanged(t, user("acknowledged"), protocol.ItemBusy)
-	must(t, c.primary.SQL.SetSemiSync(t.Context(), false, false, 0))
+}
+
+// reconnectWhenStalled restarts the replica's receiver while a commit waits in vain. After a read error, mysqld reads no
+// more acknowledgements from a connection, and these servers have no semi-sync timeout that would end the wait.
+func reconnectWhenStalled(t *testing.T, c *cluster) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		var before mysql.Acknowledgements
+		wait.UntilWithContext(ctx, func(ctx context.Context) {
+			now, err := c.primary.SQL.Acknowledgements(ctx)
+			if err == nil && now.Waiting > 0 && now == before {
+				ctx := context.WithoutCancel(ctx)
+				t.Log("reconnecting the replica:", errors.Join(c.replica.SQL.StopReplicaIO(ctx), c.replica.SQL.StartReplica(ctx)))
+			}
+			before = now
+		}, 5*time.Second)
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // slowWithoutSemiSync gives the Applier a limit that every statement and every login exceeds.

@@ -107,6 +107,20 @@ func (i *instance) facts(t *testing.T) protocol.MySQL {
 	return *m
 }
 
+// describe is what explains a statement that hangs.
+func (i *instance) describe(t *testing.T) string {
+	t.Helper()
+	var text strings.Builder
+	for _, query := range []string{
+		"SELECT COMMAND, TIME, STATE FROM information_schema.PROCESSLIST WHERE COMMAND <> 'Sleep'",
+		"SHOW GLOBAL STATUS WHERE Variable_name LIKE 'Rpl_semi%' AND Value <> '0'",
+	} {
+		rows, err := mysql.Rows(t.Context(), i.SQL, query)
+		fmt.Fprint(&text, rows, err)
+	}
+	return text.String()
+}
+
 // logsIn opens a connection through the socket.
 func (i *instance) logsIn(t *testing.T, user, password string) bool {
 	t.Helper()
@@ -181,7 +195,12 @@ func on(target string, privileges ...string) protocol.DeclaredGrant {
 func (c *cluster) apply(t *testing.T, d protocol.Declaration) []protocol.ItemResult {
 	t.Helper()
 	d.Generation = c.primary.generation.Load()
-	result, err := c.primary.Apply(t.Context(), d)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	result, err := c.primary.Apply(ctx, d)
+	if ctx.Err() != nil {
+		t.Fatalf("the change hangs\nprimary: %s\nreplica: %s", c.primary.describe(t), c.replica.describe(t))
+	}
 	must(t, err)
 	c.record(result.Accounts)
 	if result.Schema != nil {
