@@ -1,0 +1,125 @@
+package member
+
+import (
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Facts is what an instance observes of itself at one moment.
+type Facts struct {
+	// Instance is this instance's name.
+	Instance string
+	// Now is the time on a monotonic clock.
+	Now time.Duration
+	// Server is the state of mysqld, as in the report. Process differs from one mysqld process to the next.
+	Server  protocol.ServerState
+	Process int
+	// Held reports whether mysqld is kept stopped, or is being stopped for that.
+	Held bool
+	// MySQL is the server's state, with Group. It is nil if that could not be read, and Silent then reports whether the
+	// read timed out.
+	MySQL  *protocol.MySQL
+	Silent bool
+	// Stopping reports whether the Pod is being stopped. It never becomes false again.
+	Stopping bool
+	// NoRoom reports whether a volume takes no writes.
+	NoRoom bool
+	// StaleLogin reports whether the recovery channel should be given another password.
+	StaleLogin bool
+	// Recorded is the attempt that the last Record step wrote to the volume, in this or an earlier manager process.
+	// RecordDamaged reports whether there is a record that cannot be read.
+	Recorded      string
+	RecordDamaged bool
+}
+
+func (f Facts) group() *protocol.Group {
+	if f.MySQL == nil {
+		return nil
+	}
+	return f.MySQL.Group
+}
+
+// primary reports whether the server is the group's ONLINE primary with a majority.
+func (f Facts) primary() bool { return f.group().Serves() && f.group().Primary() == f.Instance }
+
+// hasSuccessor reports whether another member is ONLINE.
+func (f Facts) hasSuccessor() bool {
+	g := f.group()
+	return g != nil && slices.ContainsFunc(g.Members, func(m protocol.GroupMember) bool {
+		return m.Instance != f.Instance && m.State == api.MemberOnline
+	})
+}
+
+// allOnline reports whether the server and all other members of its view are ONLINE.
+func (f Facts) allOnline() bool {
+	g := f.group()
+	return g.Serves() && !slices.ContainsFunc(g.Members, func(m protocol.GroupMember) bool { return m.State != api.MemberOnline })
+}
+
+// Intent is what the Cluster, as last seen, means for one instance.
+type Intent struct {
+	// Known is false until the Cluster has been read once.
+	Known     bool
+	GroupName string
+	// View is status.groupReplication.viewId.
+	View           protocol.ViewID
+	CurrentPrimary string
+	// Peers are the other instances, sorted.
+	Peers []string
+	// Bootstrap and Switchover are the pending transition, if it is of that kind.
+	Bootstrap, Switchover *api.PrimaryTransition
+	// Admitted reports whether the instance may join. Excluded, Diverged and Leaving also make a member leave.
+	Admitted, Excluded, Diverged, Leaving bool
+	// Fenced reports whether mysqld must be stopped. FenceAsked reports whether the annotation names the instance, which
+	// keeps a stopped mysqld from starting.
+	Fenced, FenceAsked bool
+	// NoSwitchover reports whether a primary that stops should not expect a switchover.
+	NoSwitchover bool
+	// ProtocolTarget is the server version that the communication protocol should be raised to.
+	ProtocolTarget string
+}
+
+// IntentOf extracts the Intent from a Cluster with its defaults. c is nil before the first read.
+func IntentOf(c *api.Cluster, instance string) Intent {
+	if c == nil {
+		return Intent{}
+	}
+	s := &c.Status
+	smart := c.Spec.SmartShutdownTimeout
+	i := Intent{
+		Known:          true,
+		GroupName:      c.GroupSettings().GroupName,
+		CurrentPrimary: s.CurrentPrimary,
+		Admitted:       s.GroupReplication.Admits(instance),
+		Excluded:       s.GroupReplication.Exclusion(instance) != nil,
+		Diverged:       slices.Contains(s.DivergedInstances, instance),
+		Leaving:        s.Leaves(instance),
+		Fenced:         slices.Contains(s.FencedInstances, instance),
+		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
+		NoSwitchover:   c.DeletionTimestamp != nil || c.Hibernated() || c.RestartsInPlace(instance) || smart != nil && *smart == 0,
+	}
+	peers := append([]string{s.CurrentPrimary}, s.InstanceNames...)
+	if g := s.GroupReplication; g != nil {
+		i.View, i.ProtocolTarget = protocol.ViewID(g.ViewID), g.CommunicationProtocolTarget
+		peers = append(peers, g.Admitted...)
+	}
+	slices.Sort(peers)
+	i.Peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == instance })
+	switch t := s.PendingTransition(); {
+	case t == nil:
+	case t.Kind == api.TransitionBootstrap:
+		i.Bootstrap = t
+	case t.Kind == api.TransitionSwitchover:
+		i.Switchover = t
+	}
+	return i
+}
+
+// targets reports whether an instance is to run an attempt to bootstrap.
+func (i Intent) targets(instance, attempt string) bool {
+	t := i.Bootstrap
+	return t != nil && t.Attempt == attempt && t.To == instance && !i.Fenced
+}

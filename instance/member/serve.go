@@ -1,0 +1,95 @@
+package member
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// knownProtocol is the newest communication protocol that every supported server speaks.
+const knownProtocol = "8.0.27"
+
+// stay decides for a member that has no reason to leave.
+func (p *pass) stay() {
+	if !p.m.runs(Leave) && !p.m.server.stalled.on {
+		delete(p.m.outcomes, Leave)
+	}
+	switch {
+	case p.m.runs(Leave):
+		p.d.Why = p.m.running[membershipLane].Why
+	case !p.g.HasMajority():
+		p.d.Why = "this server cannot reach a majority of the group"
+	case p.g.State == api.MemberRecovering:
+		p.catchUp()
+	case p.handOver():
+	case p.m.server.writableSecondary.reached(writableBound, p.f.Now) && p.i.Switchover == nil && p.f.allOnline():
+		// Only while no election is near: nothing would make a new primary writable again.
+		p.do(Step{Kind: MakeReadOnly, Why: "setting super_read_only because the server is a secondary"})
+	case p.f.StaleLogin:
+		p.do(Step{Kind: Login, Why: "giving the recovery channel the new password"})
+	case p.protocolDue():
+		p.do(Step{Kind: RaiseProtocol, Version: p.i.ProtocolTarget, Why: "raising the communication protocol to " + p.i.ProtocolTarget})
+	case p.f.primary() && p.f.MySQL.Writable():
+		p.d.Why = "serving as the group's primary"
+	case p.f.primary():
+		p.d.Why = "the group's primary, but read-only"
+	default:
+		p.d.Why = "serving as a secondary of the group"
+	}
+}
+
+// protocolDue reports whether the primary should raise the protocol. A protocol is named after the release that
+// introduced it, so one below the target is normal. It is raised when the target changes or it is known to be old.
+func (p *pass) protocolDue() bool {
+	target, m := p.i.ProtocolTarget, p.m.protocol
+	if m.raised || !p.f.primary() || !p.f.allOnline() || p.i.Switchover != nil || !older(p.g.Protocol, target) {
+		return false
+	}
+	behind := slices.ContainsFunc(p.g.Members, func(m protocol.GroupMember) bool { return older(m.Version, target) })
+	return !behind && (m.changed || older(p.g.Protocol, knownProtocol))
+}
+
+// older reports whether a and b are versions and a is the lower one.
+func older(a, b string) bool {
+	x, errX := version.ParseGeneric(a)
+	y, errY := version.ParseGeneric(b)
+	return errX == nil && errY == nil && x.LessThan(y)
+}
+
+// manageClients admits clients only to a server that serves. A former primary refuses them while -rw may still route
+// to it, because a pooled connection would stay on the read-only server for good.
+func (p *pass) manageClients() {
+	var why string
+	switch {
+	case p.m.runs(Leave):
+		why = "the server is leaving the group"
+	case !p.g.Serves():
+		why = "the server is not ONLINE with a majority"
+	case !p.f.primary() && p.f.Now < p.m.routedUntil:
+		why = "the server is no longer the primary"
+	}
+	switch {
+	case why != "" && p.m.server.sessions:
+		p.start(Step{Kind: RefuseClients, Why: "disconnecting clients: " + why})
+	case why == "" && p.f.MySQL.Offline && !p.f.Stopping && !p.i.Fenced:
+		p.start(Step{Kind: AdmitClients, Why: "admitting clients"})
+	}
+}
+
+// Ready returns why the instance of a report is not Ready, or "" if it is.
+func Ready(r protocol.Report) string {
+	switch g := r.Group(); {
+	case r.Server.State != protocol.ServerRunning:
+		return "mysqld is " + string(r.Server.State)
+	case g == nil:
+		return "mysqld does not respond"
+	case g.State != api.MemberOnline:
+		return "the server is " + string(g.State) + ", not an ONLINE member of the group"
+	case !g.HasMajority():
+		return "the server cannot reach a majority of the group"
+	}
+	return ""
+}
