@@ -21,7 +21,7 @@ SCHEDULES ?= 1000000
 DURATION  ?= 10m
 # Of make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
-FEATURES := cluster failover maintenance security operator backup mariadb operations
+FEATURES := cluster failover maintenance security operator backup mariadb operations group
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
 $(error FEATURE must be one of: $(FEATURES))
 endif
@@ -35,6 +35,15 @@ ifneq ($(filter-out mysql mariadb,$(FLAVOR))$(words $(FLAVOR)),1)
 $(error FLAVOR must be mysql or mariadb)
 endif
 mariadb := $(filter mariadb,$(FLAVOR))
+# Of make demo, chaos and bench-failover: async or groupReplication.
+MODE ?= async
+ifneq ($(filter-out async groupReplication,$(MODE))$(words $(MODE)),1)
+$(error MODE must be async or groupReplication)
+endif
+group := $(filter groupReplication,$(MODE))
+ifneq ($(and $(mariadb),$(group)$(filter group,$(FEATURE))),)
+$(error Group Replication needs FLAVOR=mysql)
+endif
 # Of make fuzz.
 FUZZTIME  ?= 1m
 CHECKS    ?= 20000
@@ -59,6 +68,7 @@ help: ## Show this list
 	@echo
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES) (of the demo; three for e2e, chaos and bench-failover)"
 	@echo "  FLAVOR=mariadb runs demo, e2e, test-mysql, chaos and bench-failover on MariaDB (MARIADB_VERSION=10.11 for e2e, test-mysql and chaos)"
+	@echo "  MODE=groupReplication runs demo, chaos and bench-failover with Group Replication"
 	@echo "  MYSQL_VERSION=8.0 or 8.4 runs demo, e2e, test-mysql and chaos on that series (needs micromamba)"
 	@echo "  Of the lab: KUBERNETES_VERSION=1.33 (or 1.34, 1.36) CNMSQL_LAB_DNS_TTL=30"
 
@@ -68,7 +78,7 @@ demo: ## Install, replicate, move and kill the primary, recover a dropped table:
 	@$(LAB) launcher >/dev/null
 	@$(MAKE) -j2 demo-programs demo-downloads
 	@$(if $(CONTEXT),$(if $(filter bin/kubectl,$(KUBECTL)),$(MAKE) bin/kubectl),$(MAKE) bin/kubectl)
-	@bin/demo -flavor $(FLAVOR) -mysql-version '$(MYSQL_VERSION)' -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
+	@bin/demo -flavor $(FLAVOR) -mode $(MODE) -mysql-version '$(MYSQL_VERSION)' -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
 
 demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT, delete what the demo created there
 	@$(if $(CONTEXT),bin/demo -down -context '$(CONTEXT)')
@@ -158,10 +168,13 @@ sim: ## Random schedules of faults against the rules, in a modelled world (SEED=
 # test-unit whole. Those that take longest begin first.
 real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
-# The packages of FEATURE. Backups have packages of their own; the other features share the rest.
+# The packages of FEATURE. Backups and groups have packages of their own; the other features share the rest.
 backups = ./instance/internal/% ./instance/job ./instance/query ./instance/volumestore
+groups  = ./instance/internal/group% ./instance/member
 ordered = $(longest) $(filter-out $(longest),$(real))
-chosen  = $(if $(filter backup,$(FEATURE)),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
+of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))
+of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./instance/mycnf,$(ordered))
+chosen  = $(or $(of-$(FEATURE)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
 
 server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root))
 # The series that lead to the newest, one root filesystem a line.
@@ -189,12 +202,13 @@ test-e2e: build image bin/kubectl ## One end-to-end path through each feature
 
 chaos: build image bin/kubectl ## Random faults on the lab while clients write, in rounds; nothing may be lost (SEED= DURATION= CHAOS="-kinds ..."; ARCHIVE=1 archives and ends in a recovery)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(CHAOS)
 
 comma := ,
+group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
 bench-failover: build image bin/kubectl ## How long writes stand still, beside a script's steps and Group Replication (RUNS=10; BENCH="-ways kill,node -sides ours,gr -trace")
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
-	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(BENCH)
+	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(BENCH)
 
 .PHONY: bench-backup
 bench-backup: ## Backup, restore, replay and archiving beside the standard tools, on real mysqld and MinIO without Kubernetes (SIZE=2GiB; needs zstd)
