@@ -190,17 +190,24 @@ func (e *Environment) ControlSQL(ctx context.Context, pod client.ObjectKey, clus
 }
 
 func (e *Environment) sqlAs(ctx context.Context, pod client.ObjectKey, cluster, user, secret, statements string) error {
+	_, err := e.queryAs(ctx, pod, cluster, user, secret, "-e", statements)
+	return err
+}
+
+// queryAs runs the client in an instance's Pod, and returns its output.
+func (e *Environment) queryAs(ctx context.Context, pod client.ObjectKey, cluster, user, secret string, args ...string) (string, error) {
 	c, err := e.Cluster(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: cluster})
 	if err != nil {
-		return err
+		return "", err
 	}
 	account, err := e.secret(ctx, pod.Namespace, secret)
 	if err != nil {
-		return err
+		return "", err
 	}
-	_, err = e.Kubectl(ctx, "-n", pod.Namespace, "exec", pod.Name, "-c", "mysql", "--",
-		"env", "MYSQL_PWD="+string(account["password"]), flavorOf(c).Client, "--socket", "/run/cnmsql/mysql.sock", "-u", user, "-e", statements)
-	return err
+	return e.Kubectl(ctx, append([]string{
+		"-n", pod.Namespace, "exec", pod.Name, "-c", "mysql", "--",
+		"env", "MYSQL_PWD=" + string(account["password"]), flavorOf(c).Client, "--socket", "/run/cnmsql/mysql.sock", "-u", user,
+	}, args...)...)
 }
 
 // Dial opens a connection to an address inside the cluster.

@@ -46,7 +46,7 @@ func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, l
 		return err
 	}
 	if len(diverged) > 0 {
-		return fmt.Errorf("%s has diverged (%s), although no primary was killed or partitioned", diverged[0].Instance, diverged[0].GTIDSet)
+		return fmt.Errorf("%s has diverged (%s), which must not happen here", diverged[0].Instance, diverged[0].GTIDSet)
 	}
 	return e.AwaitReady(ctx, key, limit, progress)
 }

@@ -121,6 +121,40 @@ func certificatesChangeUnderWrites(t *testing.T) {
 	t.Run("the user's own", func(t *testing.T) { certificatesOfTheUsersOwn(t, e, key) })
 }
 
+// replaceAuthority renews the CA, replaces its key, and waits until all servers use new certificates and the former CA is
+// no longer trusted.
+func replaceAuthority(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	t.Helper()
+	g, instances := NewWithT(t), status(t, e, key).Status.InstanceNames
+	since := map[string]string{}
+	for _, instance := range instances {
+		_, since[instance] = shown(t, e, key, instance)
+	}
+	trusts := func() int {
+		s := &corev1.Secret{}
+		must(t, e.Client.Get(t.Context(), named(key, key.Name+"-trust"), s))
+		return strings.Count(string(s.Data[api.TrustControl]), "BEGIN CERTIFICATE")
+	}
+	renew(t, e, key, key.Name+"-ca")
+	former := serial(t, e, key, key.Name+"-ca")
+	must(t, e.Client.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name + "-ca"}}))
+	g.Eventually(func() (string, error) {
+		s := &corev1.Secret{}
+		if err := client.IgnoreNotFound(e.Client.Get(t.Context(), named(key, key.Name+"-ca"), s)); err != nil || len(s.Data) == 0 {
+			return former, err
+		}
+		return serial(t, e, key, key.Name+"-ca"), nil
+	}, readyWithin, "200ms").ShouldNot(Equal(former), "cert-manager makes another key for the authority")
+	g.Eventually(trusts, "60s", "200ms").Should(BeNumerically(">", 1), "both authorities are trusted")
+	for _, instance := range instances {
+		g.Eventually(func() string {
+			_, number := shown(t, e, key, instance)
+			return number
+		}, "5m", "1s").ShouldNot(Equal(since[instance]), "the server of %s uses its new certificate", instance)
+	}
+	g.Eventually(trusts, "3m", "1s").Should(Equal(1), "the former authority is trusted no longer")
+}
+
 // The authority is renewed, then it gets another key, and with that every certificate is issued anew: nobody loses a
 // connection, nobody is promoted, and who connects from then on is met with what is new.
 func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
@@ -138,35 +172,10 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 		must(t, kept.QueryRowContext(t.Context(), "SELECT CONNECTION_ID()").Scan(&id))
 		return id
 	}
-	mine, since := session(), map[string]string{}
-	for _, instance := range before.InstanceNames {
-		_, since[instance] = shown(t, e, key, instance)
-	}
-	trusts := func() int {
-		s := &corev1.Secret{}
-		must(t, e.Client.Get(t.Context(), named(key, key.Name+"-trust"), s))
-		return strings.Count(string(s.Data[api.TrustControl]), "BEGIN CERTIFICATE")
-	}
+	mine := session()
 	g := NewWithT(t)
 	gap := whileWriting(t, e, key, func() {
-		renew(t, e, key, key.Name+"-ca")
-		former := serial(t, e, key, key.Name+"-ca")
-		must(t, e.Client.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name + "-ca"}}))
-		g.Eventually(func() (string, error) {
-			s := &corev1.Secret{}
-			if err := client.IgnoreNotFound(e.Client.Get(t.Context(), named(key, key.Name+"-ca"), s)); err != nil || len(s.Data) == 0 {
-				return former, err
-			}
-			return serial(t, e, key, key.Name+"-ca"), nil
-		}, readyWithin, "200ms").ShouldNot(Equal(former), "cert-manager makes another key for the authority")
-		g.Eventually(trusts, "60s", "200ms").Should(BeNumerically(">", 1), "both authorities are trusted")
-		for _, instance := range before.InstanceNames {
-			g.Eventually(func() string {
-				_, number := shown(t, e, key, instance)
-				return number
-			}, "5m", "1s").ShouldNot(Equal(since[instance]), "the server of %s uses its new certificate", instance)
-		}
-		g.Eventually(trusts, "3m", "1s").Should(Equal(1), "the former authority is trusted no longer")
+		replaceAuthority(t, e, key)
 		// A replica that connects anew logs in with its new certificate, and the operator and a person still get an answer.
 		must(t, e.SQL(t.Context(), named(key, name), key.Name, "STOP REPLICA IO_THREAD; START REPLICA IO_THREAD"))
 		g.Eventually(func() ([]string, error) {

@@ -54,6 +54,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("one after the other on the second Cluster", onTheSecondCluster)
 	aside("one after the other on the shared Cluster", onTheSharedCluster)
 	aside("one after the other on a Cluster of two", onAClusterOfTwo)
+	aside("a group switches over and fails over", quick(featureGroup).of(aGroupSwitchesOverAndFailsOver))
 	aside("MariaDB switches over and fails over", quick(featureMariaDB).of(mariadbSwitchesOverAndFailsOver))
 	aside("MariaDB keeps its guards", extended(featureMariaDB).of(mariadbKeepsItsGuards))
 	aside("a forked MariaDB primary is diverged although it is behind", extended(featureMariaDB).of(aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind))

@@ -17,6 +17,7 @@ const (
 	featureBackup      feature = "backup"      // backups, archiving, recovery
 	featureMariaDB     feature = "mariadb"     // what only MariaDB has, whatever FLAVOR is
 	featureOperations  feature = "operations"  // rollouts, upgrades, volumes, accounts, monitoring
+	featureGroup       feature = "group"       // the mode groupReplication
 )
 
 // tier decides when a test runs.

@@ -47,6 +47,9 @@ func writeUntil(t *testing.T, e *framework.Environment, key client.ObjectKey, we
 	w.Stop()
 	stopped = true
 	rightSides(t, e, key, db)
+	if status(t, e, key).UsesGroup() {
+		groupIsWhole(t, e, key)
+	}
 	c := status(t, e, key)
 	for _, host := range append([]string{c.ServiceName("rw")}, c.Status.InstanceNames...) {
 		missing, invented, err := w.Verdict(ctx, db, host, readyWithin)
