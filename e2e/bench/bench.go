@@ -58,8 +58,13 @@ func (b *bench) run(ctx context.Context) error {
 		return err
 	}
 	defer table.print(b.out)
+	// An interrupted chaos run leaves a DNS server on every node, and nodeWay needs a node without one.
+	if err := b.e.ScaleDNS(ctx, 1); err != nil {
+		return err
+	}
 	setUp := map[string]func(context.Context) (*side, error){
-		product: b.ours, mariadb: b.oursOnMariaDB, "scripted": b.scripted, "gr": b.groupFast, "gr-default": b.groupByDefault,
+		product: b.ours, mariadb: b.oursOnMariaDB, productGroup: b.oursAsGroup,
+		"scripted": b.scripted, bareGroup: b.groupFast, "gr-default": b.groupByDefault,
 	}
 	for _, name := range b.sides {
 		b.say("setting up: %s", name)

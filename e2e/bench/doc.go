@@ -8,6 +8,8 @@
 //   - ours: a Cluster of three, with the operator.
 //   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and for
 //     both the resident memory of the instance manager.
+//   - ours-gr: a Cluster of three in the mode groupReplication. The result has the
+//     difference between its figure through the Service and the direct one of gr.
 //   - scripted: three plain Pods. A script in this program takes the steps, with
 //     open SQL connections to every server and label patches for the Service.
 //     It decides nothing and keeps nobody else out, and it detects one thing, that
@@ -40,7 +42,7 @@
 // acknowledged writes of an application that writes through the Service which
 // leads to the primary. "direct" is the longest time during which no server
 // acknowledged anything to writers that ask each of them directly, all the time:
-// what is left when routing and reconnecting are taken away. Group Replication has
+// what is left when routing and reconnecting are taken away. A bare group has
 // no Service here. Its applications go through a router, which asks all members
 // as those writers do: compare the direct figures.
 //

@@ -52,7 +52,7 @@ func groupOptions(n int) []string {
 }
 
 func (b *bench) groupFast(ctx context.Context) (*side, error) {
-	return b.groupSide(ctx, "gr", expelAtOnce)
+	return b.groupSide(ctx, bareGroup, expelAtOnce)
 }
 
 func (b *bench) groupByDefault(ctx context.Context) (*side, error) {

@@ -30,7 +30,7 @@ type options struct {
 // What there is to choose from.
 var (
 	ways  = []string{"switchover", "kill", "delete", "force", "oom", "container", "node", "cut"}
-	sides = []string{product, mariadb, "scripted", "gr", "gr-default"}
+	sides = []string{product, mariadb, productGroup, "scripted", bareGroup, "gr-default"}
 )
 
 func main() {

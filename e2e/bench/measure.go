@@ -69,7 +69,7 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (result, erro
 		r.service = w.service.ledger.Gap(begin, end)
 	}
 	r.since, r.direct = w.direct.ledger.Pause(begin, end)
-	if r.lost, err = w.verify(ctx, s); err == nil && r.lost > 0 && (s.name == product || s.name == mariadb) {
+	if r.lost, err = w.verify(ctx, s); err == nil && r.lost > 0 && slices.Contains([]string{product, mariadb, productGroup}, s.name) {
 		err = fmt.Errorf("%d acknowledged writes are lost", r.lost)
 	}
 	if err == nil && s.resident != nil {

@@ -158,8 +158,12 @@ func clusterAspects(s *api.ClusterStatus) []aspect {
 	if t := s.PrimaryTransition; t != nil {
 		transition = fmt.Sprintf("%s %s to %s, generation %d", t.Kind, t.From, cmp.Or(t.To, "nobody yet"), t.Generation)
 	}
+	view := ""
+	if g := s.GroupReplication; g != nil {
+		view = fmt.Sprintf("%s, quorum %t, %v", g.ViewID, g.HasQuorum, g.Members)
+	}
 	return []aspect{
-		{"phase", string(s.Phase)}, {"reason", s.PhaseReason}, {"targetPrimary", s.TargetPrimary}, {"transition", transition},
+		{"view", view}, {"phase", string(s.Phase)}, {"reason", s.PhaseReason}, {"targetPrimary", s.TargetPrimary}, {"transition", transition},
 		{"currentPrimary", s.CurrentPrimary}, {"generation", fmt.Sprint(s.CurrentPrimaryGeneration)},
 		{"readyInstances", fmt.Sprint(s.ReadyInstances)}, {"diverged", strings.Join(s.DivergedInstances, ", ")},
 	}

@@ -17,17 +17,23 @@ const (
 )
 
 func (b *bench) ours(ctx context.Context) (*side, error) {
-	return b.operated(ctx, product, clusterName, framework.MySQL())
+	f := framework.MySQL()
+	return b.operated(ctx, product, f, f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName}, instances))
 }
 
 func (b *bench) oursOnMariaDB(ctx context.Context) (*side, error) {
-	return b.operated(ctx, mariadb, clusterName+"-mariadb", framework.MariaDB(framework.NewestMariaDB))
+	f := framework.MariaDB(framework.NewestMariaDB)
+	return b.operated(ctx, mariadb, f, f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName + "-mariadb"}, instances))
+}
+
+func (b *bench) oursAsGroup(ctx context.Context) (*side, error) {
+	f := framework.MySQL()
+	return b.operated(ctx, productGroup, f, f.SmallGroup(client.ObjectKey{Namespace: namespace, Name: clusterName + "-group"}, instances))
 }
 
 // operated installs the operator and creates a Cluster.
-func (b *bench) operated(ctx context.Context, name, cluster string, f framework.Flavor) (*side, error) {
-	key := client.ObjectKey{Namespace: namespace, Name: cluster}
-	c := f.SmallCluster(key, instances)
+func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c *api.Cluster) (*side, error) {
+	key := client.ObjectKeyFromObject(c)
 	if b.nodes >= instances {
 		// Else one that is made anew before its node is Ready again joins another, and the next run loses both.
 		c.Spec.Affinity.PodAntiAffinityType = "required"
@@ -99,5 +105,13 @@ func (b *bench) ourWays(key client.ObjectKey, names []string) map[string]way {
 
 // settleCluster waits until all is well again.
 func (b *bench) settleCluster(ctx context.Context, key client.ObjectKey) error {
-	return b.e.AwaitHealed(ctx, key, readyWithin, func(now string) { b.say("    %s", now) })
+	c, err := b.e.Cluster(ctx, key)
+	if err != nil {
+		return err
+	}
+	await := b.e.AwaitHealed
+	if c.UsesGroup() {
+		await = b.e.AwaitRejoined
+	}
+	return await(ctx, key, readyWithin, func(now string) { b.say("    %s", now) })
 }

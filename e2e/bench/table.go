@@ -11,11 +11,15 @@ import (
 	"time"
 )
 
-// The sides with the operator: on MySQL and on MariaDB.
+// The sides with the operator: on MySQL, on MariaDB, and on MySQL with Group Replication.
 const (
-	product = "ours"
-	mariadb = "mariadb"
+	product      = "ours"
+	mariadb      = "mariadb"
+	productGroup = "ours-gr"
 )
+
+// bareGroup is the side with Group Replication at its fastest, and without an operator.
+const bareGroup = "gr"
 
 // The two figures of a run.
 const (
@@ -138,6 +142,7 @@ func (t *table) print(out io.Writer) {
 	for _, line := range slices.Concat(t.verdicts(), t.flavorRatios(), t.memory()) {
 		_, _ = fmt.Fprintln(out, line)
 	}
+	t.printOverhead(out)
 }
 
 func figures(list []time.Duration) string {
@@ -201,7 +206,7 @@ func (t *table) verdicts() []string {
 		routing := median(routed) - median(ours)
 		say(routing < time.Second, "after a kill the Service follows the new primary within 1s, medians %s apart", seconds(routing))
 	}
-	for _, side := range []string{"gr", "gr-default"} {
+	for _, side := range []string{bareGroup, "gr-default"} {
 		if theirs := t.pauses[cell{"kill", direct, side}]; len(ours) > 0 && len(theirs) > 0 {
 			say(median(ours) <= median(theirs), "kill not slower than %s, medians %s and %s", side, seconds(median(ours)), seconds(median(theirs)))
 		}

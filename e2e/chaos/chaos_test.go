@@ -57,14 +57,41 @@ func TestOnlyTheKnownKindsAreChosen(t *testing.T) {
 	}
 }
 
-func TestKillTogetherHitsThePrimaryAndTheChosenReplica(t *testing.T) {
-	f, _ := theScene().make(plan.Fault{Kind: plan.KillTogether, Target: plan.Second}).(killTogether)
-	var hit []string
-	for _, k := range f {
-		hit = append(hit, k.container.Pod+" on "+k.container.Node)
+func TestAGroupHasFaultsOfItsOwn(t *testing.T) {
+	o := options{flavor: framework.MySQL()}
+	if err := errors.Join(o.setMode("groupReplication"), o.choose("")); err != nil {
+		t.Fatal(err)
 	}
-	if !slices.Equal(hit, []string{"c-2 on n2", "c-3 on n3"}) {
-		t.Errorf("hit %v", hit)
+	for kind, want := range map[plan.Kind]bool{plan.KillTwo: true, plan.KillAll: true, plan.HangWatchdog: false} {
+		if slices.Contains(o.kinds, kind) != want || slices.Contains(plan.ForMariaDB(), kind) == want {
+			t.Errorf("%s: a group has %v, MariaDB %v", kind, o.kinds, plan.ForMariaDB())
+		}
+	}
+	if err := o.choose("hang-watchdog"); err == nil {
+		t.Error("hang-watchdog is accepted")
+	}
+	o.async = true
+	if err := o.setMode("groupReplication"); err == nil {
+		t.Error("-async is accepted")
+	}
+}
+
+func TestFaultsThatKillSeveralServersHitTheRightOnes(t *testing.T) {
+	for fault, want := range map[plan.Fault]string{
+		{Kind: plan.KillTogether, Target: plan.Second}: "c-2 on n2, c-3 on n3",
+		{Kind: plan.KillTwo, Target: plan.Primary}:     "c-2 on n2, c-1 on n1",
+		{Kind: plan.KillTwo, Target: plan.First}:       "c-1 on n1, c-3 on n3",
+		{Kind: plan.KillTwo, Target: plan.Second}:      "c-3 on n3, c-2 on n2",
+		{Kind: plan.KillAll, Target: plan.Everybody}:   "c-2 on n2, c-1 on n1, c-3 on n3",
+	} {
+		f, _ := theScene().make(fault).(killTogether)
+		var hit []string
+		for _, k := range f {
+			hit = append(hit, k.container.Pod+" on "+k.container.Node)
+		}
+		if got := strings.Join(hit, ", "); got != want {
+			t.Errorf("%s hits %s, want %s", fault, got, want)
+		}
 	}
 }
 

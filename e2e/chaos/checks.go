@@ -61,7 +61,12 @@ func (r *runner) judgeRecords() (f findings, err error) {
 	if len(terms) > 0 {
 		f.generation = terms[len(terms)-1].Generation
 	}
-	clashes := judge.Writers(terms, readings, r.clients.written())
+	var clashes []judge.Clash
+	if r.group {
+		clashes = judge.GroupWriters(r.clients.written())
+	} else {
+		clashes = judge.Writers(terms, readings, r.clients.written())
+	}
 	f.overlap = judge.Overlap(clashes)
 	if n := len(clashes); n > 0 {
 		err = fmt.Errorf("two writers (%d writes, overlap of at least %s), the first at %s: %s", n, f.overlap, clashes[0].Write.Sent.UTC().Format("15:04:05.000"), clashes[0].Why)
@@ -110,7 +115,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 	return missing, invented, err
 }
 
-// attached asks the servers themselves: one takes writes, all others acknowledge its commits, and none holds a
+// attached asks the servers themselves: one takes writes, with semi-sync all others acknowledge its commits, and none holds a
 // transaction that it does not come to hold. A replica may have one a moment earlier: the primary commits when it is told so.
 func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 	primary := c.Status.CurrentPrimary
@@ -155,7 +160,7 @@ func (r *runner) ask(ctx context.Context, instance string, primary bool) (gtid.S
 	if readOnly == primary {
 		return gtid.Set{}, fmt.Errorf("%s is %v", r.flavor.ReadOnly, readOnly)
 	}
-	if primary && !r.async {
+	if primary && !r.async && !r.group {
 		ackers := 0
 		if err := db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_"+r.flavor.Source+"_clients'").Scan(&ignored, &ackers); err != nil {
 			return gtid.Set{}, fmt.Errorf("asking who acknowledges: %w", err)

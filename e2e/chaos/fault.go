@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/e2e/chaos/plan"
@@ -28,10 +29,8 @@ func (s *scene) make(f plan.Fault) fault {
 	switch f.Kind {
 	case plan.KillServer:
 		return kill{lab, c, framework.Server}
-	case plan.KillTogether:
-		primary := c
-		primary.Node, primary.Pod = s.nodes[s.primary], s.primary
-		return killTogether{{lab, primary, framework.Server}, {lab, c, framework.Server}}
+	case plan.KillTogether, plan.KillTwo, plan.KillAll:
+		return s.killServers(f.Kind, name)
 	case plan.KillManager:
 		return kill{lab, c, framework.First}
 	case plan.KillContainer:
@@ -71,6 +70,23 @@ func (s *scene) make(f plan.Fault) fault {
 	default:
 		return s.ask(f.Kind, name)
 	}
+}
+
+// killServers is one of the faults that kill several servers at once.
+func (s *scene) killServers(kind plan.Kind, target string) (f killTogether) {
+	names := append([]string{s.primary}, s.replicas...)
+	switch kind {
+	case plan.KillTogether:
+		names = []string{s.primary, target}
+	case plan.KillTwo:
+		names = []string{target, names[(slices.Index(names, target)+1)%len(names)]}
+	default: // all of them
+	}
+	for _, name := range names {
+		c := framework.Container{Node: s.nodes[name], Namespace: s.r.key.Namespace, Name: "mysql", Pod: name}
+		f = append(f, kill{s.r.e.Lab, c, framework.Server})
+	}
+	return f
 }
 
 // ask is what a person asks for.

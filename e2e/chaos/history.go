@@ -171,6 +171,12 @@ func (h *history) cluster(_ watch.EventType, object client.Object) {
 	if t := s.PrimaryTransition; t != nil {
 		text += fmt.Sprintf(", %s %s to %s for generation %d", t.Kind, t.From, cmp.Or(t.To, "nobody yet"), t.Generation)
 	}
+	if g := s.GroupReplication; g != nil {
+		text += fmt.Sprintf(", view %s, quorum %t", g.ViewID, g.HasQuorum)
+		for _, m := range g.Members {
+			text += fmt.Sprintf(", %s %s", m.Instance, m.State)
+		}
+	}
 	if len(s.DivergedInstances) > 0 {
 		text += ", diverged: " + strings.Join(s.DivergedInstances, " ")
 	}

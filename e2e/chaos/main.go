@@ -29,6 +29,7 @@ type options struct {
 	logs      string
 	dry       int
 	async     bool
+	group     bool
 	archiving bool
 	flavor    framework.Flavor
 }
@@ -39,7 +40,7 @@ func main() {
 	flag.IntVar(&o.nodes, "nodes", 3, "number of nodes, if a lab is created")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the fault sequence")
 	flag.DurationVar(&o.duration, "duration", 10*time.Minute, "no round begins after this `time`")
-	kinds := flag.String("kinds", "", "only these `faults`, comma-separated; empty for the flavor's default: "+names(plan.All()))
+	kinds := flag.String("kinds", "", "only these `faults`, comma-separated; empty for the default of the flavor and mode: "+names(plan.All()))
 	flag.StringVar(&o.logs, "logs", "dist/chaos", "the `folder` for the timeline and logs")
 	flag.IntVar(&o.dry, "dry-run", 0, "print this many rounds and do nothing")
 	flag.BoolVar(&o.async, "async", false, "disable semi-sync: count the writes that failovers lose; a partitioned primary acknowledges writes until it self-fences")
@@ -47,9 +48,13 @@ func main() {
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
+	mode := flag.String("mode", "", "the replication `mode`: async or groupReplication")
 	flag.Parse()
 	var err error
 	if o.flavor, err = framework.ParseFlavor(*flavor, *series, *mysqlSeries); err == nil {
+		err = o.setMode(*mode)
+	}
+	if err == nil {
 		err = o.choose(*kinds)
 	}
 	if err == nil {
@@ -63,12 +68,23 @@ func main() {
 	}
 }
 
+func (o *options) setMode(mode string) (err error) {
+	if o.group, err = o.flavor.ParseMode(mode); o.group && o.async {
+		return errors.New("-async disables semi-sync, which a group does not use: remove -async or -mode")
+	}
+	return err
+}
+
 // defaultKinds are the faults without -kinds. MySQL's stay as they are, so that its seeds keep their meaning.
 func (o *options) defaultKinds() []plan.Kind {
-	if o.flavor.Name == api.FlavorMariaDB {
-		return plan.All()
+	switch {
+	case o.group:
+		return plan.ForGroups()
+	case o.flavor.Name == api.FlavorMariaDB:
+		return plan.ForMariaDB()
+	default:
+		return plan.Original()
 	}
-	return plan.Original()
 }
 
 // choose reads the list of kinds.
@@ -81,6 +97,9 @@ func (o *options) choose(list string) error {
 	for name := range strings.SplitSeq(list, ",") {
 		if _, known := plan.Kinds[plan.Kind(name)]; !known {
 			return fmt.Errorf("unknown fault %q; use one of %s", name, names(plan.All()))
+		}
+		if o.group && plan.Kind(name) == plan.HangWatchdog {
+			return fmt.Errorf("a group's instances have no watchdog: remove %s from -kinds", name)
 		}
 		o.kinds = append(o.kinds, plan.Kind(name))
 	}

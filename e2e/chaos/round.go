@@ -27,6 +27,8 @@ const (
 	calm       = 3 * time.Second
 	calmPause  = time.Second
 	calmWithin = 2 * time.Minute
+	// suspectedAfter is how long a group takes to notice that a member does not answer.
+	suspectedAfter = 7 * time.Second
 )
 
 // scene is who is who when a round begins.
@@ -210,12 +212,21 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// settle waits until the Cluster says that all is well and clients are served without pauses. An instance that has
-// diverged is re-cloned, as its documentation says; that nothing acknowledged was on it alone is checked later.
+// heal waits until the Cluster is healthy. A group must get there by itself. Otherwise an instance that has diverged is
+// re-cloned, as the manual says; that nothing acknowledged was on it alone is checked later.
+func (r *runner) heal(ctx context.Context) (recloned []api.Divergence, err error) {
+	progress := func(now string) { r.history.say(time.Now(), "chaos", now) }
+	if !r.group {
+		return r.e.Heal(ctx, r.key, readyWithin, progress)
+	}
+	pause(ctx, suspectedAfter) // until then a member that has just crashed counts as ONLINE
+	return nil, r.e.AwaitRejoined(ctx, r.key, readyWithin, progress)
+}
+
+// settle waits until the Cluster says that all is well and clients are served without pauses.
 func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) error {
 	var err error
-	res.recloned, err = r.e.Heal(ctx, r.key, readyWithin, func(now string) { r.history.say(time.Now(), "chaos", now) })
-	if err != nil {
+	if res.recloned, err = r.heal(ctx); err != nil {
 		return err
 	}
 	err = framework.Await(ctx, "calm writes", calmWithin, func(ctx context.Context) (bool, string, error) {

@@ -62,7 +62,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 	defer func() {
 		stop()
 		r.history.all.Wait()
-		err = errors.Join(err, keeping, timeline.Close())
+		// Tests that take a node away need one without DNS.
+		err = errors.Join(err, keeping, timeline.Close(), r.e.ScaleDNS(context.WithoutCancel(ctx), 1))
 	}()
 	if err := r.setUp(ctx, recording); err != nil {
 		return fmt.Errorf("setting up: %w", err)
@@ -114,7 +115,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	// Like most clusters: that the one server of names is gone with a node is not what is tried here.
-	if _, err := r.e.Kubectl(ctx, "-n", "kube-system", "scale", "deployment/coredns", "--replicas=3"); err != nil {
+	if err := r.e.ScaleDNS(ctx, instances); err != nil {
 		return err
 	}
 	_, err := r.e.Lab.Exec(ctx, "n1", "grep", "-q", "^/dev/loop.* /var/lib/local-path ", "/proc/mounts")
@@ -127,6 +128,9 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	}
 	r.history.record(recording)
 	c := theCluster(r.flavor, r.key, r.async)
+	if r.group {
+		c = framework.AsGroup(c)
+	}
 	if r.archiving {
 		if err := r.enableArchiving(ctx, c); err != nil {
 			return err
@@ -207,6 +211,9 @@ func (r *runner) only() string {
 	text := " on " + r.flavor.Image
 	if r.async {
 		text += " with -async"
+	}
+	if r.group {
+		text += " with -mode " + string(api.ReplicationGroup)
 	}
 	if r.archiving {
 		text += " with -archiving"

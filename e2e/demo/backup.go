@@ -83,6 +83,9 @@ func (d *demo) dropAndRecover(ctx context.Context) error {
 		}
 		c := d.flavor.RecoveredCluster(key, d.cluster.Name, d.bucket.Store(), api.RecoveryTarget{TargetBeforeGTID: drop.String()})
 		c.Spec.Bootstrap.Recovery.Secret = &corev1.LocalObjectReference{Name: d.cluster.Name + "-app"}
+		if d.group {
+			c = framework.AsGroup(c)
+		}
 		if err := d.env.Client.Create(ctx, c); err != nil {
 			return err
 		}

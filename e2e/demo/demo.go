@@ -20,7 +20,8 @@ import (
 const (
 	// settle is how long the application goes on writing after a disruption, so that a second gap would show.
 	settle = 2 * time.Second
-	// patience is for how long writes may stand still: a second or two, and more on a busy machine.
+	// patience is for how long writes may stand still: a second or two, seven until a group has elected, and more on a
+	// busy machine.
 	patience = 30 * time.Second
 )
 
@@ -32,6 +33,7 @@ type demo struct {
 	delete         bool // the Cluster at the end
 	lab            framework.Lab
 	flavor         framework.Flavor
+	group          bool // the mode groupReplication
 	cluster        client.ObjectKey
 	// context is the existing cluster to use instead of the lab, and load the command that imports an image into it.
 	context, load string
@@ -95,8 +97,8 @@ func (d *demo) install(ctx context.Context) error {
 
 func (d *demo) create(ctx context.Context) error {
 	return d.say.step("cluster: kubectl apply -f "+d.flavor.Sample, func() error {
-		if c, err := d.env.Cluster(ctx, d.cluster); err == nil && cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name {
-			return fmt.Errorf("an earlier demo left a Cluster of another flavor: run make demo-down, or kubectl delete mysql %s -n %s", c.Name, c.Namespace)
+		if c, err := d.env.Cluster(ctx, d.cluster); err == nil && (cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name || c.UsesGroup() != d.group) {
+			return fmt.Errorf("an earlier demo left a Cluster of another flavor or mode: run make demo-down, or kubectl delete mysql %s -n %s", c.Name, c.Namespace)
 		}
 		if err := d.env.LoadServer(ctx, d.flavor); err != nil {
 			return err
@@ -158,11 +160,15 @@ type awaiting func(ctx context.Context, key client.ObjectKey, limit time.Duratio
 
 // disrupt takes the primary away in three ways. The application never stops.
 func (d *demo) disrupt(ctx context.Context) error {
+	planned, unplanned := d.env.AwaitUnharmed, d.env.AwaitHealed
+	if d.group {
+		planned, unplanned = d.env.AwaitRejoined, d.env.AwaitRejoined
+	}
 	for _, way := range []struct {
 		begin func(ctx context.Context, primary, other string) (what string, do func() error)
 		well  awaiting
 	}{
-		{d.switchOver, d.env.AwaitUnharmed}, {d.killServer, d.env.AwaitHealed}, {d.deletePod, d.env.AwaitHealed},
+		{d.switchOver, planned}, {d.killServer, unplanned}, {d.deletePod, unplanned},
 	} {
 		c, err := d.env.Cluster(ctx, d.cluster)
 		if err != nil {
@@ -175,7 +181,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 		}
 		what, do := way.begin(ctx, primary, others[0])
 		err = d.say.step(what, func() error {
-			givenBack, err := d.env.WatchLease(ctx, c)
+			givenBack, err := d.watchLease(ctx, c)
 			if err != nil {
 				return err
 			}
@@ -196,6 +202,14 @@ func (d *demo) disrupt(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// watchLease is Environment.WatchLease, for a Cluster that may have no Lease.
+func (d *demo) watchLease(ctx context.Context, c *api.Cluster) (givenBack func() bool, err error) {
+	if !c.UsesLease() {
+		return func() bool { return true }, nil
+	}
+	return d.env.WatchLease(ctx, c)
 }
 
 func (d *demo) switchOver(ctx context.Context, _, other string) (what string, do func() error) {
@@ -295,12 +309,18 @@ func (d *demo) settleAccounts(ctx context.Context) error {
 }
 
 func (d *demo) showStatus(ctx context.Context) error {
-	out, err := d.env.Plugin(ctx, d.cluster.Namespace, "status", d.cluster.Name)
-	if err != nil {
-		return err
+	commands := []string{"status"}
+	if d.group {
+		commands = append(commands, "group status")
 	}
-	d.say.line("kubectl cnmsql status demo")
-	d.say.text(out)
+	for _, command := range commands {
+		out, err := d.env.Plugin(ctx, d.cluster.Namespace, append(strings.Fields(command), d.cluster.Name)...)
+		if err != nil {
+			return err
+		}
+		d.say.line("kubectl cnmsql %s %s", command, d.cluster.Name)
+		d.say.text(out)
+	}
 	return nil
 }
 

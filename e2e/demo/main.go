@@ -30,10 +30,17 @@ func main() {
 	down := flag.Bool("down", false, "only delete what an earlier demo created on -context")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
+	mode := flag.String("mode", "", "the replication `mode`: async or groupReplication")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var err error
 	if d.flavor, err = framework.ParseFlavor(*flavor, "", *mysqlSeries); err == nil {
+		d.group, err = d.flavor.ParseMode(*mode)
+	}
+	if d.group {
+		d.flavor.Sample = framework.GroupSample
+	}
+	if err == nil {
 		err = d.start(ctx, *down)
 	}
 	stop()

@@ -13,6 +13,8 @@ type Kind string
 const (
 	KillServer         Kind = "kill-server"          // kill -9 of mysqld
 	KillTogether       Kind = "kill-together"        // kill -9 of the servers of the primary and of one replica at once
+	KillTwo            Kind = "kill-two"             // the same of the target and the next instance: a group loses its majority
+	KillAll            Kind = "kill-all"             // the same of all instances
 	KillManager        Kind = "kill-manager"         // kill -9 of the instance manager, with which its container ends
 	KillContainer      Kind = "kill-container"       // containerd kills every process of the container
 	HangServer         Kind = "hang-server"          // SIGSTOP of mysqld, SIGCONT later
@@ -68,6 +70,8 @@ func control(area string, shortest, longest time.Duration, idle bool) about {
 var Kinds = map[Kind]about{
 	KillServer:         lasting("", 0, 0),
 	KillTogether:       {targets: replicas, weights: anyReplica},
+	KillTwo:            {targets: instances, weights: []int{1, 1, 1}},
+	KillAll:            control("", 0, 0, false),
 	KillManager:        lasting("container", 0, 0),
 	KillContainer:      lasting("container", 0, 0),
 	HangServer:         lasting("processes", 2, 45),
@@ -95,6 +99,14 @@ var Kinds = map[Kind]about{
 func All() []Kind { return slices.Sorted(maps.Keys(Kinds)) }
 
 // Original are the kinds that published seeds were drawn from.
-func Original() []Kind {
-	return slices.DeleteFunc(All(), func(k Kind) bool { return k == KillTogether })
+func Original() []Kind { return allBut(KillTogether, KillTwo, KillAll) }
+
+// ForMariaDB are the kinds that MariaDB's published seeds were drawn from.
+func ForMariaDB() []Kind { return allBut(KillTwo, KillAll) }
+
+// ForGroups are the kinds for Group Replication, which has no watchdog. KillTwo covers KillTogether.
+func ForGroups() []Kind { return allBut(HangWatchdog, KillTogether) }
+
+func allBut(kinds ...Kind) []Kind {
+	return slices.DeleteFunc(All(), func(k Kind) bool { return slices.Contains(kinds, k) })
 }
