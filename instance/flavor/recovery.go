@@ -22,6 +22,8 @@ type Recovery struct {
 	SetExecuted func(gtids string) string
 	// ForgetSource removes the donor's replication settings from a copy.
 	ForgetSource string
+	// GroupChannels lists the channels of Group Replication, which ForgetSource skips. It is empty without that feature.
+	GroupChannels string
 
 	// Applier are the options of replay, with at most so many workers.
 	Applier func(workers int) []string
@@ -56,6 +58,7 @@ const (
 var mysqlRecovery = Recovery{
 	Isolate: []string{
 		"--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF", "--super-read-only=OFF", "--offline-mode=OFF",
+		"--loose-group-replication=OFF", "--sql-require-primary-key=OFF",
 		"--event-scheduler=DISABLED", "--rpl-stop-replica-timeout=3600", "--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
 		// The password policy of the data must not reject the temporary account or the passwords in the Secrets.
 		"--password-history=0", "--password-reuse-interval=0", "--loose-validate-password.policy=LOW",
@@ -77,6 +80,7 @@ var mysqlRecovery = Recovery{
 	StatementTimeout: "max_execution_time",
 	Executed:         "SELECT @@global.gtid_executed",
 	ForgetSource:     "RESET REPLICA ALL",
+	GroupChannels:    "SELECT CHANNEL_NAME AS channel FROM performance_schema.replication_connection_configuration WHERE CHANNEL_NAME LIKE 'group_replication%'",
 	Applier: func(workers int) []string {
 		return []string{"--replica-parallel-workers=" + strconv.Itoa(workers), "--replica-transaction-retries=1000"}
 	},
