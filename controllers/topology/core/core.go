@@ -64,6 +64,8 @@ const (
 	DeleteUnbound   = plan.DeleteUnbound
 	RewriteReinit   = plan.RewriteReinit
 	ClearAcceptLoss = plan.ClearAcceptLoss
+
+	ClearGroupRecover = plan.ClearGroupRecover
 )
 
 // Soon is how long to wait before retrying after a stale read.

@@ -72,6 +72,8 @@ const (
 	RewriteReinit ActionKind = "rewrite reinit"
 	// ClearAcceptLoss removes the accept-loss annotation, if it is unchanged since it was read.
 	ClearAcceptLoss ActionKind = "clear accept-loss"
+	// ClearGroupRecover removes the group-recover annotation, if it is unchanged since it was read.
+	ClearGroupRecover ActionKind = "clear group-recover"
 )
 
 // Action is one thing to do. It may be repeated.
@@ -94,7 +96,7 @@ type Action struct {
 	Generation, Seen int64
 	// Record is what RecordFailover writes into the Cluster's annotations; nil removes it.
 	Record *FailoverRecord
-	// Value is what ClearAcceptLoss removes, or RewriteReinit replaces by Next; by nothing when that is empty.
+	// Value is the annotation that is cleared, or that RewriteReinit replaces by Next; by nothing when that is empty.
 	Value, Next string
 	// Why is the cause, for the user.
 	Why string
@@ -152,7 +154,7 @@ func (a Action) String() string {
 		text += fmt.Sprintf(" %s: role %s, routable %t", a.Instance, orNone(a.Role), a.Routable)
 	case DeleteVolume, DeleteUnbound:
 		text += " " + a.Volume
-	case RecordFailover, ClearAcceptLoss, RewriteReinit:
+	case RecordFailover, ClearAcceptLoss, ClearGroupRecover, RewriteReinit:
 	default:
 		text += " " + a.Instance
 	}

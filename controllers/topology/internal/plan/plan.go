@@ -22,9 +22,9 @@ type Plan struct {
 	Decision Decision
 	// Outcome becomes the phase and the conditions.
 	Outcome Outcome
-	// RecordFailover updates the annotations that record the last failover. ClearAcceptLoss removes an accept-loss
-	// annotation that was answered. Both follow all other actions.
-	RecordFailover, ClearAcceptLoss *Action
+	// RecordFailover updates the annotations that record the last failover. ClearAcceptLoss and ClearGroupRecover
+	// remove an annotation that was answered. They follow all other actions.
+	RecordFailover, ClearAcceptLoss, ClearGroupRecover *Action
 	// Note is a remark on a healthy primary. Waiting describes instances that wait to be removed, re-cloned or restarted.
 	Note, Waiting string
 	// RecordNow records the executed GTID sets before their interval has passed.
