@@ -34,7 +34,7 @@ var pure = []string{
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
 	"controllers/topology/internal/timeline",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
-	"controllers/topology/internal/decide", "controllers/topology/internal/timeline",
+	"controllers/topology/internal/decide", "controllers/topology/internal/quorum",
 	"controllers/internal/claims", "controllers/internal/upgrade",
 	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
 	"webhooks/validate/accountspec",
