@@ -41,17 +41,25 @@ func groupRefusesNeedlessRecovery(t *testing.T, e *framework.Environment, key cl
 		_, err := e.Plugin(t.Context(), async.Namespace, args...)
 		g.Expect(err).To(MatchError(ContainSubstring("does not use Group Replication")), "%v", args)
 	}
+	groupAnnotationIsRemoved(t, e, async, api.FormatGroupRecover("none", []string{c.InstanceName(1)}))
 }
 
-// groupRefusesAnnotation requests a recovery without the plugin. The operator must remove the request and not act on it.
-func groupRefusesAnnotation(t *testing.T, e *framework.Environment, key client.ObjectKey, value string) {
+// groupAnnotationIsRemoved requests a recovery without the plugin, and waits for the operator's refusal.
+func groupAnnotationIsRemoved(t *testing.T, e *framework.Environment, key client.ObjectKey, value string) {
 	t.Helper()
 	g := NewWithT(t)
-	before := status(t, e, key).Status
 	_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "annotate", "mysql", key.Name, api.AnnotationGroupRecover+"="+value)
 	must(t, err)
 	g.Eventually(func() map[string]string { return status(t, e, key).Annotations }, "60s", "200ms").ShouldNot(HaveKey(api.AnnotationGroupRecover), value)
 	g.Eventually(func() string { return events(t, e, key) }, "60s", "200ms").Should(ContainSubstring(api.EventGroupRecoverRefused + ": "))
+}
+
+// groupRefusesAnnotation also requires that the group is left as it was.
+func groupRefusesAnnotation(t *testing.T, e *framework.Environment, key client.ObjectKey, value string) {
+	t.Helper()
+	g := NewWithT(t)
+	before := status(t, e, key).Status
+	groupAnnotationIsRemoved(t, e, key, value)
 	after := status(t, e, key).Status
 	g.Expect(after.GroupReplication.Excluded).To(BeEmpty(), value)
 	g.Expect(after.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration), value)
