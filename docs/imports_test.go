@@ -29,6 +29,7 @@ type goPackage struct {
 // import for its types; see forbiddenInPure.
 var pure = []string{
 	"api/v1alpha1", "instance/gtid", "instance/flavor", "instance/mycnf", "instance/protocol", "instance/role", "instance/lease", "instance/pace",
+	"instance/member",
 	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
 	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
