@@ -46,7 +46,7 @@ linters:
           files:
           - "**/api/{v1alpha1,schedule}/*.go"
           - "**/instance/internal/{archive,binlog}/*.go"
-          - "**/instance/{gtid,flavor,mycnf,protocol,role,lease,pace}/*.go"
+          - "**/instance/{gtid,flavor,mycnf,protocol,role,member,lease,pace}/*.go"
           - "**/controllers/topology/{core,facts,snapshot,explain}/*.go"
           - "**/controllers/topology/internal/*/*.go"
           - "**/controllers/objects/*.go"
@@ -154,7 +154,7 @@ linters:
       linters: [revive]
       text: (dot-imports|exported|argument-limit|unused-parameter)
     # Only pure packages have no clock.
-    - path-except: (api/(v1alpha1|schedule)|instance/(gtid|flavor|mycnf|protocol|role|lease|internal/(archive|binlog))|controllers/(topology/(core|facts|snapshot|explain|internal)|objects)|webhooks/validate|plugin/view)/
+    - path-except: (api/(v1alpha1|schedule)|instance/(gtid|flavor|mycnf|protocol|role|member|lease|internal/(archive|binlog))|controllers/(topology/(core|facts|snapshot|explain|internal)|objects)|webhooks/validate|plugin/view)/
       linters: [forbidigo]
       text: time is an input
     - path: (cmd|framework)/ # what the end-to-end tests use finds programs as a shell does
