@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap/zapcore"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/manager"
@@ -76,6 +77,9 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 	}
 	if err := errors.Join(missing...); err != nil {
 		return manager.Config{}, 0, err
+	}
+	if c.Mode = api.ReplicationMode(get("CNMSQL_REPLICATION_MODE")); c.Mode != "" && c.Mode != api.ReplicationGroup {
+		return manager.Config{}, 0, fmt.Errorf("CNMSQL_REPLICATION_MODE is %q, not empty or %s", c.Mode, api.ReplicationGroup)
 	}
 	if text := get("CNMSQL_MEMORY_LIMIT"); text != "" {
 		n, err := strconv.ParseUint(text, 10, 64)

@@ -27,6 +27,10 @@ func TestTheEnvironmentOfThePodIsTheConfiguration(t *testing.T) {
 	if got := c.Mysqld("--x").Args; len(got) != 2 || got[0] != "mysqld" {
 		t.Errorf("command %v", got)
 	}
+	pod["CNMSQL_REPLICATION_MODE"] = "groupReplication"
+	if group, _, err := environment(func(k string) string { return pod[k] }); err != nil || group.Mode != "groupReplication" || c.Mode != "" {
+		t.Errorf("the mode is %q without the variable, and %q with it (%v)", c.Mode, group.Mode, err)
+	}
 	pod["CNMSQL_FLAVOR"] = "oracle"
 	if _, _, err := environment(func(k string) string { return pod[k] }); err == nil {
 		t.Error("an unknown flavor is accepted")
@@ -49,13 +53,13 @@ func TestWhatTheEnvironmentLacksIsNamed(t *testing.T) {
 			t.Errorf("%s is not named: %v", name, err)
 		}
 	}
-	for _, name := range []string{"CNMSQL_MEMORY_LIMIT", "CNMSQL_GRACE_SECONDS"} {
+	for _, name := range []string{"CNMSQL_MEMORY_LIMIT", "CNMSQL_GRACE_SECONDS", "CNMSQL_REPLICATION_MODE"} {
 		for _, text := range []string{"1Gi", "-1", "x"} {
 			_, _, err := environment(func(k string) string {
 				switch k {
 				case name:
 					return text
-				case "CNMSQL_FLAVOR":
+				case "CNMSQL_FLAVOR", "CNMSQL_REPLICATION_MODE":
 					return ""
 				case "CNMSQL_MEMORY_LIMIT", "CNMSQL_GRACE_SECONDS":
 					return ""

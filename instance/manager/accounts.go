@@ -21,6 +21,7 @@ func (m *manager) newAccountKeeper() *accounts.Keeper {
 			r := m.reporter.Report()
 			return r.Role.Name == role.Primary && r.MySQL.Writable()
 		},
+		Outside: m.outsideGroup(),
 		Restart: func(within time.Duration) { m.supervisor.Restart(within) },
 		Changed: func() { m.reporter.Wake() },
 		Log:     m.log.WithName("accounts"),
@@ -54,7 +55,7 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 // internalAccounts needs no API server: without a request of the operator, the passwords are the mounted ones.
 func (d *data) internalAccounts() (control, replication accounts.Account, err error) {
 	control = accounts.Account{User: api.AccountControl}
-	replication = accounts.Account{Replication: true, Subject: "/CN=" + api.SubjectReplication}
+	replication = accounts.Account{Replication: true, Subject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
 	var errs [3]error
 	control.Password, control.Changing, errs[0] = d.keyring.Wanted(api.BuiltinControl)
 	replication.Password, replication.Changing, errs[1] = d.keyring.Wanted(api.BuiltinReplication)

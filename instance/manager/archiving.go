@@ -30,7 +30,7 @@ func RunArchiver(ctx context.Context, log logr.Logger) error { return archiving.
 func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 	m.archiving = &archiving.Source{
 		ClusterName: m.Cluster, ClusterUID: m.ClusterUID, Instance: m.Instance, Dialect: m.Dialect,
-		Cluster: m.watcher.Cluster, Read: m.server.Read, Ask: m.server.Ask, FromPeer: others.Binlog,
+		Cluster: m.watcher.Cluster, Read: m.read, Ask: m.server.Ask, FromPeer: others.Binlog,
 		LiveCluster: func(ctx context.Context) (*api.Cluster, error) {
 			ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 			defer cancel()

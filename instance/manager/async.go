@@ -2,6 +2,8 @@ package manager
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -11,7 +13,6 @@ import (
 	"cnmsql.co/operator/instance/internal/holder"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
-	"cnmsql.co/operator/instance/internal/relaylog"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
@@ -20,20 +21,52 @@ import (
 	"cnmsql.co/operator/instance/watchdog"
 )
 
-// async holds the parts that exist only for asynchronous and semi-sync replication, where the primary lease decides
-// which instance may write.
+// async is the mode of asynchronous and semi-sync replication, where the primary lease decides which instance may
+// write.
 type async struct {
+	*agent.Loop
+	m         *manager
 	holder    *holder.Holder
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
 	acks      *ackrequest.Requester
-	loop      *agent.Loop
 	shutdown  *agent.Shutdown
-	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
 }
 
-// assembleLease creates the lease holder. guard may be nil.
-func (m *manager) assembleLease(client kube.LeaseAPI, others holder.Voters, guard *watchdog.Guard) {
+// newAsync creates the mode's parts. guard may be nil.
+func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog.Guard) *async {
+	a := &async{m: m, holder: m.newHolder(client, others, guard), watchdog: guard}
+	m.watcher, m.read = m.newWatcher(client, a.holder), m.server.Read
+	o := m.reportOptions(m.guarded())
+	o.Lease, o.Acknowledgements = a.holder.Report, m.server.Acknowledgements
+	o.Heartbeat = func() *protocol.Heartbeat { return a.heartbeat.State() }
+	o.Reasserts = func() int64 { return a.Reasserts() }
+	m.reporter = report.New(o)
+	a.heartbeat = m.newLagMeter(others)
+	a.acks = ackrequest.New(ackrequest.Options{
+		Server: m.server, Report: m.reporter.Report, Kill: func() { m.supervisor.Kill() }, Log: m.log.WithName("semi-sync"),
+		Peers: func(ctx context.Context) []protocol.Report {
+			if c := m.watcher.Cluster(); c != nil {
+				return others.Ask(ctx, c.Status.InstanceNames)
+			}
+			return nil
+		},
+	})
+	a.Loop = agent.NewLoop(agent.LoopOptions{
+		Name: m.Instance, Instance: m.instance, Server: channelRecorder{m.guarded(), m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
+		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
+		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
+	})
+	a.shutdown = agent.NewShutdown(agent.ShutdownOptions{
+		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: a.holder, Watcher: m.watcher,
+		Ordered: m.podStopping(client), NoRoom: m.reporter.NoRoom, Grace: m.Grace, Peers: others, Wake: m.wake, Abandon: m.abandon,
+		AwaitStep: a.AwaitStep, Disconnect: m.disconnect, Log: m.log.WithName("shutdown"),
+	})
+	return a
+}
+
+// newHolder creates the lease holder. guard may be nil.
+func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *watchdog.Guard) *holder.Holder {
 	o := holder.Options{
 		API: client, Clock: clock.Boot{}, Instance: m.Instance, Holder: api.LeaseHolder(m.Instance, m.PodUID), Boot: m.boot,
 		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: others,
@@ -47,61 +80,49 @@ func (m *manager) assembleLease(client kube.LeaseAPI, others holder.Voters, guar
 	if guard != nil {
 		o.Switch = guard
 	}
-	m.holder, m.watchdog = holder.New(o), guard
+	return holder.New(o)
 }
 
-// withAsyncState adds the lease, the heartbeat and semi-sync to what the reporter reads.
-func (m *manager) withAsyncState(o report.Options) report.Options {
-	o.Lease, o.Acknowledgements = m.holder.Report, m.server.Acknowledgements
-	o.Heartbeat = func() *protocol.Heartbeat { return m.heartbeat.State() }
-	o.Reasserts = func() int64 { return m.loop.Reasserts() }
-	return o
+// Run implements mode.
+func (a *async) Run(ctx context.Context) error {
+	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.heartbeat.Run, a.acks.Run)
 }
 
-// assembleRole creates the heartbeat, the role loop and the shutdown. They need the watcher and the reporter.
-func (m *manager) assembleRole(client kube.API, others peers.Asker) {
-	m.heartbeat = m.newLagMeter(others)
-	m.acks = ackrequest.New(ackrequest.Options{
-		Server: m.server, Report: m.reporter.Report, Kill: func() { m.supervisor.Kill() }, Log: m.log.WithName("semi-sync"),
-		Peers: func(ctx context.Context) []protocol.Report {
-			if c := m.watcher.Cluster(); c != nil {
-				return others.Ask(ctx, c.Status.InstanceNames)
-			}
-			return nil
-		},
-	})
-	m.loop = agent.NewLoop(agent.LoopOptions{
-		Name: m.Instance, Instance: m.instance, Server: channelRecorder{m.guarded(), m.data.keyring}, Watcher: m.watcher, Keeper: m.holder, Peers: others,
-		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: m.publish,
-		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
-	})
-	m.shutdown = agent.NewShutdown(agent.ShutdownOptions{
-		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: m.holder, Watcher: m.watcher,
-		Ordered: func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, m.Instance, m.PodUID) },
-		NoRoom:  m.reporter.NoRoom, Grace: m.Grace, Peers: others, Wake: m.wake, Abandon: m.abandon,
-		AwaitStep: m.loop.AwaitStep, Disconnect: m.disconnect, Log: m.log.WithName("shutdown"),
-	})
+// Shutdown implements mode.
+func (a *async) Shutdown(ctx context.Context, signals <-chan os.Signal) error {
+	return a.shutdown.Run(ctx, signals)
 }
 
-// asyncParts returns the parts that run until the manager exits.
-func (m *manager) asyncParts() []func(context.Context) error {
-	return []func(context.Context) error{m.watch, m.holder.Run, m.loop.Run, m.runRelayLog, m.heartbeat.Run, m.acks.Run}
+func (a *async) probes() *server.Probes {
+	return &server.Probes{
+		Present: a.m.reporter, Readiness: a.readiness, Fenced: func() time.Duration { return a.holder.State().FencedFor },
+	}
+}
+
+func (a *async) addRoutes(c *server.Control) {
+	c.Settings, c.Voter, c.Refused = a.Loop, a.holder, agent.ErrRefused
+}
+
+// donor is the primary.
+func (a *async) donor(ctx context.Context) (string, error) {
+	c, err := await(ctx, a.m.data.cluster, a.m.data.foreignPrimary)
+	if err != nil {
+		return "", fmt.Errorf("waiting for a primary to clone: %w", err)
+	}
+	return c.Status.CurrentPrimary, nil
 }
 
 // publish passes a decision of the role loop to the parts that depend on the role.
-func (m *manager) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
-	m.reporter.Publish(facts, readAt, d)
-	m.heartbeat.Wake()
-	m.events.Wake()
-	m.eventSwitch.Wake()
+func (a *async) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
+	a.m.reporter.Publish(facts, readAt, d)
+	a.heartbeat.Wake()
+	a.m.events.Wake()
+	a.m.eventSwitch.Wake()
 }
 
-// selfFencedFor returns how long the server has been self-fenced, or a negative duration if it is not.
-func (m *manager) selfFencedFor() time.Duration { return m.holder.State().FencedFor }
-
-// asyncReadiness uses the last seen Cluster, so readiness does not change during an API server outage.
-func (m *manager) asyncReadiness(r protocol.Report) string {
-	c := m.watcher.Cluster()
+// readiness uses the last seen Cluster, so it does not change during an API server outage.
+func (a *async) readiness(r protocol.Report) string {
+	c := a.m.watcher.Cluster()
 	if c == nil {
 		return server.Ready(r, "", 0, time.Now())
 	}

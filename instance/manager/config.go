@@ -7,7 +7,10 @@ import (
 	"path/filepath"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/provision"
 )
@@ -28,6 +31,8 @@ type Config struct {
 	Listen string
 	// Dialect is that of the Cluster's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
+	// Mode is the Cluster's replication mode; empty means asynchronous.
+	Mode api.ReplicationMode
 	// Mysqld is the server's program with these arguments, of which the first is the option file.
 	Mysqld func(args ...string) mysqld.Command
 	// Program is another program of the image, such as mariadb-backup; nil looks it up in PATH.
@@ -37,6 +42,8 @@ type Config struct {
 	// Archiver is the program that calls RunArchiver; nil for none.
 	Archiver func() mysqld.Command
 }
+
+func (c Config) usesGroup() bool { return c.Mode == api.ReplicationGroup }
 
 // Paths are where things are in the container.
 type Paths struct {
@@ -53,6 +60,13 @@ type Paths struct {
 
 // trusted is where the authorities are that the server trusts, or the file with one kind of them.
 func (p Paths) trusted(file string) string { return filepath.Join(p.Run, "trusted", file) }
+
+// replicationTLS is what the server needs to log in to another instance.
+func (p Paths) replicationTLS() mycnf.TLS {
+	return mycnf.TLS{
+		CA: p.trusted(certs.TrustedServers), Cert: filepath.Join(p.Replication, "tls.crt"), Key: filepath.Join(p.Replication, "tls.key"),
+	}
+}
 
 func (p Paths) socket() string { return filepath.Join(p.Run, "mysql.sock") }
 

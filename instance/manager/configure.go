@@ -385,7 +385,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 		SemiSync: mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
 		Mode:     mycnf.Mode(s.Replication.Mode), BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
 		Parameters: s.MySQL.Parameters, AdditionalFiles: s.MySQL.AdditionalConfigFiles,
-		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
+		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components, Group: c.groupInput(cluster),
 	}
 }
 

@@ -4,12 +4,9 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
-	"path/filepath"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/provision"
@@ -50,7 +47,7 @@ func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 		}
 		t := c.Status.PrimaryTransition
 		switch {
-		case !c.Established() && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
+		case !hadData(c) && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
 			origin = provision.InitDB
 			if c.Recovery() != nil {
 				origin = provision.Recover
@@ -63,6 +60,12 @@ func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 		return true
 	})
 	return origin, err
+}
+
+// hadData reports whether the Cluster ever had a primary or a group.
+func hadData(c *api.Cluster) bool {
+	g := c.Status.GroupReplication
+	return c.Established() || g != nil && g.Bootstrapped
 }
 
 // maxStart is how long a server may take to accept connections.
@@ -78,15 +81,6 @@ func (d *data) foreignPrimary(c *api.Cluster) bool {
 	return c != nil && c.Status.CurrentPrimary != "" && c.Status.CurrentPrimary != d.Instance
 }
 
-// donor waits until there is a primary to clone.
-func (d *data) donor(ctx context.Context) (mysql.Source, error) {
-	c, err := await(ctx, d.cluster, d.foreignPrimary)
-	if err != nil {
-		return mysql.Source{}, fmt.Errorf("waiting for a primary to clone: %w", err)
-	}
-	return d.source(c.Status.CurrentPrimary)
-}
-
 // source is how to replicate from, or clone, an instance.
 func (d *data) source(instance string) (mysql.Source, error) {
 	host := api.InstanceHost(d.Namespace, instance)
@@ -95,12 +89,8 @@ func (d *data) source(instance string) (mysql.Source, error) {
 	if err = errors.Join(userErr, err); err != nil {
 		return mysql.Source{}, err
 	}
-	return mysql.Source{
-		Host: host, Port: api.PortMySQL, User: user, Password: password,
-		CA:   d.Paths.trusted(certs.TrustedServers),
-		Cert: filepath.Join(d.Paths.Replication, "tls.crt"),
-		Key:  filepath.Join(d.Paths.Replication, "tls.key"),
-	}, nil
+	tls := d.Paths.replicationTLS()
+	return mysql.Source{Host: host, Port: api.PortMySQL, User: user, Password: password, CA: tls.CA, Cert: tls.Cert, Key: tls.Key}, nil
 }
 
 func (d *data) account(name string) (user, password string, err error) {
@@ -116,9 +106,9 @@ func (d *data) accounts(ctx context.Context) (provision.Accounts, error) {
 	if err != nil {
 		return provision.Accounts{}, err
 	}
-	a := provision.Accounts{RootEverywhere: c.Spec.EnableSuperuserAccess, ReplicationSubject: "/CN=" + api.SubjectReplication}
+	a := provision.Accounts{RootEverywhere: c.Spec.EnableSuperuserAccess, ReplicationSubject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
 	a.Root, err = d.secrets.value("root", api.SecretKeyPassword)
-	if c.Established() && (err != nil || a.Root == "") {
+	if hadData(c) && (err != nil || a.Root == "") {
 		// This server becomes a clone of the primary, and root's password is that one's then.
 		a.Root, err = rand.Text(), nil
 	}
@@ -141,7 +131,7 @@ func (d *data) database(ctx context.Context) (provision.Database, error) {
 	if i == nil {
 		return provision.Database{}, errors.New("spec.bootstrap.initdb was replaced by spec.bootstrap.recovery")
 	}
-	out := provision.Database{Name: i.Database, CharacterSet: i.CharacterSet, Collation: i.Collation, PostInitSQL: i.PostInitSQL, Heartbeat: c.HeartbeatEnabled()}
+	out := provision.Database{Name: i.Database, CharacterSet: i.CharacterSet, Collation: i.Collation, PostInitSQL: i.PostInitSQL, Heartbeat: c.HeartbeatEnabled() && !d.usesGroup()}
 	out.Components = c.ForInstance(d.Instance).Spec.MySQL.Components
 	user, password, err := d.account("app")
 	if err != nil {

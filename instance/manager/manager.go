@@ -24,6 +24,7 @@ import (
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/internal/queries"
+	"cnmsql.co/operator/instance/internal/relaylog"
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/internal/scheduler"
@@ -40,7 +41,7 @@ import (
 // manager is all parts of one running instance manager.
 type manager struct {
 	Config
-	async
+	mode mode
 	// boot identifies this process.
 	boot         string
 	log          logr.Logger
@@ -61,11 +62,14 @@ type manager struct {
 	events       *scheduler.Scheduler
 	eventSwitch  *scheduler.Switch
 	reporter     *report.Reporter
-	archiving    *archiving.Source
-	archiver     *archiving.Process
-	purger       *archiving.Purger
-	copies       *copies
-	recovered    atomic.Pointer[protocol.Recovered]
+	// read reads the server as the replication mode requires.
+	read      func(context.Context) (*protocol.MySQL, error)
+	archiving *archiving.Source
+	archiver  *archiving.Process
+	purger    *archiving.Purger
+	copies    *copies
+	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
+	recovered atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
 	abandoned context.Context //nolint:containedctx // ends provisioning
@@ -109,7 +113,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password: m.data.controlPassword, OtherPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinControl) },
 		Kill:      func() { m.supervisor.Kill() },
-		MayOpen:   m.mayOpen,
+		MayOpen:   func() error { return m.mode.mayOpen() },
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
 		Log:       log.WithName("mysql"),
 	})
@@ -131,37 +135,48 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.copies = m.newCopies(others.HTTP())
 	m.assembleRelayLog(others)
-	m.assembleLease(client, others, guard)
-	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, func() {
+	m.abandoned, m.abandon = context.WithCancel(context.Background())
+	if c.usesGroup() {
+		m.mode = newGroup(m, client, others)
+	} else {
+		m.mode = newAsync(m, client, others, guard)
+	}
+	m.assembleArchiving(client, others)
+	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
+	m.eventSwitch = scheduler.NewSwitch(m.server, m.reporter.Report, log.WithName("events"))
+	return m
+}
+
+// newWatcher watches the Cluster, and also the Lease unless leases is nil.
+func (m *manager) newWatcher(client kube.API, leases kube.LeaseObserver) *kube.Watcher {
+	return kube.NewWatcher(client, clock.Boot{}, leases, func() {
 		m.wake()
 		m.configurer.retryOn(m.instance)
 		m.configurer.reloader.Wake()
-	}, log.WithName("watcher"))
-	m.assembleArchiving(client, others)
-	m.reporter = report.New(m.withAsyncState(report.Options{
-		Instance: c.Instance, PodUID: c.PodUID, ClusterUID: c.ClusterUID, Boot: m.boot, Version: c.Version,
-		Server: m.instance, Stopping: m.stopping.Requested, Reader: m.guarded(), Watcher: m.watcher, Clock: clock.Boot{},
-		Configuration: m.configurer.configuration, Volumes: c.Paths.volumes(), Certificates: m.certificates.InUse,
+	}, m.log.WithName("watcher"))
+}
+
+// reportOptions returns what is reported in every mode. It needs the watcher.
+func (m *manager) reportOptions(reader report.Reader) report.Options {
+	return report.Options{
+		Instance: m.Instance, PodUID: m.PodUID, ClusterUID: m.ClusterUID, Boot: m.boot, Version: m.Version,
+		Server: m.instance, Stopping: m.stopping.Requested, Reader: reader, Watcher: m.watcher, Clock: clock.Boot{},
+		Configuration: m.configurer.configuration, Volumes: m.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
-		Queries:   m.queries.Report,
-		Upgrade:   m.upgradeReport,
-		Passwords: m.data.keyring.Report, Changed: func() { m.loop.Wake() }, Log: log.WithName("reporter"),
-	}))
-	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
-	m.eventSwitch = scheduler.NewSwitch(m.server, m.reporter.Report, log.WithName("events"))
-	m.abandoned, m.abandon = context.WithCancel(context.Background())
-	m.assembleRole(client, others)
-	return m
+		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report,
+		Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
+	}
 }
 
 // wake makes the reporter and the role loop check for changes now.
 func (m *manager) wake() {
 	m.reporter.Wake()
-	m.loop.Wake()
+	m.mode.Wake()
 }
 
-func (m *manager) probes() *server.Probes {
-	return &server.Probes{Present: m.reporter, Fenced: m.selfFencedFor, Readiness: m.asyncReadiness}
+// podStopping returns a function that reads from the API server whether this Pod is being deleted.
+func (m *manager) podStopping(client kube.API) func(context.Context) (bool, error) {
+	return func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, m.Instance, m.PodUID) }
 }
 
 // answers waits until the server does.
@@ -198,33 +213,30 @@ func (m *manager) reloadTLS(ctx context.Context) error {
 func (m *manager) run(signals <-chan os.Signal) error {
 	ctx, end := context.WithCancel(context.Background())
 	defer end()
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return m.listener(api.PortProbes, m.probes().Handler()).Run(ctx) })
-	group.Go(func() error { return m.metrics().Run(ctx) })
-	group.Go(func() error {
+	parts, ctx := errgroup.WithContext(ctx)
+	parts.Go(func() error { return m.listener(api.PortProbes, m.mode.probes().Handler()).Run(ctx) })
+	parts.Go(func() error { return m.metrics().Run(ctx) })
+	parts.Go(func() error {
 		if !m.certified(ctx) {
 			return nil
 		}
 		return m.control(ctx).Run(ctx)
 	})
-	for _, part := range append(m.asyncParts(),
-		m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run, m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run,
-		m.inspector.Run,
-		m.declared.Run, m.queries.Run, m.runRotation,
-		m.configurer.reloader.Run,
-	) {
-		group.Go(func() error { return part(ctx) })
-	}
+	parts.Go(func() error {
+		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
+			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
+			m.runRotation, m.configurer.reloader.Run)
+	})
 	provisioned := make(chan struct{})
-	group.Go(func() error {
+	parts.Go(func() error {
 		defer close(provisioned)
 		if m.certified(ctx) {
 			m.provision(ctx)
 		}
 		return nil
 	})
-	group.Go(func() error {
-		err := m.shutdown.Run(ctx, signals)
+	parts.Go(func() error {
+		err := m.mode.Shutdown(ctx, signals)
 		if ctx.Err() == nil {
 			<-provisioned
 			m.archiver.AwaitFinalUpload()
@@ -232,7 +244,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		}
 		return err
 	})
-	err := group.Wait()
+	err := parts.Wait()
 	if m.volume != nil && m.instance.Gone() {
 		m.volume.Release()
 	}
@@ -262,7 +274,7 @@ func (m *manager) provision(ctx context.Context) {
 	defer context.AfterFunc(m.abandoned, cancel)()
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
-		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.data.donor, Recovery: m.recovery(),
+		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
 		Copy: m.copies.join(), Adoption: m.adoption,
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
@@ -276,6 +288,15 @@ func (m *manager) provision(ctx context.Context) {
 	m.loadRecovered()
 	m.settings.Refresh() // provisioning installs components
 	m.instance.Provisioned()
+}
+
+// donor waits until there is an instance to clone.
+func (m *manager) donor(ctx context.Context) (mysql.Source, error) {
+	instance, err := m.mode.donor(ctx)
+	if err != nil {
+		return mysql.Source{}, err
+	}
+	return m.data.source(instance)
 }
 
 // configured is what the manager changes of the running server, and which server that is.
@@ -295,10 +316,11 @@ func (m *manager) configured() any {
 
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
-		Cluster: m.Cluster, Reporter: m.reporter, Settings: m.loop, Voter: m.holder, Refused: agent.ErrRefused, Done: ctx.Done(),
+		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(),
 		Passwords: m.data.keyring,
 		Binlogs:   m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
+	m.mode.addRoutes(c)
 	l := m.listener(api.PortControl, c.Handler())
 	l.TLS = m.certificates.ServerTLS()
 	return l

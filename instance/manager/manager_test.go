@@ -287,11 +287,11 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	// A deadline that passes: nobody but the watchdog acts on it. A renewal moves it again, so it is set until it has.
 	first := m.supervisor.State().Pid
 	m.await("killed", 10*time.Second, func(protocol.Report) bool {
-		m.watchdog.Arm(1)
+		m.mode.(*async).watchdog.Arm(1)
 		return m.supervisor.State().Pid != first
 	})
 	m.await("writable again", 60*time.Second, writable)
-	t.Logf("watchdogs started: %d, last exit: %s", m.watchdog.Starts(), m.supervisor.State().LastExit)
+	t.Logf("watchdogs started: %d, last exit: %s", m.mode.(*async).watchdog.Starts(), m.supervisor.State().LastExit)
 
 	// What the program says that it would not start with is told while the server runs on.
 	restarts := m.supervisor.State().Restarts

@@ -22,7 +22,7 @@ func (m *manager) monitored() *api.Cluster {
 func (m *manager) metrics() server.OptionalTLS {
 	mysqld := exporter.New(exporter.Options{
 		Dialect: m.Dialect,
-		Server:  m.server, Heartbeat: func() bool { return m.heartbeat.State() != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
+		Server:  m.server, Heartbeat: func() bool { return m.reporter.Report().Heartbeat != nil }, Configured: m.configured, Log: m.log.WithName("exporter"),
 		OnlyUp: func() bool {
 			spec := m.monitored().Spec.Monitoring
 			return spec != nil && spec.DisableDefaultQueries

@@ -65,7 +65,7 @@ func TestACopyFinishesAlthoughCommitsWaitForTheJoiner(t *testing.T) {
 	two = c.start(2)
 	two.await("stalled", 60*time.Second, func(r protocol.Report) bool { return r.Provision != nil && r.Provision.Stalled })
 	g.Eventually(one.copies.Blocked, time.Minute).Should(gomega.BeTrue())
-	c.must(one.loop.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
+	c.must(one.mode.(*async).SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
 
 	// A primary that stayed read-only for the copy would count as failed.
 	one.await("stepped down", 30*time.Second, func(r protocol.Report) bool { return !r.MySQL.Writable() })

@@ -79,7 +79,7 @@ func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
 	g.Eventually(m.watcher.Cluster).WithTimeout(patience).ShouldNot(gomega.BeNil())
 
 	ready := func(lag time.Duration) (int, string) {
-		probes := m.probes()
+		probes := m.mode.probes()
 		probes.Present = late{lag}
 		w := httptest.NewRecorder()
 		probes.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))

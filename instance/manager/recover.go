@@ -28,7 +28,7 @@ func (m *manager) recovery() *provision.Recovery {
 	}
 }
 
-func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.Recovery() != nil && !c.Established() }
+func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.Recovery() != nil && !hadData(c) }
 
 // recoveryRequest waits until the mounted request reflects the spec as last seen. The kubelet updates it with a delay.
 func (d *data) recoveryRequest(ctx context.Context, file string) (request protocol.Recovery, err error) {

@@ -16,7 +16,7 @@ func (m *manager) newReloader() *reload.Reloader {
 	return reload.New(reload.Options{
 		Files: optionFiles{m.configurer}, Server: m.server, Dialect: m.Dialect, Record: m.configurer.reloadRecord(),
 		Settled:   m.settledInRole,
-		PauseRole: func(ctx context.Context) (func(), error) { return m.loop.Pause(ctx) },
+		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
 		Applied:   func(variables []string) { m.settings.Reloaded(variables) },
 		Changed:   func() { m.reporter.Wake() },
 		Log:       m.log.WithName("reload"),

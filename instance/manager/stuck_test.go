@@ -62,7 +62,7 @@ func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
 	default:
 	}
 	asked := time.Now()
-	c.must(one.loop.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
+	c.must(one.mode.(*async).SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
 	select {
 	case err := <-told:
 		if err == nil {
@@ -79,7 +79,7 @@ func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
 	})
 	t.Logf("cloned %s after the commit was let go", time.Since(asked).Round(time.Millisecond))
 	one.await("open", 10*time.Second, waitingForAcknowledgements)
-	if n := one.loop.Reasserts(); n != 0 {
+	if n := one.mode.(*async).Reasserts(); n != 0 {
 		t.Errorf("opened %d times as one that somebody else had closed", n)
 	}
 	if _, err := app.ExecContext(t.Context(), "INSERT INTO t VALUES (3)"); err != nil {

@@ -15,36 +15,36 @@ import (
 
 // newWatchdog makes the watchdog of this manager, nil when it is to have none.
 func newWatchdog(c Config, reaper *mysqld.Reaper, log logr.Logger) (*watchdog.Guard, error) {
-	if c.Watchdog == nil {
+	if c.Watchdog == nil || c.usesGroup() {
 		return nil, nil //nolint:nilnil // none is asked for
 	}
 	return watchdog.NewGuard(watchdog.Options{Reaper: reaper, Command: c.Watchdog, Log: log})
 }
 
-// mayOpen says why the server must not be opened for writes now.
-func (m *manager) mayOpen() error {
-	m.copies.beforeOpen() // may take a moment, so the lease is checked afterwards
-	if m.holder.Remaining() <= 0 {
+// mayOpen implements mode.
+func (a *async) mayOpen() error {
+	a.m.copies.beforeOpen() // may take a moment, so the lease is checked afterwards
+	if a.holder.Remaining() <= 0 {
 		return errors.New("this instance does not hold a valid primary lease")
 	}
-	if m.watchdog != nil {
-		return m.watchdog.Ready(m.supervisor.State().Pid)
+	if a.watchdog != nil {
+		return a.watchdog.Ready(a.m.supervisor.State().Pid)
 	}
 	return nil
 }
 
 // watch keeps the watchdog running, and tells it which process is the server.
-func (m *manager) watch(ctx context.Context) error {
-	if m.watchdog == nil {
+func (a *async) watch(ctx context.Context) error {
+	if a.watchdog == nil {
 		return nil
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return m.watchdog.Run(ctx) })
-	group.Go(func() error {
+	parts, ctx := errgroup.WithContext(ctx)
+	parts.Go(func() error { return a.watchdog.Run(ctx) })
+	parts.Go(func() error {
 		for {
-			st, changed := m.supervisor.Watch()
-			if st.Pid != m.watchdog.Server() {
-				m.watchdog.SetServer(st.Pid)
+			st, changed := a.m.supervisor.Watch()
+			if st.Pid != a.watchdog.Server() {
+				a.watchdog.SetServer(st.Pid)
 			}
 			select {
 			case <-ctx.Done():
@@ -53,7 +53,7 @@ func (m *manager) watch(ctx context.Context) error {
 			}
 		}
 	})
-	return group.Wait()
+	return parts.Wait()
 }
 
 // attached are the instances of this Cluster that replicate from this server.

@@ -40,6 +40,7 @@ type Control struct {
 	// Cluster is the name of the Cluster whose instances may read.
 	Cluster  string
 	Reporter Reporter
+	// Settings and Voter may be nil; protocol.PathSemiSync and protocol.PathVouch are then not served.
 	Settings Settings
 	Voter    Voter
 	// Binlogs may be nil; protocol.PathBinlog is then not served.
@@ -62,8 +63,12 @@ type Control struct {
 func (c *Control) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+protocol.PathStatus, c.reader(c.status))
-	mux.HandleFunc("PUT "+protocol.PathSemiSync, c.operator(c.semiSync))
-	mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
+	if c.Settings != nil {
+		mux.HandleFunc("PUT "+protocol.PathSemiSync, c.operator(c.semiSync))
+	}
+	if c.Voter != nil {
+		mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
+	}
 	if c.Binlogs != nil {
 		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
 	}

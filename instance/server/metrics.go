@@ -69,7 +69,7 @@ type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.
 func (instance) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, making, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts} {
+	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, making, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog} {
 		ch <- d
 	}
 }
@@ -103,6 +103,7 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 		// The difference of two MariaDB positions is a position, which counts its whole history.
 		gauge(unapplied, float64(r.MySQL.Held().Count()-r.MySQL.Executed.Count()))
 	}
+	collectGroup(r.Group(), gauge)
 	if behind, known := r.Lag(); known {
 		gauge(lag, behind.Seconds())
 	}

@@ -21,7 +21,7 @@ type Present interface {
 // Probes answers the kubelet.
 type Probes struct {
 	Present Present
-	// Fenced is for how long the server has been fenced, negative when it is not.
+	// Fenced is for how long the server has been fenced, negative when it is not. It is nil without a lease.
 	Fenced func() time.Duration
 	// Readiness returns why the instance is not ready, or "" if it is. Each replication mode has its own. If it is
 	// nil, Ready is called with Primary and MaxLag.
@@ -55,6 +55,9 @@ func (p *Probes) ready() string {
 
 // Alive says why the container is to be restarted; empty when it is not.
 func (p *Probes) Alive() string {
+	if p.Fenced == nil {
+		return ""
+	}
 	if d := p.Fenced(); d > fencedTooLong {
 		return fmt.Sprintf("the primary lease could not be renewed; the server has been self-fenced for %s", d.Round(time.Second))
 	}

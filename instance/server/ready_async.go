@@ -13,12 +13,11 @@ const factsTooOld = 10 * time.Second
 
 // Ready says why an instance is not ready; empty when it is.
 func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Time) string {
+	if why := unresponsive(r, now); why != "" {
+		return why
+	}
 	m := r.MySQL
 	switch {
-	case r.Server.State != protocol.ServerRunning || m == nil:
-		return state(r)
-	case now.Sub(r.ReadAt) > factsTooOld:
-		return "mysqld has not responded for " + now.Sub(r.ReadAt).Round(time.Second).String()
 	case r.Role.Name == role.Primary || r.Instance == primary:
 		if !m.Writable() {
 			return "the primary is not writable: " + r.Role.Doing
@@ -34,6 +33,17 @@ func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Tim
 		return why
 	}
 	return admits(r)
+}
+
+// unresponsive returns why a report says nothing about the server's present state, or "".
+func unresponsive(r protocol.Report, now time.Time) string {
+	switch {
+	case r.Server.State != protocol.ServerRunning || r.MySQL == nil:
+		return state(r)
+	case now.Sub(r.ReadAt) > factsTooOld:
+		return "mysqld has not responded for " + now.Sub(r.ReadAt).Round(time.Second).String()
+	}
+	return ""
 }
 
 // tooFarBehind says that a replica is not to be read from yet. One whose lag is not known may be hours behind.

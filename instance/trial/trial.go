@@ -102,12 +102,16 @@ func (o Options) validate(ctx context.Context, server flavor.Server, request pro
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	s := request.Settings
-	text, err := mycnf.Render(mycnf.Input{
+	in := mycnf.Input{
 		Server: server, InstanceName: "trial", ServerID: 1, ReportHost: "localhost", Port: api.PortMySQL,
 		DataDir: dir, BinlogDir: dir, TmpDir: dir, SocketPath: filepath.Join(dir, "mysqld.sock"), PidFile: filepath.Join(dir, "mysqld.pid"),
 		SemiSync:     mycnf.SemiSync{TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
 		BinlogFormat: request.BinlogFormat, Parameters: s.Parameters, AdditionalFiles: s.AdditionalFiles, Plugins: s.Plugins,
-	})
+	}
+	if request.Group {
+		in.Mode, in.Group = mycnf.GroupReplication, anyGroup(dir)
+	}
+	text, err := mycnf.Render(in)
 	if err != nil {
 		return err.Error(), nil
 	}
@@ -135,6 +139,15 @@ func (o Options) validate(ctx context.Context, server flavor.Server, request pro
 		return log.FirstError(), nil
 	}
 	return cmp.Or(log.FirstError(), last, programs.Server+" failed without a message"), nil
+}
+
+// anyGroup returns valid settings of a group, so that the user's options for it are checked. The files are not read.
+func anyGroup(dir string) mycnf.Group {
+	file := filepath.Join(dir, "unused.pem")
+	return mycnf.Group{
+		Name: "00000000-0000-4000-8000-000000000001", TLS: mycnf.TLS{CA: file, Cert: file, Key: file},
+		Consistency: string(api.ConsistencyBeforeOnPrimaryFailover), ExitStateAction: string(api.ExitReadOnly),
+	}
 }
 
 // run returns the server's output, and whether it exited with status 0.

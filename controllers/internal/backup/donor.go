@@ -13,6 +13,10 @@ import (
 // maxDonorLag keeps a backup from being much older than its name says.
 const maxDonorLag = time.Minute
 
+// maxDonorBacklog does the same for a group member, whose lag is known only in transactions. It is the backlog at which
+// a group throttles its writers by default.
+const maxDonorBacklog = 25000
+
 // reports has the last report of each reachable instance.
 type reports map[string]*protocol.Report
 
@@ -58,10 +62,15 @@ func excluded(s *api.ClusterStatus, name string) bool {
 		slices.ContainsFunc(s.Reinit, func(r api.ReinitStatus) bool { return r.Instance == name })
 }
 
-// follows reports whether a replica replicates from the primary now, and holds nothing else.
+// follows reports whether a replica replicates from the primary now, and holds nothing else. A group admits no member
+// that does.
 func follows(t gtid.Timeline, replica, primary *protocol.Report) bool {
 	if !serving(replica) || replica.Role.Name != api.RoleReplica {
 		return false
+	}
+	if g := primary.Group(); g != nil {
+		own := replica.Group()
+		return own.Serves() && own.View == g.View && own.Backlog <= maxDonorBacklog
 	}
 	channel, source := replica.MySQL.Replication, primary.MySQL
 	return channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil && channel.DelaySeconds == 0 &&
@@ -83,8 +92,8 @@ func lag(r *protocol.Report) time.Duration {
 	if d, known := r.Lag(); known {
 		return d
 	}
-	if s := r.MySQL.Replication.SecondsBehind; s != nil {
-		return time.Duration(*s) * time.Second
+	if c := r.MySQL.Replication; c != nil && c.SecondsBehind != nil {
+		return time.Duration(*c.SecondsBehind) * time.Second
 	}
 	return maxDonorLag
 }

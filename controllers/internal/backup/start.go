@@ -156,12 +156,16 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		c = c.DeepCopy()
 		c.Spec.ImageName = image
 	}
+	var chosenAt time.Time
+	if c.UsesGroup() && b.Status.StartedAt != nil {
+		chosenAt = b.Status.StartedAt.UTC()
+	}
 	return jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Store: b.Status.Store, Template: template(b, c),
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Checksums: c.Spec.Backup != nil && c.Spec.Backup.Verification != nil,
-			Timeline:  protocol.TimelineOf(&c.Status).Entries(),
+			Timeline:  protocol.TimelineOf(&c.Status).Entries(), DonorChosenAt: chosenAt,
 		}},
 	}, nil
 }

@@ -40,10 +40,10 @@ func (c Catalog) index() Index {
 	return *c.Index
 }
 
-// Usable are the base backups that hold no disowned transaction, oldest first.
+// Usable are the base backups that hold no disowned transaction and none that a group has lost, oldest first.
 func (c Catalog) Usable() []Manifest {
-	disowned := c.index().Disowned
-	return slices.DeleteFunc(slices.Clone(c.Bases), func(m Manifest) bool { return overlaps(m.GTIDs, disowned) })
+	x := c.index()
+	return slices.DeleteFunc(slices.Clone(c.Bases), func(m Manifest) bool { return overlaps(m.GTIDs, x.Disowned) || x.Group.lost(m) })
 }
 
 // Covered is what the archive needs from no server any more: the stored chunks, what every usable base holds, and what
@@ -87,11 +87,15 @@ func (c Catalog) Forked() bool { return overlaps(c.stored(), c.index().Disowned)
 // Disown returns the dead branches as the current primary sees them. executed must have been read after the catalog.
 //
 // The primary's own transactions are never newly disowned: a replica, and so a backup, can hold one that still waits
-// for a semi-sync acknowledgement and is not in the primary's gtid_executed yet.
+// for a semi-sync acknowledgement and is not in the primary's gtid_executed yet. Nor are a group's: a secondary may
+// commit first, and WithGroup deals with those that a group has lost.
 func (c Catalog) Disown(executed gtid.Set, serverUUID string) gtid.Set {
 	known := c.stored()
 	for _, s := range c.index().Spans {
 		known = known.Union(s.Before)
+	}
+	if g := c.index().Group; g != nil {
+		known = known.WithoutSource(g.Name)
 	}
 	return known.WithoutSource(serverUUID).Union(c.index().Disowned).Minus(executed)
 }
@@ -103,7 +107,7 @@ func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string
 		Format: Format, Writer: Writer{Term: max(x.Writer.Term, c.LastWriter.Term) + 1, Generation: generation}, Next: 1,
 		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
 	}
-	next.Timeline = x.Timeline
+	next.Timeline, next.Group = x.Timeline, x.Group
 	// A dead branch that this primary has revived may be archived only in part: Until does not speak for it.
 	if revived := x.Disowned.Minus(next.Disowned); !revived.IsEmpty() {
 		next.Missing = next.Missing.Union(revived.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))

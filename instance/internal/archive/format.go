@@ -43,6 +43,8 @@ type Manifest struct {
 	// ConsistentAt is when the copy ended: no transaction in it was committed later.
 	StartedAt    time.Time `json:"startedAt"`
 	ConsistentAt time.Time `json:"consistentAt"`
+	// DonorChosenAt is set for a replication group. It orders the backup and the group's recoveries by one clock.
+	DonorChosenAt time.Time `json:"donorChosenAt,omitzero"`
 	// DataSize is the size of the restored files, Size that of the stored parts, in bytes.
 	DataSize int64 `json:"dataSize"`
 	Size     int64 `json:"size"`
@@ -131,9 +133,25 @@ type Index struct {
 	Until time.Time `json:"until,omitzero"`
 	// Timeline names MariaDB's transactions in all sets of the archive. It only grows, unlike the Cluster's.
 	Timeline branch.Timeline `json:"timeline,omitempty"`
+	// Group is set if the transactions are those of a replication group.
+	Group *Group `json:"group,omitempty"`
 
 	// partialSize counts the bytes of the unfinished transaction that begins with chunk Next.
 	partialSize int64
+}
+
+// Group is what the index records of a replication group.
+type Group struct {
+	// Name is the source of the group's GTIDs.
+	Name string `json:"name"`
+	// Recoveries are those whose lost transactions are no longer in the index. The list only grows, unlike the Cluster's.
+	Recoveries []GroupRecovery `json:"recoveries,omitempty"`
+}
+
+// GroupRecovery is a restart of the group from Kept. The group has since given the GTIDs beyond it to other transactions.
+type GroupRecovery struct {
+	At   time.Time `json:"at"`
+	Kept gtid.Set  `json:"kept"`
 }
 
 // Expired is expired.json: what retention has given up. Plans and the archiver treat it as gone; it is deleted after a

@@ -17,6 +17,8 @@ type history struct {
 	// head is every transaction that the index knows to have been committed, until the time up to which that is all.
 	head  gtid.Set
 	until time.Time
+	// group is set for the history of a replication group.
+	group bool
 }
 
 // step is a span with the history before and after it.
@@ -27,7 +29,7 @@ type step struct {
 
 func (c Catalog) history() history {
 	x := c.index()
-	h := history{bases: c.Usable(), disowned: x.Disowned, head: x.Missing.Minus(x.Disowned), until: x.Until}
+	h := history{bases: c.Usable(), disowned: x.Disowned, head: x.Missing.Minus(x.Disowned), until: x.Until, group: x.Group != nil}
 	for _, s := range x.Spans {
 		if x.Disowned.Contains(s.GTIDs) {
 			continue
@@ -44,6 +46,9 @@ func (c Catalog) history() history {
 
 // walk returns the steps that lead on from a set, and how far they get.
 func (h history) walk(from gtid.Set) (steps []step, reached gtid.Set) {
+	if h.group {
+		return h.walkGroup(from)
+	}
 	reached = from
 	for _, s := range h.steps {
 		if reached.Contains(s.from) && s.to.Contains(reached) && !reached.Contains(s.to) {

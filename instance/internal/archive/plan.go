@@ -60,6 +60,8 @@ func (c Catalog) candidates(backupID string) ([]Manifest, error) {
 	switch {
 	case len(bases) > 0:
 		return bases, nil
+	case slices.ContainsFunc(c.Bases, func(m Manifest) bool { return named(m) && c.index().Group.lost(m) }):
+		return nil, c.history().refuse(protocol.CauseTargetDisowned, "the backup holds transactions that a recovery of the group has lost")
 	case slices.ContainsFunc(c.Bases, named):
 		return nil, c.history().refuse(protocol.CauseTargetDisowned, "the backup holds transactions that a failover disowned (%s)", c.index().Disowned)
 	}
@@ -125,7 +127,7 @@ func (p planner) reach(end gtid.Set) (Plan, error) {
 		}
 		plan := Plan{Base: base, End: end, EndTime: base.ConsistentAt}
 		for at := base.GTIDs; !at.Contains(end); steps = steps[1:] {
-			plan.Spans, at = append(plan.Spans, steps[0].Span), steps[0].to
+			plan.Spans, at = append(plan.Spans, steps[0].Span), at.Union(steps[0].to)
 		}
 		return p.withEndTime(plan)
 	}
@@ -141,7 +143,7 @@ func (p planner) withEndTime(plan Plan) (Plan, error) {
 		plan.EndTime = last.LastCommit
 		return plan, nil
 	}
-	at, err := p.completing(last, plan.End)
+	at, err := p.completing(last, plan.End.Intersect(last.after()))
 	plan.EndTime = at.Commit
 	return plan, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
@@ -29,6 +30,11 @@ type Server struct {
 	ReadAt time.Time `json:"readAt"`
 	// MariaDB is nil on MySQL. With it, the sets are named by package branch.
 	MariaDB *MariaDB `json:"mariadb,omitempty"`
+	// Group is nil without Group Replication. Received is what the group has delivered to the server.
+	Group    *archive.Group `json:"group,omitempty"`
+	Received gtid.Set       `json:"received,omitzero"`
+	// Member reports whether the server is ONLINE in the group, with a majority.
+	Member bool `json:"member,omitempty"`
 }
 
 // Log reads the binary log files of the local server, the active one included. It is not safe for concurrent use.

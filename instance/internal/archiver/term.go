@@ -116,6 +116,9 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 		return err
 	}
 	catalog = catalog.Following(v.Server.timeline())
+	if g := v.Server.Group; g != nil {
+		catalog = catalog.WithGroup(*g, v.Server.Executed.Union(v.Server.Received))
+	}
 	x := catalog.Takeover(v.Generation, v.Server.namedBy(catalog.Timeline()).Executed, v.Server.UUID)
 	if err := r.Init(ctx); err != nil {
 		return fmt.Errorf("creating the archive: %w", err)

@@ -14,6 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
@@ -87,8 +88,30 @@ func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Ser
 	if c != nil {
 		timeline = protocol.TimelineOf(&c.Status)
 	}
+	if m.Group != nil {
+		if s.Group, err = groupOf(c, m.Group.Name); err != nil {
+			return s, false, err
+		}
+		s.Received, s.Member = m.Group.Received, m.Group.Serves()
+	}
 	s, err = (&archiver.Log{Dir: a.BinlogDir()}).Complete(ctx, s, a.Dialect, timeline.Entries(), a.Ask)
 	return s, m.Writable(), err
+}
+
+// groupOf returns the group with the recoveries that the Cluster records.
+func groupOf(c *api.Cluster, name string) (*archive.Group, error) {
+	g := &archive.Group{Name: name}
+	if c == nil || c.Status.GroupReplication == nil {
+		return g, nil
+	}
+	for _, r := range c.Status.GroupReplication.Recoveries {
+		kept, err := gtid.Parse(r.GTIDSet)
+		if err != nil {
+			return nil, fmt.Errorf("status.groupReplication.recoveries: %w", err)
+		}
+		g.Recoveries = append(g.Recoveries, archive.GroupRecovery{At: r.Time.Time, Kept: kept})
+	}
+	return g, nil
 }
 
 // withServer is the view, with the server if it is the writable primary. A server that is down is not a failure of
@@ -176,9 +199,13 @@ func (a *Source) finish(ctx context.Context) {
 }
 
 // ambiguous reports whether the server's GTIDs may stand for other transactions than the Cluster's. A MariaDB primary
-// reuses the numbers of a dead branch.
+// reuses the numbers of a dead branch, and so does a group that was recovered without this instance.
 func (a *Source) ambiguous(c *api.Cluster, s archiver.Server) bool {
-	return s.MariaDB != nil && slices.Contains(c.Status.DivergedInstances, a.Instance)
+	if c == nil {
+		return s.Group != nil
+	}
+	diverged := slices.Contains(c.Status.DivergedInstances, a.Instance)
+	return s.MariaDB != nil && diverged || s.Group != nil && (diverged || c.Status.GroupReplication.Exclusion(a.Instance) != nil)
 }
 
 // Export implements server.Binlogs.
@@ -194,6 +221,10 @@ func (a *Source) Export(ctx context.Context, want gtid.Set, out io.Writer) error
 	}
 	if a.ambiguous(c, s) {
 		return errors.New("this instance has diverged")
+	}
+	// Its view of the Cluster may be too old to show that the group was recovered without it.
+	if s.Group != nil && !s.Member {
+		return errors.New("this instance is not an ONLINE member of the group")
 	}
 	return archiver.Export(out, a.BinlogDir(), s, want)
 }

@@ -41,6 +41,7 @@ func Take(ctx context.Context, repo *repository.Repository, scratch isolated.Scr
 	b := &taker{repo: repo, job: job, progress: progress, work: w, copyDir: filepath.Join(w.Dir, "copy")}
 	b.manifest = archive.Manifest{
 		ID: job.ID, Name: job.Name, Instance: job.Donor.Instance, Method: archive.MethodClone, Server: w.Server, StartedAt: time.Now().UTC(),
+		DonorChosenAt: job.DonorChosenAt,
 	}
 	copyDonor, describe := b.clone, b.describe
 	if w.Dialect.DataTools() != nil {
@@ -90,6 +91,9 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *iso
 	// A replica's copy has its channel, with the source's address and password.
 	if err := s.Exec(ctx, s.SQL.ForgetSource); err != nil {
 		return fmt.Errorf("removing the donor's replication settings: %w", err)
+	}
+	if err := forgetGroup(ctx, s); err != nil {
+		return fmt.Errorf("removing the donor's group channels: %w", err)
 	}
 	if b.job.Checksums {
 		b.progress.Start(protocol.StepChecking, 0)

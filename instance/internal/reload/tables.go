@@ -23,6 +23,8 @@ var whenUnset = map[string]string{"time_zone": "SYSTEM"}
 var restartOnly = []string{
 	// The replication threads read these when they start.
 	"replica_*", "slave_*",
+	// Group Replication reads these when it starts.
+	"group_replication_message_cache_size", "group_replication_communication_max_message_size", "group_replication_compression_threshold",
 	// The TLS context reads these when it is created.
 	"ssl_*", "tls_*", "admin_ssl_*", "admin_tls_*",
 	// These are also the defaults of the client, connection and database character sets.
@@ -65,7 +67,10 @@ var upperLimits = map[string]string{
 }
 
 // replicationState are the variables, besides flavor.Options.RoleVariables, that follow the role or the position.
-var replicationState = []string{"rpl_semi_sync_*", "gtid_executed", "gtid_purged", "gtid_owned", "gtid_binlog_*", "gtid_current_pos", "gtid_slave_pos"}
+var replicationState = []string{
+	"rpl_semi_sync_*", "gtid_executed", "gtid_purged", "gtid_owned", "gtid_binlog_*", "gtid_current_pos", "gtid_slave_pos",
+	"group_replication_group_seeds", "group_replication_bootstrap_group",
+}
 
 // durability are the variables that the role logic sets to 1 while semi-sync is enabled. It leaves syncRelayLog alone
 // if the user sets it.

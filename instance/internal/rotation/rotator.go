@@ -131,7 +131,8 @@ func (r *Rotator) pass(ctx context.Context, request protocol.Passwords) protocol
 			continue
 		}
 		state.InUse = state.Accepted
-		if account == api.BuiltinReplication && !primary && now.MySQL.Replication != nil {
+		// In a group the primary logs in to the other members, too.
+		if account == api.BuiltinReplication && (!primary && now.MySQL.Replication != nil || now.Group().Joined()) {
 			state.InUse = r.o.Keyring.channelHas(request.Accounts[account].Current)
 		}
 		out.Accounts[account] = state

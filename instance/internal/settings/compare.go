@@ -78,7 +78,7 @@ var (
 	// tunedPrefixes begin the names of the other variables that the manager sets at run time.
 	tunedPrefixes = []string{
 		"rpl_semi_sync_", "clone_", "sync_binlog", "sync_relay_log", "innodb_flush_log_at_trx_commit",
-		"binlog_expire_logs_seconds", "max_binlog_size",
+		"binlog_expire_logs_seconds", "max_binlog_size", "group_replication_group_seeds", "group_replication_bootstrap_group",
 	}
 )
 

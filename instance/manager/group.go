@@ -1,0 +1,161 @@
+package manager
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/grouploop"
+	"cnmsql.co/operator/instance/internal/groupsql"
+	"cnmsql.co/operator/instance/internal/kube"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/rotation"
+	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server"
+)
+
+// donorPause is the time between two searches for a member to clone.
+const donorPause = time.Second
+
+// group is the mode of Group Replication, where the group decides which instance may write.
+type group struct {
+	*grouploop.Loop
+	m      *manager
+	others peers.Asker
+	// eventsAt is when the scheduled events were last checked, and eventsFor in which state. Both belong to the loop.
+	eventsAt  time.Duration
+	eventsFor primaryState
+}
+
+// primaryState is what calls for a check of the scheduled events when it changes.
+type primaryState struct{ writable, changing bool }
+
+func newGroup(m *manager, client kube.API, others peers.Asker) *group {
+	g := &group{m: m, others: others}
+	// Without the Secret nothing is provisioned, and provisioning reports that.
+	user, _ := m.data.secrets.value(api.BuiltinReplication, api.SecretKeyUsername)
+	sql := memberServer{m.data.keyring, m.server, groupsql.New(groupsql.Options{
+		SQL: m.server, User: cmp.Or(user, api.AccountReplication), Password: m.data.keyring.Member,
+	})}
+	m.watcher, m.read = m.newWatcher(client, nil), sql.Read
+	o := m.reportOptions(sql)
+	o.Group = true
+	m.reporter = report.New(o)
+	g.Loop = grouploop.New(grouploop.Options{
+		Name: m.Instance, Instance: m.instance, Server: sql, Watcher: m.watcher, Peers: others, Stopping: &m.stopping,
+		Clock: clock.Boot{}, StateDir: m.configurer.layout().State, StaleLogin: m.data.keyring.MemberStale, NoRoom: m.reporter.NoRoom,
+		Seed: func(instance string) string {
+			return net.JoinHostPort(api.InstanceHost(m.Namespace, instance), strconv.Itoa(api.PortMySQL))
+		},
+		PrepareStop: m.server.PrepareStop, Publish: g.publish, Ordered: m.podStopping(client), Grace: m.Grace,
+		Abandon: m.abandon, Disconnect: m.disconnect, Log: m.log.WithName("member"),
+	})
+	return g
+}
+
+// probes has no condition for liveness: restarting the container does not help a member that is outside its group.
+func (g *group) probes() *server.Probes {
+	return &server.Probes{Present: g.m.reporter, Readiness: func(r protocol.Report) string { return server.MemberReady(r, time.Now()) }}
+}
+
+func (*group) addRoutes(*server.Control) {}
+
+// mayOpen always refuses. Only the group makes a member writable.
+func (g *group) mayOpen() error {
+	return fmt.Errorf("only the group makes %s writable", g.m.Instance)
+}
+
+// donor waits for a member that is ONLINE in the group that the status describes.
+func (g *group) donor(ctx context.Context) (string, error) {
+	for ; ctx.Err() == nil; wake.Sleep(ctx, donorPause) {
+		c := g.m.watcher.Cluster()
+		if c == nil {
+			continue
+		}
+		// The primary alone first: waiting for an instance that is down would delay every clone.
+		for _, names := range [][]string{{c.Status.CurrentPrimary}, kube.OtherInstances(c, g.m.Instance)} {
+			names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
+			if donor := onlineMember(c, g.others.Ask(ctx, names)); donor != "" {
+				return donor, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("waiting for an ONLINE member to clone: %w", ctx.Err())
+}
+
+// onlineMember returns the first instance that serves in the Cluster's present group, or "".
+func onlineMember(c *api.Cluster, reports []protocol.Report) string {
+	s := c.Status.GroupReplication
+	for _, r := range reports {
+		g := r.Group()
+		if s != nil && g.Serves() && !r.Stopping && g.View.Incarnation() == protocol.ViewID(s.ViewID).Incarnation() {
+			return r.Instance
+		}
+	}
+	return ""
+}
+
+// publish passes a decision of the loop to the parts that depend on the role.
+func (g *group) publish(facts *protocol.MySQL, readAt time.Duration, d report.Decision) {
+	g.m.reporter.PublishGroup(facts, readAt, d)
+	now := primaryState{facts.Writable(), primaryChanging(g.m.watcher.Cluster())}
+	if now != g.eventsFor || readAt-g.eventsAt >= pace.RestPause {
+		g.eventsAt, g.eventsFor = readAt, now
+		g.m.events.Wake()
+	}
+}
+
+// outsideGroup returns accounts.Options.Outside. Only the operator knows which password the members use.
+func (m *manager) outsideGroup() func() (string, bool) {
+	if !m.usesGroup() {
+		return nil
+	}
+	return func() (string, bool) {
+		r := m.reporter.Report()
+		password, err := m.data.keyring.Member()
+		return password, err == nil && m.data.keyring.Received() && r.Group() != nil && !r.Group().Joined()
+	}
+}
+
+// groupInput is the group's part of my.cnf.
+func (c *configurer) groupInput(cluster *api.Cluster) mycnf.Group {
+	if !cluster.UsesGroup() {
+		return mycnf.Group{}
+	}
+	s := cluster.GroupSettings()
+	return mycnf.Group{
+		Name: s.GroupName, Consistency: string(s.Consistency), ExitStateAction: string(s.ExitStateAction),
+		AutoRejoinTries: *s.AutoRejoinTries, TLS: c.Paths.replicationTLS(),
+	}
+}
+
+// memberServer tells the keyring which replication password the member has stored.
+type memberServer struct {
+	keyring *rotation.Keyring
+	base    report.Reader
+	*groupsql.Server
+}
+
+func (s memberServer) Version(ctx context.Context) (string, error) { return s.base.Version(ctx) }
+
+func (s memberServer) Login(ctx context.Context) error {
+	return s.keyring.StoreMember(func() error { return s.Server.Login(ctx) })
+}
+
+func (s memberServer) Bootstrap(ctx context.Context) error {
+	return s.keyring.StoreMember(func() error { return s.Server.Bootstrap(ctx) })
+}
+
+func (s memberServer) Join(ctx context.Context, seeds []string) error {
+	return s.keyring.StoreMember(func() error { return s.Server.Join(ctx, seeds) })
+}
