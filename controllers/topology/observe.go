@@ -35,7 +35,7 @@ func (r *Reconciler) refresh(ctx context.Context, c *api.Cluster) (*answers, err
 	if err != nil {
 		return nil, err
 	}
-	if !known {
+	if !known && c.UsesLease() {
 		return nil, fmt.Errorf("the Lease is gone: %w", errStale)
 	}
 	at := r.Now()
@@ -45,6 +45,9 @@ func (r *Reconciler) refresh(ctx context.Context, c *api.Cluster) (*answers, err
 // lease reads the primary Lease and says when it was seen to change; known is false when there is none that
 // belongs to the Cluster.
 func (r *Reconciler) lease(ctx context.Context, from client.Reader, c *api.Cluster) (l leaseRecord, known bool, err error) {
+	if !c.UsesLease() {
+		return leaseRecord{}, false, nil
+	}
 	lease := &coordinationv1.Lease{}
 	err = from.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
 	if apierrors.IsNotFound(err) || err == nil && !metav1.IsControlledBy(lease, c) {
@@ -76,7 +79,7 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 		f.Lease = lease.snapshot(f.Now)
 		f.Lease.Surrendered = r.surrendered(key, f.Lease)
 	}
-	f.Fresh = asked != nil && known && lease.same(asked.lease) && f.Now.Sub(asked.at) < snapshot.AnswersHold
+	f.Fresh = asked != nil && (!read.UsesLease() || known && lease.same(asked.lease)) && f.Now.Sub(asked.at) < snapshot.AnswersHold
 	for _, name := range f.Names() {
 		text, reason := r.refusals.shown(key, name)
 		f.Refusals[name] = facts.Refusal{Text: text, Reason: reason}

@@ -17,7 +17,8 @@ func TestRuleCodesAreStable(t *testing.T) {
 		PrimaryStorageFailed PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
 
 		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging
-		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks`)
+		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks
+		NeededForMajority`)
 	var got []string
 	for _, r := range PrimaryRules {
 		got = append(got, r.Code)

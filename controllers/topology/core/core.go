@@ -20,7 +20,7 @@ func SameCourse(a, b *api.Cluster) bool { return decide.SameCourse(a, b) }
 
 // LossOf is what would be lost by promoting an instance, or why no accepted loss would be followed for it now.
 func LossOf(s snapshot.Snapshot, to string) (l Loss, problem string) {
-	return primary.LossOf(decide.Observe(&s), to)
+	return decide.LossOf(&s, to)
 }
 
 // Brake says until when the failover cooldown would block an automatic failover; empty when it would not.

@@ -2,13 +2,14 @@ package core
 
 import (
 	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/group"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 type (
-	// Rule is an entry of PrimaryRules.
+	// Rule is an entry of PrimaryRules or GroupRules.
 	Rule = primary.Rule
 	// Sign is an entry of PrimarySigns.
 	Sign = health.Sign
@@ -26,6 +27,8 @@ type (
 var (
 	// PrimaryRules decide which instance is the primary.
 	PrimaryRules = primary.Rules
+	// GroupRules replace them in the mode groupReplication.
+	GroupRules = group.Rules
 	// PrimarySigns decide whether the primary has failed.
 	PrimarySigns = health.PrimarySigns
 	// Preferences order the eligible candidates of an election.

@@ -26,7 +26,9 @@ type Explanation struct {
 	Generation int64  `json:"generation,omitempty"`
 	// Evidence is what is known of it, in a sentence.
 	Evidence string `json:"evidence,omitempty"`
-	Lease    string `json:"lease"`
+	// Lease describes the primary lease; it is empty with Group Replication, where Group describes the agreed view.
+	Lease string `json:"lease"`
+	Group string `json:"group,omitempty"`
 	// Decision is what Decide makes of the snapshot.
 	Decision Outcome `json:"decision"`
 	// Instances are the candidates, by ordinal.
@@ -42,7 +44,7 @@ type Explanation struct {
 
 // Outcome is a decision in words.
 type Outcome struct {
-	// Number is the rule's position in PrimaryRules, from 1; 0 when no rule was evaluated.
+	// Number is the rule's position in PrimaryRules or GroupRules, from 1; 0 when no rule was evaluated.
 	Number int    `json:"number"`
 	Rule   string `json:"rule"`
 	// Code is the stable code of the rule.
@@ -79,19 +81,20 @@ type Step struct {
 // Explain runs Decide on the snapshot, and again on what would come of it without the primary. It changes nothing.
 func Explain(s snapshot.Snapshot) Explanation {
 	p := decide.Observe(&s)
-	st := p.Status
+	st, m := p.Status, modeOf(s.Cluster)
 	e := Explanation{
 		Cluster: s.Cluster.Namespace + "/" + s.Cluster.Name, At: s.Now,
-		Primary: st.CurrentPrimary, Generation: st.CurrentPrimaryGeneration, Lease: s.Lease.String(),
+		Primary: st.CurrentPrimary, Generation: st.CurrentPrimaryGeneration,
 		Decision: outcomeOf(&s, decide.Run(s)),
 	}
+	m.describe(p, &e)
 	for n := range s.Instances {
-		e.Instances = append(e.Instances, prospect(p, &s.Instances[n]))
+		e.Instances = append(e.Instances, prospect(p, &s.Instances[n], m))
 	}
 	if st.CurrentPrimary == "" || s.Cluster.DeletionTimestamp != nil {
 		return e
 	}
-	v := primary.Evidence(p, p.Primary())
+	v := m.evidence(p)
 	e.Evidence = plan.WithCause(v.State.String(), v.Why)
 	e.NotAsked = p.Names(func(i *snapshot.Instance) bool {
 		return i.Name != st.CurrentPrimary && i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked
@@ -99,7 +102,7 @@ func Explain(s snapshot.Snapshot) Explanation {
 	if len(e.NotAsked) > 0 {
 		return e
 	}
-	e.Failover = follow(withoutPrimary(p, v))
+	e.Failover = m.failover(p, v)
 	e.WithoutPrimary = e.Failover
 	if e.Failover[0].Outcome.same(e.Decision) {
 		e.WithoutPrimary = e.Failover[1:]
@@ -157,12 +160,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 		s.Instances[n] = withoutSource(s.Instances[n], st.CurrentPrimary)
 	}
 	if i := s.Instance(st.CurrentPrimary); i != nil {
-		i.Report, i.Age, i.Asked = nil, 0, true
-		if i.Pod != nil {
-			pod := *i.Pod
-			pod.Ready, pod.Running = false, false
-			i.Pod = &pod
-		}
+		silence(i)
 	}
 	return s, fmt.Sprintf("%s fails now, its lease has expired and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
 }
@@ -196,7 +194,11 @@ var waysOn = map[string]string{
 func WaysOn(st *api.ClusterStatus) string {
 	ready := meta.FindStatusCondition(st.Conditions, api.ConditionReady)
 	switch {
-	case ready == nil || st.PendingTransition() != nil:
+	case ready == nil:
+		return ""
+	case st.GroupReplication != nil:
+		return groupWaysOn(st, ready.Reason)
+	case st.PendingTransition() != nil:
 		return ""
 	case ready.Reason == api.ReasonFenced && !slices.Contains(st.FencedInstances, st.CurrentPrimary):
 		return "" // only a replica is fenced, which blocks nothing

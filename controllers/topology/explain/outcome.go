@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/decide"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -28,7 +28,7 @@ func outcomeOf(s *snapshot.Snapshot, d plan.Decision) Outcome {
 	o := Outcome{
 		Rule: d.Rule, Code: d.Code, Phase: d.Status.Phase, Message: d.Status.PhaseReason, Writes: changes(&s.Cluster.Status, &d.Status),
 	}
-	for n, r := range primary.Rules {
+	for n, r := range decide.Rules(s.Cluster) {
 		if r.Code == d.Code {
 			o.Number, o.Does = n+1, r.Does
 		}

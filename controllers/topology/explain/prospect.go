@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
@@ -39,6 +40,8 @@ type Prospect struct {
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 	// HeartbeatAge is the time since its last contact with its source; absent if there was none.
 	HeartbeatAge *metav1.Duration `json:"heartbeatAge,omitempty"`
+	// MemberState is its server's state in the group; empty in other replication modes.
+	MemberState api.GroupMemberState `json:"memberState,omitempty"`
 	// Preference is its place in failoverPolicy.preferredPrimary, from 1; 0 when it is not named.
 	Preference int `json:"preference,omitempty"`
 	// Switchover is whether it could become the primary by a switchover now: "fit", or why not.
@@ -46,7 +49,7 @@ type Prospect struct {
 }
 
 // prospect describes the current state of one instance.
-func prospect(p *plan.Plan, i *snapshot.Instance) Prospect {
+func prospect(p *plan.Plan, i *snapshot.Instance, by mode) Prospect {
 	out := Prospect{Instance: i.Name, Role: "replica", Answers: answers(i), Error: p.Status.ReplicationErrorByInstance[i.Name], Switchover: "fit"}
 	if n := slices.Index(election.Preferred(p.View), i.Name); n >= 0 {
 		out.Preference = n + 1
@@ -59,7 +62,7 @@ func prospect(p *plan.Plan, i *snapshot.Instance) Prospect {
 	case !p.IsMember(i.Name):
 		out.Role = "leaving"
 	}
-	switch why := election.TargetBlocker(p.View, i.Name); {
+	switch why := by.targetBlocker(p.View, i.Name); {
 	case out.Role == "primary" || why == "":
 	case out.Role == "unknown":
 		out.Switchover = "the status names no instances"
@@ -81,7 +84,10 @@ func prospect(p *plan.Plan, i *snapshot.Instance) Prospect {
 	count := func(s gtid.Set) *uint64 { return new(s.Count()) }
 	out.Executed, out.Held, out.Unapplied = count(m.Executed), count(m.Held()), count(m.Unapplied())
 	if out.Role != "primary" {
-		out.Missing = count(primaryHad(p).Minus(m.Held()))
+		out.Missing = count(by.primaryHad(p).Minus(m.Held()))
+	}
+	if g := m.Group; g != nil {
+		out.Received, out.MemberState = count(g.Received), g.State
 	}
 	if r := m.Replication; r != nil {
 		out.Received, out.Source, out.LagSeconds = count(r.Received), i.Source(), r.SecondsBehind

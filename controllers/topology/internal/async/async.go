@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/record"
@@ -60,6 +61,20 @@ func (j judge) ScaleUpBlocker() string {
 }
 
 func (j judge) BlockedWrites() (reason, text string) { return blockedWrites(j.p) }
+
+// DisruptionBlocker adds nothing to the shared checks: the primary commits without a majority.
+func (j judge) DisruptionBlocker(string) string { return "" }
+
+func (j judge) Traits() plan.Traits {
+	name := j.p.Status.CurrentPrimary
+	return plan.Traits{
+		Leaving: "is being removed, once other replicas have all its transactions",
+		Asleep:  name + " remains the primary",
+		Awake:   name + " resumes as the primary",
+		Waking: fmt.Sprintf("%s resumes as the primary once its server is up, and for %d minutes no replica is promoted unless you request it (kubectl cnmsql promote %s INSTANCE)",
+			name, int(lifecycle.WakeTimeout.Minutes()), j.p.Cluster.Name),
+	}
+}
 
 // standing is one instance; i is nil while it has no Pod and no volume.
 type standing struct {

@@ -4,9 +4,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/quorum"
 	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -15,10 +17,15 @@ import (
 const CodeDeleting = "ClusterDeleting"
 
 // Run decides what to record and what to do.
-func Run(s snapshot.Snapshot) plan.Decision { return asynchronous.run(&s) }
+func Run(s snapshot.Snapshot) plan.Decision { return modeOf(s.Cluster).run(&s) }
 
 // Observe returns the plan as the rules about the primary would find it.
-func Observe(s *snapshot.Snapshot) *plan.Plan { return asynchronous.observe(s) }
+func Observe(s *snapshot.Snapshot) *plan.Plan { return modeOf(s.Cluster).observe(s) }
+
+// LossOf is what would be lost by making an instance the primary, or why no accepted loss would be followed for it now.
+func LossOf(s *snapshot.Snapshot, to string) (l election.Loss, problem string) {
+	return modeOf(s.Cluster).lossOf(Observe(s), to)
+}
 
 func (m mode) observe(s *snapshot.Snapshot) *plan.Plan {
 	p := plan.New(s)
@@ -44,10 +51,11 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	if d.Refresh {
 		return plan.Decision{Rule: d.Rule, Code: d.Code, Refresh: true}
 	}
+	quorum.RefuseRequests(p)
 	lifecycle.Reconcile(p)
 	updateLabels(p)
 	m.finish(p)
-	for _, a := range []*plan.Action{p.RecordFailover, p.ClearAcceptLoss} {
+	for _, a := range []*plan.Action{p.RecordFailover, p.ClearAcceptLoss, p.ClearGroupRecover} {
 		if a != nil {
 			p.Act(*a)
 		}

@@ -1,9 +1,13 @@
 package decide
 
 import (
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/async"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/group"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/quorum"
 )
 
 // mode is all that depends on how the instances replicate.
@@ -14,7 +18,16 @@ type mode struct {
 	rules []primary.Rule
 	// finish adds the mode's own actions, after the Pods and labels are decided.
 	finish func(*plan.Plan)
+	// lossOf is what accept-loss for an instance would lose, or why it would be refused.
+	lossOf func(p *plan.Plan, to string) (election.Loss, string)
 }
 
-// asynchronous is the only mode that the API offers.
-var asynchronous = mode{judge: async.Judge, rules: primary.Rules, finish: async.Finish}
+func modeOf(c *api.Cluster) mode {
+	if c.UsesGroup() {
+		return mode{judge: group.Judge, rules: group.Rules, finish: func(*plan.Plan) {}, lossOf: quorum.LossOf}
+	}
+	return mode{judge: async.Judge, rules: primary.Rules, finish: async.Finish, lossOf: primary.LossOf}
+}
+
+// Rules are the rules that decide about a Cluster's primary, in order.
+func Rules(c *api.Cluster) []primary.Rule { return modeOf(c).rules }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A second replication mode must be able to reuse these files unchanged.
+// Both replication modes use these files.
 func TestSharedStepsSeeReplicationOnlyThroughTheJudge(t *testing.T) {
 	files, err := filepath.Glob("../lifecycle/*.go")
 	if err != nil || len(files) == 0 {
@@ -30,15 +30,15 @@ func TestSharedStepsSeeReplicationOnlyThroughTheJudge(t *testing.T) {
 	}
 }
 
-// asyncOnly reports whether a selector is meaningful only under asynchronous replication.
+// asyncOnly reports whether a selector is meaningful in only one replication mode.
 func asyncOnly(s *ast.SelectorExpr) bool {
 	if x, ok := s.X.(*ast.Ident); ok {
 		switch x.Name {
-		case "async", "election":
+		case "async", "election", "group", "quorum":
 			return true
 		case "health":
 			return !slices.Contains([]string{"Problem", "Progress", "RetriesFail", "CorrectParameters"}, s.Sel.Name)
 		}
 	}
-	return slices.Contains(strings.Fields("Lease Replication SemiSync SemiSyncEnabled Source"), s.Sel.Name)
+	return slices.Contains(strings.Fields("Lease Replication SemiSync SemiSyncEnabled Source Group GroupReplication Membership"), s.Sel.Name)
 }

@@ -27,7 +27,8 @@ func explainRollout(p *plan.Plan) {
 }
 
 func onlyStepIsAway(p *plan.Plan, step *api.RolloutStep) bool {
-	if step == nil || p.Outcome.Phase != api.PhaseDegraded || p.Outcome.Reason != api.ReasonInstancesNotReady || !p.PrimaryWritable() {
+	away := p.Outcome.Reason == api.ReasonInstancesNotReady || p.Outcome.Reason == api.ReasonMemberNotOnline
+	if step == nil || p.Outcome.Phase != api.PhaseDegraded || !away || !p.PrimaryWritable() {
 		return false
 	}
 	return !slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool {

@@ -67,7 +67,7 @@ func reportIncomplete(p *plan.Plan, lacking []string, making bool) {
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s", strings.Join(lacking, "; "))
 	problem := firstProblem(p)
 	// Scaling a healthy Cluster is progress, and a new replica has to catch up. Replacing a lost one is a repair.
-	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag) &&
+	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag || problem == api.ReasonMemberNotOnline) &&
 		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover, api.PhaseUpgrading, api.PhaseWaitingForUser}, p.Cluster.Status.Phase)
 	if making {
 		p.Outcome.Reason, p.Outcome.Creating = api.ReasonProvisioning, true
@@ -161,7 +161,7 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	case p.Discarding(name):
 		return lifecycle.DiscardProgress(p, p.InstanceOrEmpty(name))
 	case p.Status.LeavingInstance == name:
-		return name + " is being removed, once other replicas have all its transactions"
+		return name + " " + p.Judge.Traits().Leaving
 	case p.Fenced(name):
 		return name + " is fenced"
 	case p.Diverged(name):
@@ -176,6 +176,8 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return health.Progress(name, i)
 	case i.Stopping():
 		return name + " is being stopped"
+	case p.Standing(name).Replica().NotOnline != "":
+		return name + " " + p.Standing(name).Replica().NotOnline
 	case i.Ready():
 		return ""
 	case p.Standing(name).Replica().Lagging && p.Judge.Primary().AcksMissing:
@@ -208,6 +210,8 @@ func firstProblem(p *plan.Plan) string {
 		return api.ReasonFenced
 	case len(laggingMembers(p)) > 0:
 		return api.ReasonBehindMaxReadyLag
+	case slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool { return p.Standing(name).Replica().NotOnline != "" }):
+		return api.ReasonMemberNotOnline
 	}
 	return ""
 }

@@ -31,7 +31,7 @@ func Hibernation(p *plan.Plan) {
 	switch why := sourceProblem(p); {
 	case on && (asleep || waking != nil || why == ""):
 		if !asleep {
-			p.Event(api.EventHibernating, "stopping all instances as requested; %s remains the primary", p.Status.CurrentPrimary)
+			p.Event(api.EventHibernating, "stopping all instances as requested; %s", p.Judge.Traits().Asleep)
 		}
 		reportHibernation(p)
 	case on:
@@ -39,10 +39,9 @@ func Hibernation(p *plan.Plan) {
 		p.SetCondition(kind, false, api.ReasonHibernationWaits, "waiting: "+why)
 	case asleep || waking != nil && !woken(p, waking):
 		if asleep {
-			p.Event(api.EventWaking, "recreating the instances; %s resumes as the primary", p.Status.CurrentPrimary)
+			p.Event(api.EventWaking, "recreating the instances; %s", p.Judge.Traits().Awake)
 		}
-		p.SetCondition(kind, false, api.ReasonWaking, fmt.Sprintf("waking up; %s resumes as the primary once its server is up, and for %d minutes no replica is promoted unless you request it (kubectl cnmsql promote %s INSTANCE)",
-			p.Status.CurrentPrimary, int(WakeTimeout.Minutes()), p.Cluster.Name))
+		p.SetCondition(kind, false, api.ReasonWaking, "waking up; "+p.Judge.Traits().Waking)
 	case !known:
 		problem := fmt.Sprintf("the annotation %s is %q, but must be on or off", api.AnnotationHibernation, text)
 		p.AddWait(problem)

@@ -151,6 +151,13 @@ func discard(p *plan.Plan, i *snapshot.Instance) {
 	if p.Disrupted {
 		return
 	}
+	if p.Standing(i.Name).Replica().Counted {
+		// It needs time to leave its group: killing a member can cost the majority.
+		if i.Pod != nil && !i.Pod.Terminating {
+			p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: why})
+		}
+		return
+	}
 	if i.Pod != nil && (!i.Pod.Terminating || time.Duration(i.Pod.GraceSeconds)*time.Second > ReinitGrace) {
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Grace: ReinitGrace, Why: why})
 	}

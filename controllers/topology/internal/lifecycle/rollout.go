@@ -38,6 +38,8 @@ func restartsLeft(p *plan.Plan) []string {
 	turn := func(name string) int {
 		message, _ := health.Problem(p.Instance(name))
 		switch r := p.Standing(name).Replica(); {
+		case r.Outside:
+			return 0
 		case name == p.Status.CurrentPrimary:
 			return 2
 		case message == "" && !r.Disconnected && !r.NeedsRestart && !r.Lagging:
@@ -85,6 +87,9 @@ func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 	if i.Name != p.Status.CurrentPrimary || len(p.Status.InstanceNames) == 1 {
 		return false
 	}
+	if p.Standing(i.Name).Replica().Outside || p.Judge.Primary().Resigns {
+		return false
+	}
 	if UpdatesPrimary(p) {
 		return !p.Cluster.RestartsInPlace(i.Name)
 	}
@@ -93,7 +98,12 @@ func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 
 // restartBlocker returns what blocks an instance's restart; empty when nothing does.
 func restartBlocker(p *plan.Plan, name string) string {
-	for _, keeps := range []func(*plan.Plan, string) string{primaryChanges, sourceUnhealthy, cannotRecreate, validatingConfig, oneAtATime, anotherIsNotReady} {
+	checks := []func(*plan.Plan, string) string{primaryChanges, sourceUnhealthy, cannotRecreate, validatingConfig, oneAtATime, anotherIsNotReady, neededForMajority}
+	if t := p.Pending(); p.Standing(name).Replica().Outside && (t == nil || t.To != name) {
+		// The restart may be what the group is waiting for.
+		checks = []func(*plan.Plan, string) string{cannotRecreate, validatingConfig, oneAtATime}
+	}
+	for _, keeps := range checks {
 		if why := keeps(p, name); why != "" {
 			return why
 		}

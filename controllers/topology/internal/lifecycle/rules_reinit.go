@@ -42,6 +42,7 @@ var ReinitRules = []ReinitRule{
 	{"ReplicaCatchingUp", "another has much to receive", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
 	{"ReplicaAway", "it follows the primary, and another does not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
 	{"NeededForAcks", "commits need its acknowledgements", "Commits would block until it is back. First raise `spec.instances`, lower a `spec.minSyncReplicas` above 1, or disable `spec.mysql.semiSync`.", true, indispensable},
+	{"NeededForMajority", "the group cannot spare it", "Group Replication only. Continues once all other members are ONLINE and make up a majority of the instances. An instance outside the group does not wait.", false, neededForMajority},
 }
 
 func noSuchInstance(p *plan.Plan, name string) string {
@@ -219,3 +220,5 @@ func outOfService(p *plan.Plan, name string) bool {
 }
 
 func indispensable(p *plan.Plan, name string) string { return p.Standing(name).Indispensable() }
+
+func neededForMajority(p *plan.Plan, name string) string { return p.Judge.DisruptionBlocker(name) }

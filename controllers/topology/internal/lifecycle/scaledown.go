@@ -14,17 +14,25 @@ import (
 // set final, and is removed once enough others have that set. Until then it is a member, also in a failover.
 //
 // Scaling to one instance leaves no failover target, so no replica needs those commits. All are removed together, so
-// that an incomplete one is never left to be promoted.
+// that an incomplete one is never left to be promoted. Members of a group still leave in turn.
 func scaleDown(p *plan.Plan) {
 	told := p.Status.LeavingInstance
 	p.Status.LeavingInstance = ""
-	if len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances) || p.Snapshot.SpecProblem != "" || sourceProblem(p) != "" {
+	if len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances) || p.Snapshot.SpecProblem != "" {
+		return
+	}
+	quorum := p.Judge.Traits().Quorum
+	if sourceProblem(p) != "" {
+		if quorum && p.Pending() == nil && told != p.Status.CurrentPrimary && p.Judge.Primary().Unreachable {
+			// Its departure changes the view, and for a moment the members' reports disagree.
+			p.Status.LeavingInstance = told
+		}
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == p.Status.CurrentPrimary })
 	slices.SortStableFunc(others, func(a, b string) int { return removalRank(p, a, told) - removalRank(p, b, told) })
 	from := len(others) - 1
-	if p.Cluster.Spec.Instances == 1 {
+	if p.Cluster.Spec.Instances == 1 && !quorum {
 		from = 0
 	}
 	leave, stay := others[from:], others[:from]
@@ -46,14 +54,14 @@ func scaleDown(p *plan.Plan) {
 func removalRank(p *plan.Plan, name, leaving string) int {
 	i := p.Instance(name)
 	_, problem := health.Problem(i)
-	switch {
+	switch r := p.Standing(name).Replica(); {
 	case name == leaving:
 		return 4
 	case p.Diverged(name):
 		return 3
 	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
 		return 2
-	case problem == api.ReasonServerDoesNotStart || p.Standing(name).Replica().NeedsRestart:
+	case problem == api.ReasonServerDoesNotStart || r.NeedsRestart || r.Outside:
 		return 1
 	}
 	return 0

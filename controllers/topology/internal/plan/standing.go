@@ -9,6 +9,20 @@ type Judge interface {
 	ScaleUpBlocker() string
 	// BlockedWrites is why commits on a writable primary hang, with a condition's reason; empty when they complete.
 	BlockedWrites() (reason, text string)
+	// DisruptionBlocker is why the other instances cannot spare this one now; empty when they can.
+	DisruptionBlocker(instance string) string
+	Traits() Traits
+}
+
+// Traits are the fixed properties of a replication mode.
+type Traits struct {
+	// Quorum is set if commits need a majority of the instances, so that they leave strictly one after another.
+	Quorum bool
+	// Leaving follows the name of an instance that a scale-down is removing.
+	Leaving string
+	// Asleep, Awake and Waking say what becomes of the primary role when hibernation starts, when it ends, and until
+	// there is a primary again.
+	Asleep, Awake, Waking string
 }
 
 // Standing is the judgment of one instance. Each part is computed on demand, since several compare GTID sets.
@@ -42,6 +56,12 @@ type Replica struct {
 	Acknowledging bool
 	// NeedsRestart is set when it cannot acknowledge commits until it is restarted.
 	NeedsRestart bool
+	// Outside is set when it is known to take no part in a group, so that stopping it affects nothing.
+	Outside bool
+	// Counted is set while it counts toward a group's majority. That outlasts a crash by some seconds.
+	Counted bool
+	// NotOnline describes a running server that is not an ONLINE member of its group.
+	NotOnline string
 }
 
 // PrimaryStanding is the judgment of the current primary.
@@ -52,6 +72,8 @@ type PrimaryStanding struct {
 	Failed, Unreachable bool
 	// AcksMissing is set while its commits wait for acknowledgements.
 	AcksMissing bool
+	// Resigns is set if it gives up the role by stopping, because no switchover is possible.
+	Resigns bool
 }
 
 // Removal is a step of a scale-down.

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // FirstFailbackPause is the pause after an aborted switchover, since each attempt causes write downtime.
@@ -28,7 +29,7 @@ func failBack(p *plan.Plan) bool {
 	if to == "" {
 		return false
 	}
-	if why, left := failbackWaits(p, to); why != "" {
+	if why, left := FailbackWaits(p, to, health.CaughtUp(p.View, p.Instance(to))); why != "" {
 		p.Note = fmt.Sprintf("failback to the preferred instance %s is pending; waiting for %s", to, why)
 		if left > 0 {
 			p.Recheck(left)
@@ -48,16 +49,20 @@ func preferredEligible(p *plan.Plan) string {
 		if name == p.Status.CurrentPrimary {
 			return ""
 		}
-		if i := p.Instance(name); election.SwitchoverBlocker(p.View, name) == "" && i.Pod.Ready && !i.Pod.SidecarUnstable &&
-			(!i.Pod.Cordoned || !p.SwitchoverOnDrain()) && !lifecycle.RestartPending(p, i) {
+		if election.SwitchoverBlocker(p.View, name) == "" && MayStay(p, p.Instance(name)) {
 			return name
 		}
 	}
 	return ""
 }
 
-// failbackWaits returns what a failback waits for, and for how long if that is known.
-func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
+// MayStay reports whether an instance, which has a Pod, is Ready and not about to lose the primary role again.
+func MayStay(p *plan.Plan, i *snapshot.Instance) bool {
+	return i.Pod.Ready && !i.Pod.SidecarUnstable && (!i.Pod.Cordoned || !p.SwitchoverOnDrain()) && !lifecycle.RestartPending(p, i)
+}
+
+// FailbackWaits returns what a failback waits for, and for how long if that is known.
+func FailbackWaits(p *plan.Plan, to string, caughtUp bool) (why string, left time.Duration) {
 	if h := FailoverCooldown(p); h.Active() {
 		return "the failover cooldown: " + h.String(), h.Left
 	}
@@ -72,7 +77,7 @@ func failbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 			return i.Name + " to be provisioned", 0
 		}
 	}
-	if !health.CaughtUp(p.View, p.Instance(to)) {
+	if !caughtUp {
 		return "it to catch up", plan.PollInterval
 	}
 	return FailbackPaused(p, to)

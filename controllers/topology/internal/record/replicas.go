@@ -29,6 +29,13 @@ func Replicas(p *plan.Plan) {
 	for _, name := range added(p.Cluster.Status.ReplicationBrokenInstances, p.Status.ReplicationBrokenInstances) {
 		warnBroken(p, p.Instance(name))
 	}
+	Instances(p)
+	recordLag(p)
+}
+
+// Instances records what does not depend on the replication mode: failed and stopped instances, provisioning and the
+// executed GTID sets.
+func Instances(p *plan.Plan) {
 	p.Status.FailedInstances = p.Names(func(i *snapshot.Instance) bool {
 		message, _ := health.Problem(i)
 		return p.IsMember(i.Name) && (message != "" || i.Pod != nil && i.Pod.Ended != "")
@@ -37,7 +44,6 @@ func Replicas(p *plan.Plan) {
 	warnProblems(p)
 	recordProvisioning(p)
 	recordExecuted(p)
-	recordLag(p)
 }
 
 func warnBroken(p *plan.Plan, i *snapshot.Instance) {

@@ -1,0 +1,38 @@
+package explain
+
+import (
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/group"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// mode is the part of an explanation that depends on how the instances replicate.
+type mode struct {
+	// describe adds what entitles the primary to write.
+	describe func(*plan.Plan, *Explanation)
+	evidence func(*plan.Plan) health.Verdict
+	// failover predicts what follows without the primary. It returns at least one step.
+	failover      func(*plan.Plan, health.Verdict) []Step
+	targetBlocker func(*plan.View, string) string
+	primaryHad    func(*plan.Plan) gtid.Set
+}
+
+func modeOf(c *api.Cluster) mode {
+	if c.UsesGroup() {
+		return mode{
+			describe: describeGroup,
+			evidence: func(p *plan.Plan) health.Verdict { return group.Evidence(p.View) },
+			failover: groupFailover, targetBlocker: group.TargetBlocker, primaryHad: groupHad,
+		}
+	}
+	return mode{
+		describe:      func(p *plan.Plan, e *Explanation) { e.Lease = p.Snapshot.Lease.String() },
+		evidence:      func(p *plan.Plan) health.Verdict { return primary.Evidence(p, p.Primary()) },
+		failover:      func(p *plan.Plan, v health.Verdict) []Step { return follow(withoutPrimary(p, v)) },
+		targetBlocker: election.TargetBlocker, primaryHad: primaryHad,
+	}
+}

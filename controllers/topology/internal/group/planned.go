@@ -1,0 +1,75 @@
+package group
+
+import (
+	"fmt"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// onceRouted holds a rule back while a new primary awaits its label, so that clients are served between two moves.
+func onceRouted(rule func(*plan.Plan) bool) func(*plan.Plan) bool {
+	return func(p *plan.Plan) bool { return !p.PrimaryUnlabeled() && rule(p) }
+}
+
+// primaryCordoned switches over from a healthy primary whose node is about to be drained.
+func primaryCordoned(p *plan.Plan) bool {
+	if !p.Primary().Pod.Cordoned || !p.SwitchoverOnDrain() {
+		return false
+	}
+	to, why := plannedTarget(p, func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready })
+	if why != "" {
+		p.Note = "the primary's node is cordoned; " + why
+		return false
+	}
+	startSwitchover(p, api.CauseCordoned, to, "the primary's node is cordoned")
+	return true
+}
+
+// primaryRestarts switches over when the primary is the last instance left to restart.
+func primaryRestarts(p *plan.Plan) bool {
+	if !lifecycle.PrimaryRestartDue(p) {
+		return false
+	}
+	to, why := plannedTarget(p, primary.MayTakeOver(p))
+	if why != "" {
+		return false
+	}
+	startSwitchover(p, api.CauseRestart, to, "the primary needs a restart")
+	return true
+}
+
+// failBack switches over from a healthy primary to a more preferred instance.
+func failBack(p *plan.Plan) bool {
+	to := preferredEligible(p)
+	if to == "" {
+		return false
+	}
+	if why, left := primary.FailbackWaits(p, to, caughtUp(p.Instance(to))); why != "" {
+		p.Note = fmt.Sprintf("failback to the preferred instance %s is pending; waiting for %s", to, why)
+		if left > 0 {
+			p.Recheck(left)
+		}
+		return false
+	}
+	startSwitchover(p, api.CausePreferred, to, "it is preferred")
+	return true
+}
+
+// preferredEligible returns the most preferred instance that could take over now; empty if that is the primary, or
+// there is none.
+func preferredEligible(p *plan.Plan) string {
+	for _, name := range election.Preferred(p.View) {
+		if name == p.Status.CurrentPrimary {
+			return ""
+		}
+		if switchoverBlocker(p.View, name) == "" && primary.MayStay(p, p.Instance(name)) {
+			return name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,149 @@
+package group
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// maxBacklog is how many transactions the target of a planned switchover may have left to apply. Writes wait for them.
+	maxBacklog = 1000
+	// retryPause is the pause before an urgent switchover is tried again with the same instances.
+	retryPause = 15 * time.Second
+)
+
+// TargetBlocker says why a requested switchover to an instance is refused; empty if it is accepted.
+func TargetBlocker(view *plan.View, name string) string {
+	if why := switchoverBlocker(view, name); why != "" {
+		return why
+	}
+	if !view.Instance(name).Pod.Ready {
+		return "its Pod is not Ready"
+	}
+	return ""
+}
+
+// switchoverBlocker says why the group would not make an instance its primary; empty if it would.
+func switchoverBlocker(view *plan.View, name string) string {
+	i := view.Instance(name)
+	if why := targetUnavailable(view, name); why != "" {
+		return why
+	}
+	if !i.Running() {
+		return "its instance manager does not report on its server"
+	}
+	g := seenBy(i)
+	if g.Primary() != view.Status.CurrentPrimary || g.Member(name) == nil {
+		return "the group is changing its primary"
+	}
+	if oldest := slices.MinFunc(g.Members, compareVersions); newer(*g.Member(name), oldest) {
+		return fmt.Sprintf("it runs MySQL %s, and only a member of the lowest version can be the primary (%s runs %s)", g.Member(name).Version, oldest.Instance, oldest.Version)
+	}
+	if why := unsettled(g); why != "" {
+		return why + ", and the group changes its primary only while all members are ONLINE"
+	}
+	return ""
+}
+
+// targetUnavailable is the evidence that an instance cannot take over; empty if there is none.
+func targetUnavailable(view *plan.View, name string) string {
+	switch i := view.Instance(name); {
+	case i == nil || !view.IsMember(name):
+		return "there is no such instance"
+	case i.Pod == nil:
+		return "it has no Pod"
+	case departure(view, name) != "":
+		return "it " + departure(view, name)
+	case i.StorageProblem() != "":
+		return i.StorageProblem()
+	case notOnline(view, name) != "":
+		return "it " + notOnline(view, name)
+	case outside(view, name):
+		return "it is not in the group"
+	}
+	return ""
+}
+
+// unsettled describes a member of the view that is not ONLINE; empty if all are.
+func unsettled(g *protocol.Group) string {
+	for _, m := range g.Members {
+		if m.State != api.MemberOnline {
+			return fmt.Sprintf("%s is %s", m.Instance, m.State)
+		}
+	}
+	return ""
+}
+
+// lastOfItsVersion reports whether all other members run a later version than the primary. The group refuses a
+// switchover then, but elects one of them once the primary has left.
+func lastOfItsVersion(view *plan.View) bool {
+	g := Agreed(view)
+	own, rest := g.Member(view.Status.CurrentPrimary), others(g, view.Status.CurrentPrimary)
+	return own != nil && len(rest) > 0 && !slices.ContainsFunc(rest, func(m protocol.GroupMember) bool { return !newer(m, *own) })
+}
+
+// targets are the secondaries that could take over and that may accepts, the best first.
+func targets(view *plan.View, may func(*snapshot.Instance) bool) []string {
+	all := view.Names(func(i *snapshot.Instance) bool {
+		return i.Name != view.Status.CurrentPrimary && switchoverBlocker(view, i.Name) == "" && may(i)
+	})
+	slices.SortStableFunc(all, func(a, b string) int {
+		i, k := view.Instance(a), view.Instance(b)
+		return cmp.Or(trueFirst(i.Pod.Ready, k.Pod.Ready), trueFirst(!i.Pod.Cordoned, !k.Pod.Cordoned),
+			trueFirst(caughtUp(i), caughtUp(k)), election.Rank(view, a)-election.Rank(view, b))
+	})
+	return all
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+func caughtUp(i *snapshot.Instance) bool { return seenBy(i).Backlog <= maxBacklog }
+
+// plannedTarget returns the successor of a primary that still serves, or why there is none yet.
+func plannedTarget(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
+	all := targets(p.View, may)
+	if len(all) == 0 {
+		return "", "no secondary can take over"
+	}
+	n := slices.IndexFunc(all, func(name string) bool { return caughtUp(p.Instance(name)) })
+	if n < 0 {
+		p.Recheck(plan.PollInterval)
+		return "", fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(all, " or "))
+	}
+	if until, left := primary.FailbackPaused(p, all[n]); until != "" {
+		p.Recheck(left)
+		return "", fmt.Sprintf("the switchover to %s starts at %s", all[n], until)
+	}
+	return all[n], ""
+}
+
+// urgentTarget returns the successor of a primary that cannot stay; empty if there is none.
+func urgentTarget(p *plan.Plan, may func(*snapshot.Instance) bool) string {
+	f := p.Status.Failback
+	for _, name := range targets(p.View, may) {
+		if f == nil || f.Instance != name && f.Instance != p.Status.CurrentPrimary || elapsed(p, f.EndedAt.Time, retryPause) {
+			return name
+		}
+	}
+	return ""
+}
+
+func anySecondary(*snapshot.Instance) bool { return true }
