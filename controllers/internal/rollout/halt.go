@@ -56,6 +56,9 @@ func (p *pass) failure(i *Instance) (reason, message string) {
 		if fault := i.Report.MySQL.Replication.Fault(); fault != nil && fault.Applier {
 			return api.ReasonReplicationBroken, i.Name + ": " + fault.String()
 		}
+		if g := i.Report.Group(); g != nil && g.ApplierErrno != 0 && !g.Serves() {
+			return api.ReasonReplicationBroken, fmt.Sprintf("%s: its applier stopped with error %d", i.Name, g.ApplierErrno)
+		}
 	}
 	if s := p.r.Step; s != nil && s.Instance == i.Name {
 		return api.ReasonServerDoesNotStart, p.stepFailure(i, problem)

@@ -56,8 +56,18 @@ func (p *pass) outOfService(i *Instance) bool {
 		slices.Contains(s.ReplicationBrokenInstances, i.Name) || s.LeavingInstance == i.Name
 }
 
-// whyNotServing is empty for a writable primary, and for a replica that replicates from it. Their Pods need not be
-// Ready: the change may be the repair of a sidecar.
+// outsideGroup reports whether a server with Group Replication runs and is not a member of the group.
+func (i *Instance) outsideGroup() bool { return i.Report.Group() != nil && !i.Report.Group().Joined() }
+
+func (i *Instance) whyNotOnline() string {
+	if m := i.Report.Membership; m != nil && m.JoinError != "" {
+		return i.Name + " cannot join the group: " + m.JoinError
+	}
+	return i.Name + " is not an ONLINE member of the group yet"
+}
+
+// whyNotServing is empty for a writable primary, and for a replica that replicates from it or is ONLINE in its group.
+// Their Pods need not be Ready: the change may be the repair of a sidecar.
 func (p *pass) whyNotServing(i *Instance) string {
 	status := &p.Cluster.Status
 	problem, _ := explain.Problem(&i.Instance)
@@ -68,9 +78,11 @@ func (p *pass) whyNotServing(i *Instance) string {
 		return "the Pod of " + i.Name + " is being recreated"
 	case !i.Running():
 		return "the server of " + i.Name + " is not running yet"
+	case i.Report.Group() != nil && !i.Report.Group().Serves():
+		return i.whyNotOnline()
 	case p.isPrimary(i) && !i.Writable(status.CurrentPrimaryGeneration):
 		return i.Name + " is not writable yet"
-	case p.isPrimary(i):
+	case p.isPrimary(i) || i.Report.Group() != nil:
 		return ""
 	}
 	if r := i.Report.MySQL.Replication; i.Source() != status.CurrentPrimary || !r.IORunning || !r.SQLRunning || !r.Connected {
@@ -87,8 +99,8 @@ func (p *pass) whyNotHealthy(i *Instance) string {
 	if i.Report.Server.Outdated() {
 		return fmt.Sprintf("%s runs with an earlier my.cnf; if that lasts, run kubectl cnmsql restart %s %s", i.Name, p.Cluster.Name, i.Name)
 	}
-	if !p.isPrimary(i) {
-		if behind := i.Report.MySQL.Replication.SecondsBehind; behind == nil || *behind > maxSecondsBehind {
+	if r := i.Report.MySQL.Replication; r != nil && !p.isPrimary(i) {
+		if behind := r.SecondsBehind; behind == nil || *behind > maxSecondsBehind {
 			return i.Name + " is catching up"
 		}
 	}

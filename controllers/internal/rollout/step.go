@@ -88,7 +88,7 @@ func (p *pass) turn(i *Instance) int {
 		// It can be cloned only with the primary's series.
 		return turnReplica
 	}
-	if i.Pod == nil || i.failing() || p.outOfService(i) {
+	if i.Pod == nil || i.failing() || p.outOfService(i) || i.outsideGroup() {
 		return turnDown
 	}
 	return turnReplica
@@ -237,7 +237,9 @@ func (p *pass) requestPod(i *Instance) {
 		return
 	}
 	method := api.UpdateBySwitchover
-	if len(p.members) == 1 || i.failing() || p.Cluster.Spec.PrimaryUpdateMethod == api.UpdateByRestart && !p.verdict().SeriesChange {
+	// A group does not keep the role for a primary that restarts.
+	inPlace := p.Cluster.Spec.PrimaryUpdateMethod == api.UpdateByRestart && !p.verdict().SeriesChange && !p.Cluster.UsesGroup()
+	if len(p.members) == 1 || i.failing() || inPlace {
 		method = api.UpdateByRestart
 	}
 	switch {
@@ -254,8 +256,11 @@ func (p *pass) requestPod(i *Instance) {
 		p.wait(api.ReasonRollingOut, "updating the primary %s: recreating its Pod; writes stop until it is back", i.Name)
 	case p.Cluster.Status.PendingTransition() == nil && !slices.ContainsFunc(p.members, p.canTakeOver):
 		s.Recreate, s.Method = false, ""
-		p.wait(api.ReasonNoSwitchoverTarget, "the primary %s needs a restart, and no updated replica can take over: repair or add a replica, "+
-			"or set spec.primaryUpdateMethod to restart, which stops writes until the primary is back", i.Name)
+		remedy := "repair or add a replica"
+		if !p.Cluster.UsesGroup() {
+			remedy += ", or set spec.primaryUpdateMethod to restart, which stops writes until the primary is back"
+		}
+		p.wait(api.ReasonNoSwitchoverTarget, "the primary %s needs a restart, and no updated replica can take over: %s", i.Name, remedy)
 	default:
 		p.recreate(method)
 		p.wait(api.ReasonRollingOut, "updating the primary %s: switching over to an updated replica", i.Name)

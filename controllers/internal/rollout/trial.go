@@ -86,6 +86,7 @@ func trialAnnotations(c *api.Cluster) map[string]string {
 	request, err := json.Marshal(protocol.TrialRequest{
 		Settings:     protocol.ServerSettings{Parameters: m.Parameters, AdditionalFiles: m.AdditionalConfigFiles, Plugins: m.Plugins},
 		BinlogFormat: m.BinlogFormat,
+		Group:        c.UsesGroup(),
 	})
 	if err != nil || len(request) > maxRequest {
 		request = []byte("{}")
