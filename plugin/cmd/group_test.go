@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -219,5 +220,65 @@ func TestARecoveredClusterGetsItsOwnGroupName(t *testing.T) {
 	c, err := recoveredCluster(source, "c2", api.RecoveryConfiguration{})
 	if err != nil || *c.Spec.Replication.GroupReplication != (api.GroupReplicationConfiguration{Consistency: api.ConsistencyAfter}) {
 		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+// liveGroup is a healthy group of three, seen by a user who may not read Leases.
+func liveGroup(t *testing.T) *live {
+	t.Helper()
+	l := newLive(t)
+	l.forbidden = []string{"Lease"}
+	l.change(func(c *api.Cluster) {
+		c.Spec.Replication.Mode, c.Status.GroupReplication = api.ReplicationGroup, withQuorum("c1").Status.GroupReplication
+		c.Status.GroupReplication.Admitted = c.Status.InstanceNames
+	})
+	members := []protocol.GroupMember{
+		{Instance: "c1-1", ServerUUID: sourceA, State: api.MemberOnline, Version: "9.7.0", Primary: true},
+		{Instance: "c1-2", ServerUUID: sourceC, State: api.MemberOnline, Version: "9.7.0"},
+		{Instance: "c1-3", ServerUUID: sourceB, State: api.MemberOnline, Version: "9.7.0"},
+	}
+	for _, m := range members {
+		server := l.reports[m.Instance].MySQL
+		server.ServerUUID, server.Replication = m.ServerUUID, nil
+		server.Group = &protocol.Group{Name: sourceA, State: m.State, View: "1:3", Members: members}
+	}
+	return l
+}
+
+func TestExplainShowsTheGroupAndReadsNoLease(t *testing.T) {
+	l := liveGroup(t)
+	out, _, err := l.call("explain")
+	wantAll(t, out, err, "Group    a majority agrees on view 1:3", "MEMBER", "ONLINE")
+	if strings.Contains(out, "Lease") || strings.Contains(out, "LAG") {
+		t.Errorf("it shows what a group does not have:\n%s", out)
+	}
+	out, _, err = l.call("explain", "failover")
+	wantAll(t, out, err, "c1-3 would be promoted if c1-1 fails now")
+	l.in = l.must("debug", "snapshot")
+	if e := l.explained("--file", "-"); e.Group != l.explained().Group {
+		t.Errorf("from a snapshot: %s", e.Group)
+	}
+}
+
+func TestAcceptLossChoosesBetweenStoppedMembers(t *testing.T) {
+	l := liveGroup(t)
+	l.forbidden = nil
+	if _, err := l.accept(agree, "2"); err == nil || len(l.stored().Annotations) > 0 {
+		t.Errorf("with quorum: %v, annotations %v", err, l.stored().Annotations)
+	}
+	l.holds("c1-2", sourceC, sourceA+":1-102")
+	l.holds("c1-3", sourceB, sourceA+":1-100:103")
+	for _, r := range l.reports {
+		r.MySQL.ReadOnly, r.MySQL.SuperReadOnly, r.MySQL.Group = true, true, &protocol.Group{Name: sourceA, State: api.MemberOffline}
+		r.Membership = &protocol.Membership{Bootstrap: &protocol.BootstrapAnswer{Attempt: "a2", Outcome: protocol.BootstrapStopped, Held: r.MySQL.Executed}}
+	}
+	l.change(func(c *api.Cluster) {
+		st := &c.Status
+		st.Phase, st.PrimaryTransition, st.GroupReplication.HasQuorum = api.PhaseBlocked, withoutQuorum("c1").Status.PrimaryTransition, false
+	})
+	out, err := l.accept(agree, "2")
+	wantAll(t, out, err, "Promoting c1-2 loses 1 transaction: "+sourceA+":103", "c1-3 will be marked as diverged")
+	if got := l.stored().Annotations[api.AnnotationAcceptLoss]; got != "c1-2="+sourceA+":103" {
+		t.Errorf("annotation %q", got)
 	}
 }

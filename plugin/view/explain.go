@@ -26,7 +26,7 @@ func (e Explained) Text(on Screen) string {
 	e.headText(&b)
 	fmt.Fprintf(&b, "\nNow: %s\n", ruleText(e.Decision))
 	e.outcomeText(&b, e.Decision, on)
-	prospectsText(&b, e.Instances, on)
+	e.prospectsText(&b, on)
 	for n, step := range e.WithoutPrimary {
 		then := "If"
 		if n > 0 {
@@ -52,7 +52,9 @@ func (e Explained) headText(b *strings.Builder) {
 	} else {
 		row("Primary", fmt.Sprintf("%s in generation %d: %s", e.Primary, e.Generation, e.Evidence))
 	}
-	if e.Lease != "" {
+	if e.Group != "" {
+		row("Group", e.Group)
+	} else {
 		row("Lease", e.Lease)
 	}
 	_ = w.Flush()
@@ -152,7 +154,8 @@ func (e Explained) electionText(b *strings.Builder, held *api.Election, on Scree
 	t.write(b, on.Width)
 }
 
-func prospectsText(b *strings.Builder, list []explain.Prospect, on Screen) {
+func (e Explained) prospectsText(b *strings.Builder, on Screen) {
+	list := e.Instances
 	b.WriteString("\nInstances (transaction counts)\n")
 	if len(list) == 0 {
 		b.WriteString("  none\n")
@@ -160,9 +163,14 @@ func prospectsText(b *strings.Builder, list []explain.Prospect, on Screen) {
 	}
 	t := table{
 		indent: "  ",
-		head:   []string{"NAME", "ROLE", "STATE", "EXECUTED", "RECEIVED", "HELD", "UNAPPLIED", "MISSING", "ERRANT", "LAG", "CONTACT", "PREFERRED", "AS SWITCHOVER TARGET"},
+		head:   []string{"NAME", "ROLE", "STATE", "MEMBER", "EXECUTED", "RECEIVED", "HELD", "UNAPPLIED", "MISSING", "ERRANT", "LAG", "CONTACT", "PREFERRED", "AS SWITCHOVER TARGET"},
 		spare:  []string{"PREFERRED", "RECEIVED", "EXECUTED", "CONTACT", "UNAPPLIED", "LAG", "HELD", "ERRANT", "ROLE"},
 		prose:  25,
+		omit:   []string{"MEMBER"},
+	}
+	legend := "MISSING: the primary's transactions that it lacks; CONTACT: time since it last reached its source"
+	if e.Group != "" {
+		t.omit, legend = []string{"LAG", "CONTACT"}, "MISSING: the group's transactions that it lacks"
 	}
 	for _, p := range list {
 		lag, preferred := "-", "-"
@@ -172,7 +180,8 @@ func prospectsText(b *strings.Builder, list []explain.Prospect, on Screen) {
 		if p.Preference > 0 {
 			preferred = fmt.Sprint(p.Preference)
 		}
-		t.row(p.Instance, p.Role, p.Answers, number(p.Executed), number(p.Received), number(p.Held), number(p.Unapplied), number(p.Missing),
+		t.row(p.Instance, p.Role, p.Answers, cmp.Or(string(p.MemberState), "-"),
+			number(p.Executed), number(p.Received), number(p.Held), number(p.Unapplied), number(p.Missing),
 			fmt.Sprint(p.ErrantCount), lag, duration(p.HeartbeatAge), preferred, p.Switchover)
 	}
 	t.write(b, on.Width)
@@ -187,7 +196,7 @@ func prospectsText(b *strings.Builder, list []explain.Prospect, on Screen) {
 	if !slices.ContainsFunc(list, func(p explain.Prospect) bool { return p.Missing != nil }) {
 		return
 	}
-	b.WriteString("  (MISSING: the primary's transactions that it lacks; CONTACT: time since it last reached its source)\n")
+	fmt.Fprintf(b, "  (%s)\n", legend)
 }
 
 func number(n *uint64) string {

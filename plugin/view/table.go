@@ -15,6 +15,8 @@ type table struct {
 	rows   [][]string
 	// spare are the columns that one can do without, the first to go first.
 	spare []string
+	// omit are the columns that do not apply, and are left out without a note.
+	omit []string
 	// prose is how much room the last column needs at least, if it is text that may be broken; 0 for all of it.
 	prose int
 }
@@ -28,13 +30,15 @@ func (t *table) write(b *strings.Builder, width int) {
 		if width <= 0 || t.width(without) <= width {
 			break
 		}
-		without = append(without, column)
+		if !slices.Contains(t.omit, column) {
+			without = append(without, column)
+		}
 	}
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	for _, row := range append([][]string{t.head}, t.rows...) {
 		var cells []string
 		for n, cell := range row {
-			if !slices.Contains(without, t.head[n]) {
+			if !slices.Contains(without, t.head[n]) && !slices.Contains(t.omit, t.head[n]) {
 				cells = append(cells, cell)
 			}
 		}
@@ -50,7 +54,7 @@ func (t *table) write(b *strings.Builder, width int) {
 func (t *table) width(without []string) int {
 	sum := len(t.indent) - 2 // none follows the last
 	for n, name := range t.head {
-		if slices.Contains(without, name) {
+		if slices.Contains(without, name) || slices.Contains(t.omit, name) {
 			continue
 		}
 		widest := utf8.RuneCountInString(name)

@@ -228,18 +228,17 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 	}
 	t := table{
 		indent: "  ",
-		head:   []string{"NAME", "ROLE", "READY", "BEHIND", "LAG", "POD", "AGE", "NODE"},
+		head:   []string{"NAME", "ROLE", "READY", "BEHIND", "LAG", "MEMBER", "POD", "AGE", "NODE"},
 		spare:  []string{"AGE", "NODE", "LAG", "POD", "BEHIND"},
+		omit:   []string{"MEMBER"},
 	}
-	lagOrMember, values := lagText, "BEHIND and LAG"
+	values := "BEHIND and LAG"
 	if s.Group != nil {
-		// A group has no heartbeat to measure lag with.
-		t.head[slices.Index(t.head, "LAG")], t.spare = "MEMBER", []string{"AGE", "NODE", "POD", "BEHIND"}
-		lagOrMember, values = func(i Instance) string { return i.Member }, "it"
+		t.omit, values = []string{"LAG"}, "it" // a group has no heartbeat to measure lag with
 	}
 	tree := s.tree()
 	for n, i := range tree {
-		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagOrMember(i), s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
+		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i), i.Member, s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
 	}
 	t.write(b, on.Width)
 	if s.RecordedAt != nil {

@@ -128,6 +128,6 @@ func groupCooldown(c *api.Cluster) string {
 	if !c.UsesGroup() || c.Spec.FailoverPolicy.MinTimeBetweenFailovers == nil {
 		return ""
 	}
-	return "spec.failoverPolicy.minTimeBetweenFailovers: does not delay the group's elections, only the switchover back to a " +
-		"preferred primary. Remove it unless you want that"
+	return "spec.failoverPolicy.minTimeBetweenFailovers: does not delay the group's elections, only the operator's automatic " +
+		"switchovers, such as to a preferred primary. Remove it unless you want that"
 }
