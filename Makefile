@@ -68,7 +68,7 @@ help: ## Show this list
 	@echo
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES) (of the demo; three for e2e, chaos and bench-failover)"
 	@echo "  FLAVOR=mariadb runs demo, e2e, test-mysql, chaos and bench-failover on MariaDB (MARIADB_VERSION=10.11 for e2e, test-mysql and chaos)"
-	@echo "  MODE=groupReplication runs demo, chaos and bench-failover with Group Replication"
+	@echo "  MODE=groupReplication runs demo, sim, chaos and bench-failover with Group Replication"
 	@echo "  MYSQL_VERSION=8.0 or 8.4 runs demo, e2e, test-mysql and chaos on that series (needs micromamba)"
 	@echo "  Of the lab: KUBERNETES_VERSION=1.33 (or 1.34, 1.36) CNMSQL_LAB_DNS_TTL=30"
 
@@ -158,11 +158,12 @@ test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Reconcilers on envtest
 	  $$(grep -rl --include='*_test.go' 'controllers/internal/apitest"' ./controllers | xargs -n1 dirname | sort -u)
 
 test-sim: ## A short run of make sim
-	@$(MAKE) sim SCHEDULES=500 DURATION=20s
+	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
+	@$(MAKE) sim MODE=groupReplication FLAVOR=mysql SCHEDULES=500 DURATION=5s
 
-sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
+sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR= MODE= MUTANT=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
 	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
-	@bin/sim -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(MUTANT),-mutant "$(MUTANT)")
+	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(MUTANT),-mutant "$(MUTANT)")
 
 # The packages of instance whose tests start a server, or draw at random, of which make test-unit draws less; the others are in
 # test-unit whole. Those that take longest begin first.
