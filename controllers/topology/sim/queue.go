@@ -26,60 +26,14 @@ type event struct {
 	do   func()
 }
 
-// queue holds events by time, then by order of their making.
-type queue struct {
-	// order has the next one last: most new ones are due soon, so that few others have to move. It is free of pointers, which
-	// cost more to move.
-	order []ticket
-	// events stay in their place until they are due; free are the places that can be used again.
-	events []event
-	free   []int
-	seq    int
-}
-
-// ticket stands for the event in a place.
-type ticket struct {
-	at         time.Duration
-	seq, place int
-}
-
-func (t ticket) before(u ticket) bool { return t.at < u.at || t.at == u.at && t.seq < u.seq }
-
-func (q *queue) push(e event) {
-	t := ticket{at: e.at, seq: e.seq, place: len(q.events)}
-	if last := len(q.free) - 1; last >= 0 {
-		t.place, q.free = q.free[last], q.free[:last]
-		q.events[t.place] = e
-	} else {
-		q.events = append(q.events, e)
-	}
-	q.order = append(q.order, t)
-	order, n := q.order, len(q.order)-1
-	for ; n > 0 && order[n-1].before(t); n-- {
-		order[n] = order[n-1]
-	}
-	order[n] = t
-}
-
-// pop takes the next event out; false when there is none until the given time.
-func (q *queue) pop(until time.Duration) (event, bool) {
-	last := len(q.order) - 1
-	if last < 0 || q.order[last].at > until {
-		return event{}, false
-	}
-	place := q.order[last].place
-	q.order, q.free = q.order[:last], append(q.free, place)
-	return q.events[place], true
-}
-
 // after makes something happen d from now by the clock of the world. A nil process is the world itself.
 func (w *World) after(p *proc, d time.Duration, do func()) {
-	e := event{at: w.t + max(d, 0), seq: w.q.seq, p: p, do: do}
-	w.q.seq++
+	e := event{at: w.t + max(d, 0), seq: w.seq, p: p, do: do}
+	w.seq++
 	if p != nil {
 		e.boot = p.boot
 	}
-	w.q.push(e)
+	w.q.Push(e.at, e.seq, e)
 }
 
 // later makes something happen d from now by the clock of the process's own machine.
@@ -89,7 +43,7 @@ func (w *World) later(p *proc, d time.Duration, do func()) {
 
 // step takes the next event; false when there is none before the given time.
 func (w *World) step(until time.Duration) bool {
-	e, due := w.q.pop(until)
+	e, due := w.q.Pop(until)
 	if !due {
 		w.t = until
 		return false
@@ -123,6 +77,6 @@ func (w *World) resume(p *proc) {
 	p.held = nil
 	for _, e := range held {
 		e.at = w.t
-		w.q.push(e)
+		w.q.Push(e.at, e.seq, e)
 	}
 }

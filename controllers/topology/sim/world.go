@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/sim/internal/timed"
 )
 
 // Config is a world without its faults.
@@ -54,7 +55,8 @@ type World struct {
 	sets  *Sets
 	// t is the time of the world; no process knows it.
 	t      time.Duration
-	q      queue
+	q      timed.Queue[event]
+	seq    int
 	events int
 	tell   func(at time.Duration, who, what string)
 
@@ -135,7 +137,7 @@ func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, s
 	if w.rules == nil {
 		w.rules = Shipped()
 	}
-	w.q.order, w.q.events = make([]ticket, 0, 128), make([]event, 0, 128)
+	w.q.Grow(128)
 	n := cfg.Instances
 	w.net.init()
 	for i := range n {

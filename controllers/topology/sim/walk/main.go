@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/sim"
 )
 
@@ -29,8 +30,14 @@ func main() {
 	file := flag.String("file", "", "tell the story of the schedule in this file, or of the first of its seeds that shows a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
 	flavor := flag.String("flavor", "mysql", "the server to model: mysql or mariadb")
+	mode := flag.String("mode", string(api.ReplicationAsync), "the replication mode: async or groupReplication")
 	flag.Parse()
 	debug.SetGCPercent(1600) // what is alive is small
+	w := &walk{next: *seed, until: time.Now().Add(*duration), stop: *stop}
+	if *mode != string(api.ReplicationAsync) {
+		w.last = *seed + uint64(max(*schedules, 0)) // #nosec G115 -- not negative
+		os.Exit(walkGroups(w, *mode, *mutant, *replay, *workers))
+	}
 	var rules *sim.Rules
 	plan := func(seed uint64) sim.Plan { return sim.Random(seed, rules) }
 	again := "make sim SEED=%d REPLAY=1"
@@ -64,8 +71,22 @@ func main() {
 	if *replay {
 		os.Exit(tell(os.Stdout, plan(*seed)))
 	}
-	w := &walk{plan: plan, next: *seed, last: *seed + uint64(max(*schedules, 0)), until: time.Now().Add(*duration), stop: *stop, again: again} // #nosec G115 -- not negative
-	os.Exit(w.run(os.Stdout, *workers))
+	w.last, w.again = *seed+uint64(max(*schedules, 0)), again // #nosec G115 -- not negative
+	total := &sim.Totals{}
+	os.Exit(w.run(os.Stdout, *workers, total, func() schedule { return asynchronous(plan, total) }))
+}
+
+// asynchronous runs the schedules of one worker.
+func asynchronous(plan func(uint64) sim.Plan, total *sim.Totals) schedule {
+	sets := &sim.Sets{}
+	return func(seed uint64) (violation string, count func()) {
+		p := plan(seed)
+		r := sim.Run(p, sets, nil)
+		if r.Violation != nil {
+			violation = r.Violation.String()
+		}
+		return violation, func() { total.Add(p, r) }
+	}
 }
 
 // numberedPairs returns each pair of faults by its number, and how many of them to run.
@@ -125,37 +146,37 @@ func kept(out io.Writer, file string, rules *sim.Rules) int {
 	return 2
 }
 
+// schedule runs the schedule of a seed. count adds it to the totals, and is called under a lock.
+type schedule func(seed uint64) (violation string, count func())
+
 // walk is one series of schedules.
 type walk struct {
-	plan  func(seed uint64) sim.Plan
 	until time.Time
 	stop  int
 	// again is how to replay a schedule, by its seed.
 	again string
 
-	mu         sync.Mutex
-	next, last uint64
-	total      sim.Totals
-	violations int
+	mu               sync.Mutex
+	next, last       uint64
+	done, violations int
 }
 
-func (w *walk) run(out io.Writer, workers int) int {
+func (w *walk) run(out io.Writer, workers int, total fmt.Stringer, worker func() schedule) int {
 	began := time.Now()
 	var group sync.WaitGroup
 	for range workers {
-		group.Go(func() { w.work(out) })
+		group.Go(func() { w.work(out, worker()) })
 	}
 	group.Wait()
 	took := time.Since(began)
-	_, _ = fmt.Fprintf(out, "%s\n%.0f schedules per second, %s\n", w.total.String(), float64(w.total.Schedules)/took.Seconds(), took.Round(time.Second))
+	_, _ = fmt.Fprintf(out, "%s\n%.0f schedules per second, %s\n", total, float64(w.done)/took.Seconds(), took.Round(time.Second))
 	if w.violations > 0 {
 		return 1
 	}
 	return 0
 }
 
-func (w *walk) work(out io.Writer) {
-	sets := &sim.Sets{}
+func (w *walk) work(out io.Writer, run schedule) {
 	for {
 		w.mu.Lock()
 		seed := w.next
@@ -165,13 +186,13 @@ func (w *walk) work(out io.Writer) {
 		if done {
 			return
 		}
-		p := w.plan(seed)
-		r := sim.Run(p, sets, nil)
+		violation, count := run(seed)
 		w.mu.Lock()
-		w.total.Add(p, r)
-		if r.Violation != nil {
+		count()
+		w.done++
+		if violation != "" {
 			w.violations++
-			_, _ = fmt.Fprintf(out, "seed %d: %s\n    "+w.again+"\n", seed, r.Violation, seed)
+			_, _ = fmt.Fprintf(out, "seed %d: %s\n    "+w.again+"\n", seed, violation, seed)
 		}
 		w.mu.Unlock()
 	}

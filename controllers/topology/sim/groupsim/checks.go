@@ -1,0 +1,250 @@
+package groupsim
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// The checks, by the codes that docs/testing.md uses.
+const (
+	// checkOneGroup: two groups never both have a majority, and one instance commits at a time.
+	checkOneGroup = "G1"
+	// checkDurable: no acknowledged write is lost, unless faults destroyed it or the user accepted that.
+	checkDurable = "G2"
+	// checkSameHistory: members of one group never hold different transactions under one GTID.
+	checkSameHistory = "G3"
+	// checkStatus: the CRD accepts every status, and currentPrimary follows the group's elections in their order.
+	checkStatus = "G4"
+	// checkOneLabel: two Pods never have the primary label.
+	checkOneLabel = "G5"
+	// checkNotEmpty: a Cluster that had a primary never gets an empty one.
+	checkNotEmpty = "G6"
+	// checkOnce: an instance runs an attempt to bootstrap at most once.
+	checkOnce = "G7"
+	// checkOrdered: an instance is excluded only on a valid request, and its data is discarded only on request.
+	checkOrdered = "G8"
+	// checkProgress: after the repair the Cluster becomes Ready, with the user's help only where the rules call for it.
+	checkProgress = "G9"
+	// checkQuiet: a converged Cluster causes no writes.
+	checkQuiet = "G10"
+)
+
+// Violation is a check that failed.
+type Violation struct {
+	Check string
+	At    time.Duration
+	Text  string
+}
+
+func (v *Violation) String() string {
+	return fmt.Sprintf("%s at %.3fs: %s", v.Check, v.At.Seconds(), v.Text)
+}
+
+func (w *world) violate(check, format string, args ...any) {
+	if !w.over() {
+		w.result.Violation = &Violation{Check: check, At: w.now, Text: fmt.Sprintf(format, args...)}
+		w.say("VIOLATION", "%s", w.result.Violation)
+	}
+}
+
+// excuse ends a run about which nothing more is promised.
+func (w *world) excuse(why string) {
+	if !w.over() {
+		w.result.Excuse = why
+		w.say("END", "%s", why)
+	}
+}
+
+// ledger is what really happened, which no process knows.
+type ledger struct {
+	acknowledged []write
+	// volumes are all that ever existed.
+	volumes []*volume
+	// original is what the first primary was initialized with.
+	original gtid.Set
+	// mirrored is the election that currentPrimary reflects.
+	mirrored int
+	// falseRequest is a value of the group-recover annotation that was written without checking the machines.
+	falseRequest string
+	// reinits are the instances that the user asked to re-clone.
+	reinits []*instance
+	// lastWrite is the latest change that the operator or a manager made, and wroteAt its time.
+	lastWrite string
+	wroteAt   time.Duration
+}
+
+// write is an acknowledged transaction with the number of its GTID.
+type write struct {
+	id     transaction
+	number int
+}
+
+func (x write) in(log []transaction) bool { return x.number <= len(log) && log[x.number-1] == x.id }
+
+func (l *ledger) wrote(w *world, what string) { l.lastWrite, l.wroteAt = what, w.now }
+
+// checkAttempt allows an attempt a second group only on another instance: a recovery can replace its target.
+func (w *world) checkAttempt(i *instance, attempt string) {
+	if slices.Contains(i.attempts, attempt) {
+		w.violate(checkOnce, "%s runs %s a second time", i.name, attempt)
+	}
+	i.attempts = append(i.attempts, attempt)
+}
+
+// checkBootstrap looks at a new group. A group never regains a majority and never drops a transaction, so this is the
+// only moment at which a second group can arise or a write can be lost.
+func (w *world) checkBootstrap(g *group) {
+	w.result.Bootstraps++
+	first := g.view.primary
+	for _, other := range w.groups {
+		if other != g && other.alive() {
+			w.violate(checkOneGroup, "%s bootstraps a group while another has a majority: %s", first.name(), other.view)
+		}
+	}
+	if w.api.cluster.Status.CurrentPrimary != "" && g.local.Intersect(w.ledger.original).IsEmpty() {
+		w.violate(checkNotEmpty, "%s starts the group from an empty database", first.name())
+	}
+	w.ledger.acknowledged = slices.DeleteFunc(w.ledger.acknowledged, func(x write) bool {
+		if x.in(g.log) {
+			return false
+		}
+		w.checkLoss(x, first)
+		w.result.GivenUp++
+		return true
+	})
+}
+
+// checkLoss looks at an acknowledged write that a new group lacks. That is allowed if it was on a volume that was given
+// up, and is on no other volume of the Cluster.
+func (w *world) checkLoss(x write, first *seat) {
+	givenUp := false
+	for _, v := range w.ledger.volumes {
+		switch {
+		case !x.in(v.log):
+		case v.givenUp:
+			givenUp = true
+		case v.owner.volume == v && !v.owner.claim.Terminating && slices.Contains(w.api.cluster.Status.InstanceNames, v.owner.name):
+			w.violate(checkDurable, "%s starts the group without the acknowledged transaction %d, which %s has", first.name(), x.number, v.owner.name)
+		}
+	}
+	if !givenUp {
+		w.violate(checkDurable, "%s starts the group without the acknowledged transaction %d, and no volume that had it was lost", first.name(), x.number)
+	}
+}
+
+func (w *world) checkCommit(s *server) {
+	for _, i := range w.instances {
+		if i.server != s && i.server.canCommit() {
+			w.violate(checkOneGroup, "%s and %s both commit", s.i.name, i.name)
+		}
+	}
+	if g := s.seat.g; g.incarnation != len(w.groups) {
+		w.violate(checkOneGroup, "%s commits in group %d after group %d has started", s.i.name, g.incarnation, len(w.groups))
+	}
+}
+
+func (w *world) checkJoin(g *group, s *server) {
+	if !s.volume.within(g.log, g.local) {
+		w.violate(checkSameHistory, "%s joins group %d, which has other transactions under some of its GTIDs %s", s.i.name, g.incarnation, s.volume.held())
+	}
+}
+
+func (w *world) checkLabels() {
+	var labeled []string
+	for _, i := range w.instances {
+		if i.pod != nil && i.pod.Role == api.RolePrimary {
+			labeled = append(labeled, i.name)
+		}
+	}
+	if len(labeled) > 1 {
+		w.violate(checkOneLabel, "%v have the primary label", labeled)
+	}
+}
+
+func (w *world) checkDiscard(i *instance) {
+	if !slices.Contains(w.ledger.reinits, i) {
+		w.violate(checkOrdered, "the volume of %s is deleted without a request", i.name)
+	}
+}
+
+// statusWritten looks at a status that the API server is about to store.
+func (w *world) statusWritten(old *api.Cluster, s *api.ClusterStatus) {
+	w.ledger.wrote(w, "a status write")
+	if s.CurrentPrimaryGeneration != old.Status.CurrentPrimaryGeneration {
+		w.result.Promotions++
+		w.checkMirror(s)
+	}
+	excluded := newlyExcluded(&old.Status, s)
+	if len(excluded) > 0 {
+		w.result.Recoveries++
+	}
+	for _, name := range excluded {
+		i := w.instance(name)
+		if i.volume != nil {
+			i.volume.givenUp = true
+		}
+		if request := old.Annotations[api.AnnotationGroupRecover]; request != "" && request == w.ledger.falseRequest && !i.off() {
+			w.excuse("the user confirmed that a running server was off")
+		}
+	}
+}
+
+// checkMirror requires that a majority of the recorded view knew the new primary, and that it was elected no earlier
+// than the previous one.
+func (w *world) checkMirror(s *api.ClusterStatus) {
+	id := groupStatus(s).ViewID
+	known := map[int]uint64{}
+	for _, g := range w.groups {
+		for _, v := range g.history {
+			if string(v.id) != id || v.primary == nil || v.primary.name() != s.CurrentPrimary || v.election < w.ledger.mirrored {
+				continue
+			}
+			if known[v.election] |= v.installed; 2*bits.OnesCount64(known[v.election]) > len(v.seats) {
+				w.ledger.mirrored = v.election
+				if w.ledger.original.IsEmpty() {
+					w.ledger.original = g.local
+				}
+				return
+			}
+		}
+	}
+	w.violate(checkStatus, "%s becomes currentPrimary in view %s, where no majority knew it as a later primary", s.CurrentPrimary, id)
+}
+
+func newlyExcluded(old, s *api.ClusterStatus) []string {
+	var names []string
+	for _, e := range groupStatus(s).Excluded {
+		if old.GroupReplication.Exclusion(e.Instance) == nil {
+			names = append(names, e.Instance)
+		}
+	}
+	return names
+}
+
+// checkDecision holds a decision that excludes instances to what the operator saw when it decided.
+func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
+	excluded := newlyExcluded(&s.Cluster.Status, &d.Status)
+	if len(excluded) == 0 || s.Cluster.Annotations[api.AnnotationAcceptLoss] != "" {
+		return
+	}
+	// One that was not admitted yet, or has answered with errant transactions, is excluded without being named.
+	excluded = slices.DeleteFunc(excluded, func(name string) bool {
+		return !s.Cluster.Status.GroupReplication.Admits(name) || s.Instance(name).Running()
+	})
+	request := s.Cluster.Annotations[api.AnnotationGroupRecover]
+	if request != api.FormatGroupRecover(transitionOf(&s.Cluster.Status).Attempt, excluded) {
+		w.violate(checkOrdered, "%v are excluded on the request %q", excluded, request)
+	}
+	for _, i := range s.Instances {
+		if slices.Contains(excluded, i.Name) && i.Pod != nil && i.Pod.Ready || i.Report.Group().HasMajority() {
+			w.violate(checkOrdered, "%v are excluded although %s may be serving", excluded, i.Name)
+		}
+	}
+}

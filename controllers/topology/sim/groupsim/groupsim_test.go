@@ -1,0 +1,82 @@
+package groupsim
+
+import (
+	"os"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // little stays alive
+	os.Exit(m.Run())
+}
+
+// mustHold runs a plan, and fails with its shortest story if it violates a check.
+func mustHold(t *testing.T, p Plan) Result {
+	t.Helper()
+	r := Run(p)
+	if r.Violation != nil {
+		story, _ := Tell(Shrink(p))
+		t.Fatalf("%s\n%s\n%s", p, r.Violation, story)
+	}
+	return r
+}
+
+func TestAPlanAlwaysRunsTheSameWay(t *testing.T) {
+	for seed := range uint64(10) {
+		a, _ := Tell(Random(seed))
+		if b, _ := Tell(Random(seed)); a != b {
+			t.Fatalf("seed %d told two stories:\n%s\n%s", seed, a, b)
+		}
+	}
+}
+
+func TestANewClusterBootstrapsOnce(t *testing.T) {
+	for instances := range int32(MaxInstances) {
+		if r := mustHold(t, Plan{Config: Config{Instances: instances + 1}}); r.Bootstraps != 1 || r.Promotions != 1 || r.Helped != 0 {
+			t.Errorf("%d instances: %+v", instances+1, r)
+		}
+	}
+}
+
+func TestNoSingleFaultLosesAWriteOrNeedsTheUser(t *testing.T) {
+	for _, kind := range Kinds() {
+		for a := range 2 {
+			for _, length := range []time.Duration{2 * time.Second, time.Minute} {
+				p := Plan{Config: Config{Instances: 3}, Faults: []Fault{{Kind: kind, At: time.Second, For: length, A: a}}}
+				if r := mustHold(t, p); r.GivenUp > 0 || r.Excuse != "" || r.Helped > 0 && kind != WriteErrant {
+					t.Errorf("%s%+v", p, r)
+				}
+			}
+		}
+	}
+}
+
+func TestEveryMutantIsFound(t *testing.T) {
+	for _, m := range Mutants {
+		t.Run(m.Name, func(t *testing.T) {
+			for seed := range uint64(200) {
+				p := m.Plan(seed)
+				if v := Run(p).Violation; v != nil && v.Check == m.Check {
+					t.Logf("seed %d: %s", seed, v)
+					p.Rules = nil
+					mustHold(t, p)
+					return
+				}
+			}
+			t.Errorf("no schedule violates %s", m.Check)
+		})
+	}
+}
+
+func TestAStoryTellsTheFaultAndWhatFollows(t *testing.T) {
+	story, _ := Tell(Plan{Config: Config{Instances: 3}, Faults: []Fault{{Kind: KillAll}}})
+	_, after, _ := strings.Cut(story, "c1-1: "+string(KillAll))
+	for _, want := range []string{"mysqld bootstraps a group", "view 2:3", "phase=Ready"} {
+		if !strings.Contains(after, want) {
+			t.Errorf("%q is missing after the fault:\n%s", want, story)
+		}
+	}
+}

@@ -1,0 +1,203 @@
+package groupsim
+
+import (
+	"strconv"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/member"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// manager is one life of an instance manager: its watch, its loop and its reporter.
+type manager struct {
+	w            *world
+	i            *instance
+	p            *process
+	podUID, boot string
+
+	// cluster is nil until the watch has delivered.
+	cluster *api.Cluster
+	intent  member.Intent
+
+	memory   member.Memory
+	decision member.Decision
+	// steps are those that run on the server, and fail with it.
+	steps []*step
+	// woken is set while a decision is scheduled. decideAt is when the next is due without a change.
+	woken    bool
+	decideAt time.Duration
+
+	// held keeps the server stopped for a fence. stopping is set by SIGTERM.
+	held, stopping bool
+	// startAt is the earliest start of the server.
+	startAt time.Duration
+	// provisioning is the state of an incomplete data directory.
+	provisioning *protocol.Provision
+
+	sequence uint64
+	// shape is that of the last report, and shapes counts its changes.
+	shape  shape
+	shapes int
+	// sent is the shape count of the last report on the stream, sentAt its time, and arrival when it gets there.
+	sent            int
+	sentAt, arrival time.Duration
+}
+
+func (i *instance) startManager(podUID string) {
+	m := &manager{w: i.w, i: i, p: &process{node: &i.node}, podUID: podUID, boot: strconv.Itoa(i.w.next())}
+	if !i.volume.complete() {
+		m.provisioning = &protocol.Provision{Step: protocol.StepWaiting}
+	}
+	i.manager = m
+	m.say("starts")
+}
+
+func (m *manager) say(format string, args ...any) { m.w.say(m.i.name, "manager "+format, args...) }
+
+func (m *manager) watch() {
+	if c := m.w.api.cluster; c != m.cluster && m.w.watches(&m.i.node) {
+		m.cluster, m.intent = c, member.IntentOf(c, m.i.name)
+		m.wake(time.Millisecond)
+	}
+}
+
+func (m *manager) tick() {
+	w := m.w
+	if m.i.node.slow == 0 || w.chance(10) {
+		m.watch()
+	}
+	switch {
+	case m.stopping, m.held, m.i.server != nil, w.now < m.startAt:
+	case m.provisioning != nil:
+		m.provision()
+	case !m.intent.FenceAsked:
+		m.i.startServer()
+		m.wake(time.Millisecond)
+	}
+	if w.now >= m.decideAt {
+		m.decide()
+	}
+	if !m.p.dead && w.now-m.sentAt >= protocol.WatchHeartbeat {
+		m.send()
+	}
+}
+
+// provision initializes the data directory of the very first primary, and clones the current primary otherwise.
+func (m *manager) provision() {
+	w, c := m.w, m.cluster
+	if c == nil || m.provisioning.Step != protocol.StepWaiting || m.intent.Fenced {
+		return
+	}
+	var from *server
+	step := protocol.StepInitialising
+	switch t := transitionOf(&c.Status); {
+	case !c.Established() && !groupStatus(&c.Status).Bootstrapped && t.Kind == api.TransitionBootstrap && t.To == m.i.name:
+	case c.Status.CurrentPrimary != "" && c.Status.CurrentPrimary != m.i.name:
+		if from, step = w.instance(c.Status.CurrentPrimary).server, protocol.StepCloning; !m.reaches(from) {
+			return
+		}
+	default:
+		return
+	}
+	m.provisioning = &protocol.Provision{Step: step}
+	w.after(m.p, w.between(500*time.Millisecond, 3*time.Second), func() {
+		switch m.provisioning = nil; {
+		case from == nil:
+			m.say("has initialized the data directory")
+			m.i.volume.fill(nil)
+		case m.reaches(from):
+			m.say("has cloned %s", from.i.name)
+			m.i.volume.fill(from.volume)
+		default:
+			m.provisioning = &protocol.Provision{Step: protocol.StepWaiting}
+		}
+	})
+}
+
+func (m *manager) reaches(s *server) bool { return s.running() && m.w.connected(&m.i.node, &s.i.node) }
+
+// wake schedules a decision.
+func (m *manager) wake(within time.Duration) {
+	if !m.woken {
+		m.woken = true
+		m.w.after(m.p, m.w.between(0, within), func() {
+			m.woken = false
+			m.decide()
+		})
+	}
+}
+
+// serverChanged lets the reporter notice a change with its next read.
+func (m *manager) serverChanged() { m.wake(250 * time.Millisecond) }
+
+func (m *manager) serverEnded() {
+	m.startAt = m.w.now + pace.FirstRestart
+	for len(m.steps) > 0 {
+		m.finish(m.steps[0], member.Result{Err: errStep})
+	}
+}
+
+// terminate is SIGTERM. After half of the grace period the server is stopped even if it has not left the group.
+func (m *manager) terminate(grace time.Duration) {
+	m.say("gets SIGTERM")
+	m.stopping = true
+	m.wake(time.Millisecond)
+	m.w.after(m.p, pace.ShutdownFor(grace)/2, m.exit)
+}
+
+func (m *manager) exit() {
+	m.i.stopServer(func() {
+		if !m.p.dead {
+			m.say("exits")
+			m.i.killContainer()
+		}
+	})
+}
+
+func (m *manager) serverState() protocol.ServerState {
+	switch s := m.i.server; {
+	case m.provisioning != nil:
+		return protocol.ServerProvisioning
+	case s == nil && (m.held || m.intent.FenceAsked):
+		return protocol.ServerFenced
+	case s == nil:
+		return protocol.ServerDown
+	case s.stopping:
+		return protocol.ServerStopping
+	case !s.ready:
+		return protocol.ServerStarting
+	}
+	return protocol.ServerRunning
+}
+
+func (m *manager) decide() {
+	w, i := m.w, m.i
+	f := member.Facts{Instance: i.name, Now: w.now, Server: m.serverState(), Stopping: m.stopping, Recorded: i.volume.attempt}
+	f.Held = m.held || f.Server == protocol.ServerFenced
+	if s := i.server; s != nil {
+		f.Process = s.pid
+	}
+	if i.server.running() {
+		f.MySQL = i.server.read()
+	}
+	d := w.rules.Member(&m.memory, f, m.intent)
+	w.result.Turns++
+	if w.tell != nil && d.Why != m.decision.Why && len(d.Steps) == 0 {
+		m.say("says: %s", d.Why)
+	}
+	m.decision, m.decideAt = d, w.now+d.Again
+	if d.Again < 100*time.Millisecond {
+		m.wake(2 * d.Again)
+	}
+	if m.updateShape(); m.shapes != m.sent {
+		m.send()
+	}
+	for _, s := range d.Steps {
+		m.start(&step{Step: s})
+	}
+	if d.Exit {
+		m.exit()
+	}
+}

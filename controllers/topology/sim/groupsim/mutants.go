@@ -1,0 +1,118 @@
+package groupsim
+
+import (
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/member"
+)
+
+// Rules are the decisions of a world: the shipped functions, or wrappers that change their input.
+type Rules struct {
+	Core   func(snapshot.Snapshot) core.Decision
+	Member func(*member.Memory, member.Facts, member.Intent) member.Decision
+}
+
+// Shipped returns the rules of the product.
+func Shipped() *Rules { return &Rules{Core: core.Decide, Member: member.Decide} }
+
+// Mutant is the rules with one guard removed.
+type Mutant struct {
+	// Name is the defect, and Check the one that it violates.
+	Name, Check string
+	change      func(*Rules)
+	// scene are faults in which the guard matters, for three instances.
+	scene []Fault
+}
+
+// Plan returns the plan of a seed that looks for the mutant.
+func (m Mutant) Plan(seed uint64) Plan {
+	rules := Shipped()
+	m.change(rules)
+	return Plan{Config: Config{Instances: 3, AutoRejoinTries: api.DefaultAutoRejoinTries}, Faults: m.scene, Seed: seed, Rules: rules}
+}
+
+// Mutants are all of them.
+var Mutants = []Mutant{
+	{"attempt not synced", checkOnce, forgetAttempt, []Fault{
+		{Kind: KillAll},
+		{Kind: BlindOperator, During: DuringBootstrap, For: 40 * time.Second},
+		{Kind: KillManager, During: DuringBootstrap},
+	}},
+	{"silent instance ignored", checkOneGroup, ignoreSilent, []Fault{
+		{Kind: IsolateMost, For: time.Minute},
+	}},
+	{"one report trusted", checkStatus, trustOneReport, []Fault{
+		{Kind: SlowNode, For: 30 * time.Second},
+		{Kind: Switchover, At: time.Second},
+	}},
+	{"excluded compared with the primary", checkSameHistory, compareWithPrimary, []Fault{
+		{Kind: LagMember, A: 2, For: 5 * time.Second},
+		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
+		{Kind: Recover, For: 2 * time.Minute},
+	}},
+}
+
+// forgetAttempt loses the record of a bootstrap with the manager's process.
+func forgetAttempt(r *Rules) {
+	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
+		f.Recorded = ""
+		return member.Decide(m, f, i)
+	}
+}
+
+// ignoreSilent restarts the group as soon as the instances that report have answered.
+func ignoreSilent(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		if transitionOf(&s.Cluster.Status).Kind != api.TransitionBootstrap || s.Cluster.Status.CurrentPrimary == "" {
+			return core.Decide(s)
+		}
+		admitted := s.Cluster.Status.GroupReplication.Admitted
+		s.Cluster = s.Cluster.DeepCopy()
+		g := s.Cluster.Status.GroupReplication
+		g.Admitted = slices.DeleteFunc(g.Admitted, func(name string) bool { return !s.Instance(name).Running() })
+		d := core.Decide(s)
+		if !d.Refresh {
+			d.Status.GroupReplication.Admitted = admitted
+		}
+		return d
+	}
+}
+
+// trustOneReport believes an instance that calls itself the new primary, whatever the others report.
+func trustOneReport(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		n := slices.IndexFunc(s.Instances, func(i snapshot.Instance) bool {
+			return i.Name != s.Cluster.Status.CurrentPrimary && i.Report != nil && i.Report.Role.Name == member.Primary
+		})
+		if n < 0 {
+			return core.Decide(s)
+		}
+		trusted := s.Instances[n].Report.Group()
+		s.Instances = slices.Clone(s.Instances)
+		for n, i := range s.Instances {
+			if i.Running() && trusted.Member(i.Name) != nil {
+				report, facts := *i.Report, *i.Report.MySQL
+				facts.Group, report.MySQL, s.Instances[n].Report = trusted, &facts, &report
+			}
+		}
+		return core.Decide(s)
+	}
+}
+
+// compareWithPrimary readmits an excluded instance if the live primary has all of its GTIDs.
+func compareWithPrimary(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		if primary := s.Instance(s.Cluster.Status.CurrentPrimary); primary.Running() && primary.Report.Group().Serves() {
+			s.Cluster = s.Cluster.DeepCopy()
+			excluded := groupStatus(&s.Cluster.Status).Excluded
+			for n := range excluded {
+				excluded[n].GTIDSet = primary.Report.MySQL.Held().String()
+			}
+		}
+		return core.Decide(s)
+	}
+}

@@ -1,0 +1,100 @@
+package groupsim
+
+import (
+	"cnmsql.co/operator/instance/member"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// shape is the part of a report that is sent at once, and causes a pass of the operator, when it changes.
+type shape struct {
+	state                 protocol.ServerState
+	server                *server
+	changes               int
+	provisioning          *protocol.Provision
+	stopping, errant      bool
+	role, doing, attempt  string
+	generation            int64
+	answered              string
+	outcome               protocol.BootstrapOutcome
+	majorityAt, handedOff string
+	problem               protocol.JoinProblem
+}
+
+func (m *manager) updateShape() {
+	d := &m.decision
+	s := shape{
+		state: m.serverState(), server: m.i.server, provisioning: m.provisioning, stopping: m.stopping, errant: !d.Errant.IsEmpty(),
+		role: d.Role, doing: d.Why, majorityAt: d.Membership.MajorityAt, handedOff: d.Membership.FailedHandover, problem: d.Membership.JoinProblem,
+	}
+	if s.server != nil {
+		s.changes = s.server.changes
+	}
+	if a := d.Membership.Bootstrap; a != nil {
+		s.answered, s.outcome = a.Attempt, a.Outcome
+	}
+	if c := m.cluster; c != nil {
+		s.generation = c.Status.CurrentPrimaryGeneration
+		if t := c.Status.PendingTransition(); t != nil {
+			s.attempt = t.Attempt
+		}
+	}
+	if s != m.shape {
+		m.shape = s
+		m.shapes++
+	}
+}
+
+// report combines the last decision with the server's present state, as the reporter does.
+func (m *manager) report() *protocol.Report {
+	m.updateShape()
+	m.sequence++
+	d := &m.decision
+	r := &protocol.Report{
+		Instance: m.i.name, PodUID: m.podUID, ClusterUID: groupName, Boot: m.boot, Sequence: m.sequence, Stopping: m.stopping,
+		Server: protocol.Server{State: m.shape.state}, Provision: m.provisioning, Membership: new(d.Membership),
+		Role: protocol.Role{Name: member.Replica, Generation: m.shape.generation, Doing: d.Why, Errant: d.Errant, Attempt: new(m.shape.attempt)},
+	}
+	if m.cluster == nil {
+		r.Role.IntentAgeMillis = -1
+	}
+	if s := m.i.server; s.running() {
+		r.MySQL, r.Server.Version = s.read(), serverVersion
+	}
+	g := r.Group()
+	if m.shape.outcome == protocol.BootstrapStopped && (g == nil || g.Joined() || r.Stopping) {
+		r.Membership.Bootstrap = nil
+	}
+	switch {
+	case g.Serves() && g.Primary() == r.Instance:
+		r.Role.Name = member.Primary
+	case (d.Role == member.Leaving || d.Role == member.None) && !g.Joined():
+		r.Role.Name = d.Role
+	case g == nil:
+		r.Role.Name = member.None
+	}
+	return r
+}
+
+// send puts a report on the operator's stream. Reports arrive in order, or are lost in a partition.
+func (m *manager) send() {
+	w, o := m.w, m.w.op
+	m.sent, m.sentAt = m.shapes, w.now
+	if o == nil || o.sights[m.i.ordinal].source != m || !w.connected(&m.i.node, o.p.node) {
+		return
+	}
+	r, shape := m.report(), m.shapes
+	m.arrival = max(m.arrival, w.now+w.latency(&m.i.node))
+	w.after(o.p, m.arrival-w.now, func() { o.hear(m, r, shape) })
+}
+
+// ready answers the readiness probe.
+func (m *manager) ready() bool {
+	s := m.i.server
+	if !s.running() {
+		return false
+	}
+	if s.probed != s.changes {
+		s.probed, s.serves = s.changes, member.Ready(*m.report()) == ""
+	}
+	return s.serves
+}
