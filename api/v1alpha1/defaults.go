@@ -51,7 +51,7 @@ func (c *Cluster) Default() {
 	}
 	orDefault(&s.MySQL.SemiSync.TimeoutMillis, DefaultSemiSyncTimeout)
 	orDefault(&s.MySQL.SemiSync.DataDurability, DurabilityPreferred)
-	c.defaultHeartbeat()
+	s.Replication.defaultHeartbeat()
 	if m := s.Managed; m != nil && m.Services != nil {
 		for n := range m.Services.Additional {
 			orDefault(&m.Services.Additional[n].UpdateStrategy, ServicePatch)
@@ -108,7 +108,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	orDefault(&s.Replication.Mode, was.Replication.Mode)
 	orDefault(&s.PrimaryUpdateStrategy, was.PrimaryUpdateStrategy)
 	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" && c.Recovery() == nil {
-		c.defaultDatabase(b.InitDB.Database)
+		s.defaultDatabase(b.InitDB.Database)
 	}
 }
 
@@ -119,8 +119,7 @@ func (f Flavor) defaultImage() string {
 	return DefaultImageName
 }
 
-func (c *Cluster) defaultHeartbeat() {
-	r := &c.Spec.Replication
+func (r *ReplicationConfiguration) defaultHeartbeat() {
 	if r.Heartbeat == nil {
 		r.Heartbeat = &HeartbeatConfiguration{}
 	}
@@ -132,8 +131,7 @@ func (c *Cluster) defaultHeartbeat() {
 	}
 }
 
-func (c *Cluster) defaultDatabase(name string) {
-	s := &c.Spec
+func (s *ClusterSpec) defaultDatabase(name string) {
 	if s.Bootstrap == nil {
 		s.Bootstrap = &BootstrapConfiguration{}
 	}

@@ -66,7 +66,7 @@ type groupInputs struct {
 	AutoRejoinTries *int32               `json:"autoRejoinTries,omitempty"`
 }
 
-func (c *Cluster) groupInputs() groupInputs {
+func groupInputsOf(c *Cluster) groupInputs {
 	g := c.GroupSettings()
 	in := groupInputs{
 		Consistency:     unless(g.Consistency, ConsistencyBeforeOnPrimaryFailover),
@@ -207,7 +207,7 @@ func (c *Cluster) inputs() *revisionInputs {
 		Config: configInputs{
 			Parameters: s.MySQL.Parameters, BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),
 			Files: s.MySQL.AdditionalConfigFiles, Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
-			Group: c.groupInputs(),
+			Group: groupInputsOf(c),
 		},
 	}
 }
