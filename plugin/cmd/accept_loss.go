@@ -35,7 +35,7 @@ func acceptLossCommand(o Options) *cobra.Command {
 				return err
 			}
 			a := acceptance{promotion: promotion{request: request{o, c, cluster}, asked: instance}}
-			if err := a.ask(cmd.Context(), yes); err != nil || !w.wait {
+			if err := a.ask(cmd.Context(), yes); err != nil || !w.wait || a.incomplete {
 				return err
 			}
 			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (unless the promotion has started)", a.cluster.Name, api.AnnotationAcceptLoss)
@@ -53,6 +53,8 @@ type acceptance struct {
 	// shown is the Cluster of which the loss was shown, text the annotation that accepts it.
 	shown *api.Cluster
 	text  string
+	// incomplete is true if a replication group also waits for instances, so that nothing follows without group recover.
+	incomplete bool
 }
 
 // ask shows the loss, has it confirmed, and writes the annotation.
@@ -80,6 +82,9 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 		return err
 	}
 	a.say("promotion of %s in %s requested, with the loss accepted", a.instance, a.cluster.Name)
+	if a.incomplete = a.shown.UsesGroup() && len(l.Unread) > 0; a.incomplete {
+		a.say("The group still waits for %s. To continue without waiting, run kubectl cnmsql group recover %s.", strings.Join(l.Unread, ", "), a.cluster.Name)
+	}
 	return nil
 }
 

@@ -99,7 +99,8 @@ func (g *groupRecovery) check(ctx context.Context, c *api.Cluster) (*api.GroupRe
 	case status.Restart == nil:
 		return refuse("the group of %s is not waiting for any instance (%s)", c.Name, cmp.Or(status.Reason, status.Phase))
 	case status.Restart.Candidate == "":
-		return refuse("no instance can start the group without %s (%s)", strings.Join(status.Restart.Awaited, ", "), status.Reason)
+		return refuse("no instance can start the group without %s; if those that answer hold different transactions, first choose one "+
+			"with kubectl cnmsql accept-loss", strings.Join(status.Restart.Awaited, ", "))
 	}
 	for _, name := range status.Restart.Awaited {
 		pod, err := g.pod(ctx, name)
@@ -127,6 +128,9 @@ func (g *groupRecovery) tell() {
 			facts = append(facts, "it is fenced, and would answer if you unfenced it")
 		}
 		g.say("  %s: %s", name, strings.Join(append(facts, lastSeenBeyond(g.shown, name, r.GTIDSet)), "; "))
+	}
+	if accepted := g.shown.Annotations[api.AnnotationAcceptLoss]; accepted != "" {
+		g.say("A pending accept-loss request also applies: %s", accepted)
 	}
 	g.say("Commits that only these instances have are lost, even if they were acknowledged. The record above may be outdated.")
 	g.say("If one of them still runs in a group, there will be two primaries (split-brain).")

@@ -281,4 +281,7 @@ func TestAcceptLossChoosesBetweenStoppedMembers(t *testing.T) {
 	if got := l.stored().Annotations[api.AnnotationAcceptLoss]; got != "c1-2="+sourceA+":103" {
 		t.Errorf("annotation %q", got)
 	}
+	l.silence("c1-1")
+	out, err = l.accept(agree, "2", "--wait", "--timeout", "1s")
+	wantAll(t, out, err, "The group still waits for c1-1", "group recover c1")
 }
