@@ -106,6 +106,13 @@ func refusedBy(w *world, n int) *world {
 	return w
 }
 
+func TestARestartWaitsForAnInstanceThatTheSameDecisionAdds(t *testing.T) {
+	w := sound()
+	w.then(Decide(w.Snapshot))
+	w.with(api.AnnotationRestart, order).Cluster.Spec.Instances = 4
+	restarts(t, Decide(w.Snapshot), "", api.ReasonRestartWaits, "c1-4 is not back yet")
+}
+
 func TestAConfigurationThatNoServerStartsWithIsToldOnce(t *testing.T) {
 	w := refusedBy(sound(), 3)
 	w.i(3).Report.Server.ConfigHash, w.i(3).Report.Server.WantedConfigHash = "a", "b"

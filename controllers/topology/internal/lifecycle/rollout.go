@@ -124,7 +124,7 @@ func anotherIsNotReady(p *plan.Plan, name string) string {
 	var away []string
 	for _, other := range p.Status.InstanceNames {
 		i, r := p.Instance(other), p.Standing(other).Replica()
-		if other == name || other == p.Status.CurrentPrimary || covers(i, this, r, restarted) || awaitsNewSeries(p, i) {
+		if other == name || other == p.Status.CurrentPrimary || covers(i, this, r, restarted) || awaitsNewSeries(p, other) {
 			continue
 		}
 		if p.Discarding(other) || !outOfService(p, other) || r.Disconnected {
@@ -148,8 +148,8 @@ func covers(i, this *snapshot.Instance, r, restarted plan.Replica) bool {
 }
 
 // awaitsNewSeries reports whether an instance cannot be cloned until the primary runs the MySQL series of the spec.
-func awaitsNewSeries(p *plan.Plan, i *snapshot.Instance) bool {
-	return i.DataGone() && OtherSeries(p, i.Name) != ""
+func awaitsNewSeries(p *plan.Plan, name string) bool {
+	return p.Instance(name).DataGone() && OtherSeries(p, name) != ""
 }
 
 // restartCondition reports the progress of the restart request.
