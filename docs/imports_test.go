@@ -35,7 +35,7 @@ var pure = []string{
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
 	"controllers/topology/internal/timeline",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
-	"controllers/topology/internal/decide", "controllers/topology/internal/quorum",
+	"controllers/topology/internal/decide", "controllers/topology/internal/quorum", "controllers/topology/internal/group",
 	"controllers/internal/claims", "controllers/internal/upgrade",
 	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
 	"webhooks/validate/accountspec",
