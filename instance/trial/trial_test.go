@@ -66,3 +66,16 @@ func TestARealServerJudgesTheConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOptionsOfAGroupAreTriedOnlyForAGroup(t *testing.T) {
+	mysqltest.OnlyMySQL(t, "Group Replication")
+	root := mysqltest.Root(t)
+	server := func(args ...string) mysqld.Command { return mysqltest.MysqldWith(root, args...) }
+	settings := protocol.ServerSettings{Parameters: map[string]string{"group_replication_member_expel_timeout": "3"}}
+	for _, group := range []bool{false, true} {
+		request, _ := json.Marshal(protocol.TrialRequest{Settings: settings, Group: group})
+		if got := try(t, mysqltest.Dialect(t), server, string(request)); got.Error != "" || (got.ConfigError == "") != group {
+			t.Errorf("group %v: %+v", group, got)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestAMariaDBDonorIsJudgedByTheTimeline(t *testing.T) {
@@ -23,6 +24,30 @@ func TestAMariaDBDonorIsJudgedByTheTimeline(t *testing.T) {
 			}
 		}
 		if got := chooseDonor(c, api.BackupTargetPreferStandby, all); got != tc.want {
+			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
+		}
+	}
+}
+
+func TestTheDonorInAGroupIsTheOnlineSecondaryThatIsLeastBehind(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		change func(*protocol.Group)
+		want   string
+	}{
+		{"both are ONLINE", func(*protocol.Group) {}, "c1-3"},
+		{"it catches up", func(g *protocol.Group) { g.State = api.MemberRecovering }, "c1-2"},
+		{"it is in another view", func(g *protocol.Group) { g.View = "16:3" }, "c1-2"},
+		{"it has a large backlog", func(g *protocol.Group) { g.Backlog = maxDonorBacklog + 1 }, "c1-2"},
+	} {
+		all := healthyReports()
+		for _, r := range all {
+			r.Heartbeat, r.MySQL.Replication = nil, nil
+			r.MySQL.Group = &protocol.Group{State: api.MemberOnline, View: "17:3", Members: []protocol.GroupMember{{State: api.MemberOnline}}}
+		}
+		all["c1-3"].MySQL.Executed = set(primaryUUID + ":1-95")
+		tc.change(all["c1-3"].Group())
+		if got := chooseDonor(healthyCluster(), api.BackupTargetPreferStandby, all); got != tc.want {
 			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
 		}
 	}

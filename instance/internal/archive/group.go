@@ -11,6 +11,7 @@ import (
 // A group that restarts without some transactions reuses their GTIDs, so they cannot be disowned by name. Instead, the
 // spans that reach beyond a new recovery leave the index. What the group kept of them is Missing until it is archived
 // again. The same happens to spans that the primary lacks, in case the status was lost with the record of a recovery.
+// That helps only until the GTIDs are reused.
 func (c Catalog) WithGroup(g Group, held gtid.Set) Catalog {
 	x := c.index()
 	next, kept := Group{Name: g.Name}, held

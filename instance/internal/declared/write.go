@@ -14,8 +14,9 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// transient are the errors for a server that shuts down, a lock wait timeout, a deadlock, and a killed query or session.
-var transient = []uint16{1053, 1205, 1213, 1317, 1927}
+// transient are the errors for a server that shuts down, a lock wait timeout, a deadlock, a killed query or session,
+// and a commit that a replication group refused or rolled back.
+var transient = []uint16{1053, 1205, 1213, 1317, 1927, 3100, 3101}
 
 // classify adds ErrBusy to every error except the server's verdict on a statement.
 func classify(err error) error {
