@@ -15,8 +15,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// RetryPause is the shortest time from the choice of a target to the next attempt.
-const RetryPause = 5 * time.Second
+const (
+	// RetryPause is the shortest time from the choice of a target to the next attempt.
+	RetryPause = 5 * time.Second
+	// StartTimeout is how long a running server may take to answer an attempt, or to start the group.
+	StartTimeout = 2 * time.Minute
+)
 
 // Bootstrapping is the rule for a pending bootstrap. It collects the answers, chooses the target, and waits until
 // Observe mirrors the new group.
@@ -76,9 +80,19 @@ func targetFailure(p *plan.Plan, t *api.PrimaryTransition) string {
 	return plan.WithCause(t.To+" did not start the group", a.Why)
 }
 
+// targetWorks reports whether the target is starting the group. It has no answer while START GROUP_REPLICATION runs.
 func targetWorks(p *plan.Plan, name string) bool {
-	_, ready := stopped(p.View, name)
-	return ready || groupOf(p.View, p.Instance(name)).Joined()
+	if _, ready := stopped(p.View, name); ready || groupOf(p.View, p.Instance(name)).Joined() {
+		return true
+	}
+	at := p.Status.TargetPrimaryTimestamp
+	return canAnswer(p, name) && at != nil && p.Snapshot.Now.Sub(at.Time).Abs() < StartTimeout
+}
+
+// canAnswer reports whether an instance's server runs and stays up.
+func canAnswer(p *plan.Plan, name string) bool {
+	i := p.Instance(name)
+	return groupOf(p.View, i) != nil && !i.Stopping() && !p.Fenced(name)
 }
 
 // retry starts a new attempt. The former target must answer it too: its group may have committed transactions.

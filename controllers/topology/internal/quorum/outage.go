@@ -131,6 +131,9 @@ func waitFor(p *plan.Plan, awaited []string, remedy string) {
 		text = "the group restarts once these instances answer: " + describe(p, awaited)
 	}
 	phase, left := patience(p)
+	if t := pendingBootstrap(p.View); t != nil && t.To == "" && !slices.ContainsFunc(awaited, func(name string) bool { return !canAnswer(p, name) }) {
+		left = max(left, StartTimeout-p.Snapshot.Now.Sub(t.StartedAt.Time))
+	}
 	if left > 0 && !slices.ContainsFunc(awaited, func(name string) bool { return p.Fenced(name) || dataLost(p, name) }) {
 		reason := api.ReasonNoAgreedView
 		if p.Status.Adopting() {
