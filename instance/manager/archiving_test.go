@@ -3,7 +3,6 @@ package manager
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -36,13 +35,15 @@ func archiverMain() int {
 	return 0
 }
 
+func (c *cluster) destination() protocol.Destination {
+	return protocol.Destination{Store: protocol.Store{Directory: filepath.Join(c.dir, "store")}, Cluster: "c", ArchiveID: "u"}
+}
+
 // archiveTo mounts the store's Secret, and returns the archive.
 func (c *cluster) archiveTo() *repository.Repository {
-	d := protocol.Destination{Store: protocol.Store{Directory: filepath.Join(c.dir, "store")}, Cluster: "c", ArchiveID: "u"}
+	d := c.destination()
 	c.must(os.MkdirAll(d.Store.Directory, 0o755))
-	text, err := json.Marshal(d)
-	c.must(err)
-	c.write(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, string(text))
+	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, d)
 	r, err := repository.Open(d)
 	c.must(err)
 	return r

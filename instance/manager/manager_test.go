@@ -54,6 +54,7 @@ type cluster struct {
 	dir       string
 	api       *apitest.Server
 	authority *pkitest.Authority
+	mode      api.ReplicationMode
 }
 
 // made counts the Clusters of this process.
@@ -138,7 +139,7 @@ func (c *cluster) start(n int) *member {
 		c.write(filepath.Join(p.Credentials, account), "password", account+"-secret")
 	}
 	e := Config{
-		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address,
+		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address, Mode: c.mode,
 		Mysqld: func(args ...string) mysqld.Command {
 			return mysqltest.MysqldWith(root, append(args, "--bind-address="+address)...)
 		},
