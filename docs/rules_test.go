@@ -10,11 +10,13 @@ import (
 )
 
 func TestTheRulesPageListsThePrimaryRulesInOrder(t *testing.T) {
-	rules := newTable("", "Code", "Name", "Action", "`status.phase`")
-	for n, r := range core.PrimaryRules {
-		rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, r.Does, codeList(r.Phases...))
+	for block, list := range map[string][]core.Rule{"rules": core.PrimaryRules, "group rules": core.GroupRules} {
+		rules := newTable("", "Code", "Name", "Action", "`status.phase`")
+		for n, r := range list {
+			rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, r.Does, codeList(r.Phases...))
+		}
+		generated(t, "rules.md", block, rules.String())
 	}
-	generated(t, "rules.md", "rules", rules.String())
 }
 
 func TestTheRulesPageListsTheSignsOfAFailedPrimary(t *testing.T) {

@@ -127,8 +127,15 @@ func (w *world) crash(i *Instance) {
 func (w *world) takeRole(i *Instance) {
 	status := &w.Cluster.Status
 	i.Report.Role.Generation, i.Report.MySQL = status.CurrentPrimaryGeneration, &protocol.MySQL{}
+	if w.Cluster.UsesGroup() {
+		i.Report.MySQL.Group = &protocol.Group{State: api.MemberOnline, Members: []protocol.GroupMember{{Instance: i.Name, State: api.MemberOnline}}}
+	}
 	if i.Name == status.CurrentPrimary {
 		status.ServerVersion = i.Report.Server.Version
+		return
+	}
+	if w.Cluster.UsesGroup() {
+		i.Report.MySQL.ReadOnly = true
 		return
 	}
 	i.Report.MySQL = &protocol.MySQL{ReadOnly: true, SuperReadOnly: true, Replication: &protocol.Replication{

@@ -159,6 +159,7 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
 		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
 		{"a Pod is being deleted in this very moment", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
+		{"the group cannot spare it", "c1-3", func() *world { return grouped(3).offline(2).view(1, 1, 3).fence(2) }, "which is no majority"},
 		{"another has much to receive", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
 		{"it follows the primary, and another does not yet", "c1-3", func() *world {
 			w := sound().held(2, "1:1-100, 2:1", "")

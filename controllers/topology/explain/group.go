@@ -3,6 +3,8 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/decide"
@@ -85,11 +87,18 @@ func afterElection(i *snapshot.Instance, lost, winner string) {
 	for n := range g.Members {
 		g.Members[n].Primary = g.Members[n].Instance == winner
 	}
+	g.View = nextView(g.View)
 	if winner == "" {
 		g.State, g.View, g.Members = api.MemberError, "", nil
 	}
 	mysql.ReadOnly, mysql.SuperReadOnly = i.Name != winner, i.Name != winner
 	mysql.Group, report.MySQL, i.Report = &g, &mysql, &report
+}
+
+func nextView(v protocol.ViewID) protocol.ViewID {
+	incarnation, text, _ := strings.Cut(string(v), ":")
+	n, _ := strconv.ParseUint(text, 10, 64) // an unreadable number counts as 0
+	return protocol.ViewID(fmt.Sprintf("%s:%d", incarnation, n+1))
 }
 
 // groupRemedies are the remedies for a group without a primary, by the condition's reason.

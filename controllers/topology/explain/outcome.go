@@ -87,7 +87,7 @@ func changes(from, to *api.ClusterStatus) []Change {
 	return all
 }
 
-// fields are those of a status, by name.
+// fields are those of a status and of its group, by name.
 func fields(st *api.ClusterStatus) map[string]string {
 	parts := map[string]json.RawMessage{}
 	raw, err := json.Marshal(st)
@@ -102,6 +102,12 @@ func fields(st *api.ClusterStatus) map[string]string {
 	delete(parts, "phaseReason")
 	delete(parts, "lastElection")
 	all := map[string]string{}
+	if group := map[string]json.RawMessage(nil); json.Unmarshal(parts["groupReplication"], &group) == nil {
+		delete(parts, "groupReplication")
+		for name, value := range group {
+			all["groupReplication."+name] = string(value)
+		}
+	}
 	for name, value := range parts {
 		all[name] = string(value)
 	}

@@ -93,9 +93,13 @@ func Successor(view *plan.View) string {
 	}).Instance
 }
 
-// notOnline describes a running server that is not an ONLINE member with a majority; empty for any other.
+// notOnline describes an instance that is running or Ready, but not an ONLINE member with a majority; empty for any other.
 func notOnline(view *plan.View, name string) string {
 	i := view.Instance(name)
+	if !i.Running() && i.Ready() && dropped(view, name) {
+		// The Pod of a lost node stays Ready for a while.
+		return "has dropped out of the group"
+	}
 	if !i.Running() || !i.Joined() || online(view, i) {
 		return ""
 	}

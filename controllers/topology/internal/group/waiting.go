@@ -1,6 +1,7 @@
 package group
 
 import (
+	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -23,8 +24,10 @@ func noAgreedView(p *plan.Plan) bool {
 	if primary.Hibernated(p) || primaryUnroutable(p) {
 		return true
 	}
-	if !quorum.NoView(p) {
-		// The view stays agreed until the group has expelled its primary.
+	// The view may stay agreed until the group has expelled its failed primary.
+	agreed := !quorum.NoView(p)
+	majority := slices.ContainsFunc(p.Snapshot.Instances, func(i snapshot.Instance) bool { return seenBy(&i).HasMajority() })
+	if agreed || v.State == health.Failed && majority && !p.Outcome.Blocked && !p.Outcome.Keep {
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonNoAgreedView, "the primary %s is not serving; waiting for the group to elect another", name)
 		p.Recheck(time.Second)
 	}

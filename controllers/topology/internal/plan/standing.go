@@ -60,7 +60,7 @@ type Replica struct {
 	Outside bool
 	// Counted is set while it counts toward a group's majority. That outlasts a crash by some seconds.
 	Counted bool
-	// NotOnline describes a running server that is not an ONLINE member of its group.
+	// NotOnline describes it while it is up but not an ONLINE member of its group.
 	NotOnline string
 }
 

@@ -1,0 +1,66 @@
+package decide
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// modeReaders are the files that may branch on the replication mode. All others get the mode's behavior passed in, as
+// the shared steps get the Judge.
+var modeReaders = strings.Fields(`
+	api/v1alpha1/defaults.go
+	api/v1alpha1/group_types.go
+	controllers/internal/backup/start.go
+	controllers/internal/rollout/step.go
+	controllers/internal/rollout/trial.go
+	controllers/lease/act.go
+	controllers/objects/pod.go
+	controllers/objects/rbac.go
+	controllers/objects/services.go
+	controllers/semisync/reconciler.go
+	controllers/topology/explain/mode.go
+	controllers/topology/internal/decide/mode.go
+	controllers/topology/internal/quorum/recover.go
+	controllers/topology/observe.go
+	instance/manager/configure.go
+	instance/manager/group.go
+	plugin/cmd/accept_loss.go
+	plugin/cmd/create.go
+	plugin/cmd/lease.go
+	plugin/cmd/observe.go
+	plugin/view/build.go
+	plugin/view/group.go
+	webhooks/validate/advice.go
+	webhooks/validate/configuration.go
+	webhooks/validate/group.go
+	webhooks/validate/storage.go
+	webhooks/validate/topology.go
+`)
+
+func TestFewFilesReadTheReplicationMode(t *testing.T) {
+	reads := regexp.MustCompile(`\.(UsesGroup|UsesLease|Replication\.Mode)\b`)
+	root := os.DirFS("../../../..")
+	for _, dir := range []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"} {
+		err := fs.WalkDir(root, dir, func(path string, _ fs.DirEntry, err error) error {
+			// The simulator is test code.
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "controllers/topology/sim/") {
+				return err
+			}
+			text, err := fs.ReadFile(root, path)
+			switch found, listed := reads.Match(text), slices.Contains(modeReaders, path); {
+			case found && !listed:
+				t.Errorf("%s reads the replication mode: choose where the parts are wired instead, or add the file to modeReaders", path)
+			case listed && !found:
+				t.Errorf("%s no longer reads the replication mode: remove it from modeReaders", path)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
