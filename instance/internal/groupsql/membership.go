@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql"
@@ -44,7 +47,22 @@ func (s *Server) Leave(ctx context.Context) error {
 // ApplyBacklog applies what the group delivered to a server that is now OFFLINE. After it has succeeded, Executed is
 // all that the server holds.
 func (s *Server) ApplyBacklog(ctx context.Context) error {
-	return s.run(ctx, mysql.StepTimeout, "applying the backlog", "START REPLICA SQL_THREAD FOR CHANNEL 'group_replication_applier'")
+	m, err := s.Read(ctx)
+	if err != nil || m.Unapplied().IsEmpty() {
+		return err
+	}
+	const what, thread = "applying the backlog", " REPLICA SQL_THREAD FOR CHANNEL '" + applierChannel + "'"
+	if err := s.run(ctx, mysql.StepTimeout, what, "START"+thread); err != nil {
+		return err
+	}
+	err = wait.PollUntilContextCancel(ctx, 50*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		m, err := s.Read(ctx)
+		if err == nil && m.Group.ApplierErrno != 0 {
+			err = errors.New(what + ": " + m.Group.ApplierError)
+		}
+		return m.Unapplied().IsEmpty(), err
+	})
+	return errors.Join(err, s.run(context.WithoutCancel(ctx), mysql.StepTimeout, what, "STOP"+thread))
 }
 
 // Login stores the current password for new connections to other members. Join and Bootstrap call it.
