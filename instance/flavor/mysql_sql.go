@@ -150,6 +150,8 @@ var mysqlSessions = SessionsSQL{
  FROM performance_schema.events_statements_history h JOIN performance_schema.threads t USING (THREAD_ID)
  WHERE h.MYSQL_ERRNO = 1290 AND h.MESSAGE_TEXT LIKE '%read-only%' AND t.CONNECTION_TYPE IN ('TCP/IP', 'SSL/TLS')`,
 	BriefLocks: "SET SESSION lock_wait_timeout = 1, innodb_lock_wait_timeout = 1",
+	// In a replication group, the other levels hold or refuse statements while a member catches up.
+	Variables: map[string]string{"group_replication_consistency": "'EVENTUAL'"},
 }
 
 var mysqlHeartbeat = HeartbeatSQL{

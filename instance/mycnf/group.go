@@ -3,7 +3,6 @@ package mycnf
 import (
 	"errors"
 	"fmt"
-	"net"
 	"strconv"
 )
 
@@ -59,7 +58,7 @@ func (in Input) groupSection() section {
 		{"group_replication_single_primary_mode", "ON"},
 		{"group_replication_group_name", g.Name},
 		{"group_replication_communication_stack", "MYSQL"},
-		{"group_replication_local_address", net.JoinHostPort(in.ReportHost, strconv.Itoa(int(in.Port)))},
+		{"group_replication_local_address", in.ReportHost + ":" + strconv.Itoa(int(in.Port))},
 		{"group_replication_ssl_mode", "VERIFY_IDENTITY"},
 		{"group_replication_recovery_use_ssl", "ON"},
 		{"group_replication_recovery_ssl_verify_server_cert", "ON"},

@@ -12,6 +12,11 @@ import (
 func Rows(ctx context.Context, s *Server, query string) ([][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
+	return RowsUntil(ctx, s, query)
+}
+
+// RowsUntil is Rows for a query that may block: it waits until ctx ends.
+func RowsUntil(ctx context.Context, s *Server, query string) ([][]string, error) {
 	rows, err := s.db.QueryContext(ctx, query)
 	if err != nil {
 		return nil, err

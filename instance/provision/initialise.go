@@ -91,7 +91,10 @@ func loosen(c *mysqld.Command) (func(), error) {
 	lines := strings.Split(string(b), "\n")
 	for i, l := range lines {
 		l = strings.TrimSpace(l)
-		if l != "" && !strings.ContainsAny(l[:1], "#;[!") && !strings.HasPrefix(strings.ToLower(l), "loose") {
+		switch {
+		case strings.HasPrefix(l, "group_replication_"):
+			lines[i] = "" // each would be logged as unknown
+		case l != "" && !strings.ContainsAny(l[:1], "#;[!") && !strings.HasPrefix(strings.ToLower(l), "loose"):
 			lines[i] = "loose_" + l
 		}
 	}

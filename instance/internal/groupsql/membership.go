@@ -3,74 +3,119 @@ package groupsql
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql"
 )
 
+const (
+	// changeTimeout bounds the wait for a start or stop. Without a majority, the server takes about 40 s to stop and a
+	// minute to give up joining.
+	changeTimeout = 3 * time.Minute
+	// lockGrace is how long a stop may take before clients are disconnected: it waits for an applier that waits for their
+	// locks.
+	lockGrace = time.Second
+
+	startGroup = "START GROUP_REPLICATION"
+	joinsOnly  = "SET GLOBAL group_replication_bootstrap_group = OFF"
+)
+
 // Bootstrap starts a new group with this server as its only member. The server must be OFFLINE. After an error the
 // group may exist nevertheless.
 func (s *Server) Bootstrap(ctx context.Context) error {
-	if err := s.Login(ctx); err != nil {
-		return err
-	}
-	err := s.run(ctx, mysql.DefaultTimeout, "bootstrapping the group", "SET GLOBAL group_replication_bootstrap_group = ON")
-	if err == nil {
-		err = s.run(ctx, mysql.StepTimeout, "bootstrapping the group", "START GROUP_REPLICATION")
-	}
-	return errors.Join(err, s.run(context.WithoutCancel(ctx), mysql.StepTimeout, "bootstrapping the group", "SET GLOBAL group_replication_bootstrap_group = OFF"))
+	return s.change(ctx, "bootstrapping the group", func(unbounded context.Context) error {
+		if err := s.Login(ctx); err != nil {
+			return err
+		}
+		err := s.o.SQL.Execute(unbounded, "SET GLOBAL group_replication_bootstrap_group = ON")
+		if err == nil {
+			err = s.start(ctx, unbounded)
+		}
+		return errors.Join(err, s.o.SQL.Execute(unbounded, joinsOnly))
+	})
 }
 
-// Join joins the group through the seeds, each "host:port". It first leaves if the server is in ERROR. It returns
-// once the server is a member, usually still RECOVERING.
+// Join joins the group through the seeds, each "host:port". It returns once the server is a member, which may still be
+// RECOVERING. It does nothing on a member, and ends the state ERROR and automatic rejoins first.
 func (s *Server) Join(ctx context.Context, seeds []string) error {
-	if err := s.Login(ctx); err != nil {
-		return err
-	}
-	err := s.run(ctx, mysql.DefaultTimeout, "setting the seeds", "SET GLOBAL group_replication_bootstrap_group = OFF, GLOBAL group_replication_group_seeds = "+flavor.Quote(strings.Join(seeds, ",")))
-	if err != nil {
-		return err
-	}
-	return s.run(ctx, mysql.StepTimeout, "joining the group", "START GROUP_REPLICATION")
+	return s.change(ctx, "joining the group", func(unbounded context.Context) error {
+		m, err := s.Read(ctx)
+		if err != nil || m.Group.Joined() {
+			return err
+		}
+		if err := s.stop(unbounded); err != nil {
+			return err
+		}
+		if err := s.Login(ctx); err != nil {
+			return err
+		}
+		if err := s.o.SQL.Execute(unbounded, joinsOnly+", GLOBAL group_replication_group_seeds = "+flavor.Quote(strings.Join(seeds, ","))); err != nil {
+			return err
+		}
+		return s.start(ctx, unbounded)
+	})
 }
 
 // Leave stops Group Replication, which leaves the server read-only. When it succeeds, no start or automatic rejoin is
 // running. On a server that is OFFLINE it changes nothing.
-func (s *Server) Leave(ctx context.Context) error {
-	return s.run(ctx, mysql.StepTimeout, "leaving the group", "STOP GROUP_REPLICATION")
+func (s *Server) Leave(ctx context.Context) error { return s.change(ctx, "leaving the group", s.stop) }
+
+// change runs one start or stop at a time. The server finishes these statements even if their client hangs up. So do
+// keeps running after ctx has ended, on a context of its own, and the next change waits for it.
+func (s *Server) change(ctx context.Context, what string, do func(unbounded context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if err := s.changing.Acquire(ctx, 1); err != nil {
+		return fmt.Errorf("%s: waiting for an earlier start or stop: %w", what, err)
+	}
+	done := make(chan error, 1)
+	go func() {
+		defer s.changing.Release(1)
+		unbounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), blockedLimit)
+		defer cancel()
+		done <- do(unbounded)
+	}()
+	var err error
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return nil
 }
 
-// ApplyBacklog applies what the group delivered to a server that is now OFFLINE. After it has succeeded, Executed is
-// all that the server holds.
-func (s *Server) ApplyBacklog(ctx context.Context) error {
-	m, err := s.Read(ctx)
-	if err != nil || m.Unapplied().IsEmpty() {
+// start does not begin once the caller has given up.
+func (s *Server) start(caller, unbounded context.Context) error {
+	if err := caller.Err(); err != nil {
 		return err
 	}
-	const what, thread = "applying the backlog", " REPLICA SQL_THREAD FOR CHANNEL '" + applierChannel + "'"
-	if err := s.run(ctx, mysql.StepTimeout, what, "START"+thread); err != nil {
-		return err
-	}
-	err = wait.PollUntilContextCancel(ctx, 50*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-		m, err := s.Read(ctx)
-		if err == nil && m.Group.ApplierErrno != 0 {
-			err = errors.New(what + ": " + m.Group.ApplierError)
-		}
-		return m.Unapplied().IsEmpty(), err
-	})
-	return errors.Join(err, s.run(context.WithoutCancel(ctx), mysql.StepTimeout, what, "STOP"+thread))
+	return s.o.SQL.Execute(unbounded, startGroup)
 }
 
-// Login stores the current password for new connections to other members. Join and Bootstrap call it.
+func (s *Server) stop(ctx context.Context) error {
+	stopping, stopped := context.WithCancel(ctx)
+	defer stopped()
+	// If this fails, the stop only takes longer.
+	defer time.AfterFunc(lockGrace, func() { _ = s.RefuseClients(stopping) }).Stop()
+	return s.o.SQL.Execute(ctx, "STOP GROUP_REPLICATION")
+}
+
+// Login stores the current password for new connections to other members. It works on a running member, unless that is
+// catching up from a donor. Join and Bootstrap call it.
 func (s *Server) Login(ctx context.Context) error {
 	password, err := s.o.Password()
 	if err != nil {
-		return err
+		return fmt.Errorf("reading the replication password: %w", err)
 	}
-	return s.run(ctx, mysql.DefaultTimeout, "storing the replication password",
-		"CHANGE REPLICATION SOURCE TO SOURCE_USER = "+flavor.Quote(s.o.User)+", SOURCE_PASSWORD = "+flavor.Quote(password)+" FOR CHANNEL 'group_replication_recovery'")
+	if password == "" || len(password) > flavor.MaxReplicationPassword {
+		return fmt.Errorf("the password of %s must have 1 to %d bytes", s.o.User, flavor.MaxReplicationPassword)
+	}
+	return s.run(ctx, mysql.DefaultTimeout, "storing the replication password", "CHANGE REPLICATION SOURCE TO SOURCE_USER = "+
+		flavor.Quote(s.o.User)+", SOURCE_PASSWORD = "+flavor.Quote(password)+" FOR CHANNEL '"+recoveryChannel+"'")
 }

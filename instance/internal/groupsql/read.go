@@ -2,7 +2,6 @@ package groupsql
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,17 +19,11 @@ const (
 	recoveryChannel = "group_replication_recovery"
 )
 
-// readView selects no row outside a group.
-const readView = `SELECT VIEW_ID AS view, COUNT_TRANSACTIONS_IN_QUEUE + COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE AS backlog
- FROM performance_schema.replication_group_member_stats WHERE MEMBER_ID = @@global.server_uuid LIMIT 1`
-
-// readGroup has one statement for each of the results below. The view is read before and after its members. A user's
-// sql_select_limit does not apply to statements with a LIMIT.
+// readGroup has one statement for each of the results below. A user's sql_select_limit does not apply to statements with
+// a LIMIT.
 const readGroup = `SELECT @@global.group_replication_group_name AS name LIMIT 1;
-` + readView + `;
 SELECT MEMBER_ID AS uuid, MEMBER_HOST AS host, MEMBER_PORT AS port, MEMBER_STATE AS state, MEMBER_ROLE AS role, MEMBER_VERSION AS version
  FROM performance_schema.replication_group_members LIMIT 100;
-` + readView + `;
 SELECT CHANNEL_NAME AS channel, RECEIVED_TRANSACTION_SET AS received, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
  FROM performance_schema.replication_connection_status LIMIT 1000;
 SELECT CHANNEL_NAME AS channel, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
@@ -39,9 +32,7 @@ SELECT CHANNEL_NAME AS channel, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE A
 // The results of readGroup.
 const (
 	nameResult = iota
-	viewBeforeResult
 	membersResult
-	viewResult
 	receiversResult
 	workersResult
 	resultCount
@@ -50,21 +41,26 @@ const (
 // row is one row by column name.
 type row = map[string]string
 
-var errViewChanged = errors.New("the view changed while it was read")
-
-// Read returns the server's state in one round trip. Group is always set; Replication and SemiSync are not.
+// Read returns the server's state. Group is always set; Replication and SemiSync are not.
+//
+// While Group Replication stops, the server still reports its last members. A member's View is empty in the rare case
+// that it cannot be matched with them.
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	for tries := 1; ; tries++ {
 		m, results, err := mysql.ReadWith(ctx, s.o.SQL, readGroup)
 		if err != nil {
 			return nil, err
 		}
-		m.Group, err = parseGroup(results, m.ServerUUID, s.o.Instance)
-		if err == nil {
+		if m.Group, err = parseGroup(results, m.ServerUUID, s.o.Instance); err != nil {
+			return nil, fmt.Errorf("reading the group's state: %w", err)
+		}
+		if !m.Group.Joined() {
+			s.view.forget()
+			s.protocol.forget()
 			return m, nil
 		}
-		if !errors.Is(err, errViewChanged) || tries == 3 {
-			return nil, fmt.Errorf("reading the group's state: %w", err)
+		if s.addView(ctx, m.Group) || tries == 3 {
+			return m, nil
 		}
 	}
 }
@@ -78,12 +74,6 @@ func parseGroup(results [][]row, self string, instance func(string, uint16) stri
 		g.State = api.GroupMemberState(own["state"])
 	}
 	if g.Joined() {
-		view := first(results[viewResult])
-		if view["view"] != first(results[viewBeforeResult])["view"] {
-			return nil, errViewChanged
-		}
-		g.View = protocol.ViewID(view["view"])
-		g.Backlog, _ = strconv.ParseInt(view["backlog"], 10, 64)
 		g.Members = parseMembers(results[membersResult], instance)
 	}
 	received, err := gtid.Parse(find(results[receiversResult], "channel", applierChannel)["received"])

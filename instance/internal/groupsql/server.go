@@ -2,12 +2,11 @@ package groupsql
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
+	"golang.org/x/sync/semaphore"
 
 	"cnmsql.co/operator/instance/mysql"
 )
@@ -25,6 +24,10 @@ type Options struct {
 // Server is one mysqld with the Group Replication plugin. It is safe for concurrent use.
 type Server struct {
 	o Options
+	// changing is held while Group Replication starts or stops.
+	changing *semaphore.Weighted
+	view     cache[view]
+	protocol cache[string]
 }
 
 // New makes no connection.
@@ -35,7 +38,7 @@ func New(o Options) *Server {
 			return name
 		}
 	}
-	return &Server{o: o}
+	return &Server{o: o, changing: semaphore.NewWeighted(1)}
 }
 
 // run executes a statement. Without a deadline in ctx it waits at most for timeout.
@@ -49,12 +52,4 @@ func (s *Server) run(ctx context.Context, timeout time.Duration, what, statement
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
-}
-
-// errno is the server's error number, or 0 if the error is not the server's.
-func errno(err error) uint16 {
-	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
 }

@@ -80,6 +80,8 @@ type Options struct {
 	PKI *PKI
 	// MySQL are further options of the connection.
 	MySQL mysql.Options
+	// Group, if set, replaces semi-sync with Group Replication. See NewGroup.
+	Group *mycnf.Group
 }
 
 // Server is a server of a test.
@@ -111,7 +113,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	s.Socket = filepath.Join(dir, "mysql.sock")
 	s.Cnf = filepath.Join(dir, "my.cnf")
 	s.Layout = provision.Layout{State: filepath.Join(dir, "cnmsql"), Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "binlog")}
-	s.writeCnf(t, o.Parameters)
+	s.writeCnf(t, o)
 
 	m := o.MySQL
 	m.Dialect = Dialect(t)
@@ -177,7 +179,7 @@ func (s *Server) Run(t testing.TB) {
 func (s *Server) Command() mysqld.Command { return Mysqld(s.Root, s.Cnf) }
 
 // writeCnf writes the same option file that an instance has.
-func (s *Server) writeCnf(t testing.TB, parameters map[string]string) {
+func (s *Server) writeCnf(t testing.TB, o Options) {
 	t.Helper()
 	server := Flavor(t)
 	in := mycnf.Input{
@@ -188,7 +190,10 @@ func (s *Server) writeCnf(t testing.TB, parameters map[string]string) {
 		SemiSync:   mycnf.SemiSync{Enabled: true, TimeoutMillis: 3600_000, WaitForReplicaCount: 1},
 		Parameters: Small(t),
 	}
-	maps.Copy(in.Parameters, parameters)
+	if o.Group != nil {
+		in.Mode, in.Group, in.SemiSync = mycnf.GroupReplication, *o.Group, mycnf.SemiSync{}
+	}
+	maps.Copy(in.Parameters, o.Parameters)
 	text, err := mycnf.Render(in)
 	check(t, err)
 	check(t, os.WriteFile(s.Cnf, []byte(text), 0o600))
