@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -41,7 +42,13 @@ type Config struct {
 	Watchdog func() mysqld.Command
 	// Archiver is the program that calls RunArchiver; nil for none.
 	Archiver func() mysqld.Command
+
+	// ports is set by tests: the members of a group cannot share a port in one network namespace.
+	ports map[string]uint16
 }
+
+// port is that of an instance's mysqld.
+func (c Config) port(instance string) uint16 { return cmp.Or(c.ports[instance], api.PortMySQL) }
 
 func (c Config) usesGroup() bool { return c.Mode == api.ReplicationGroup }
 

@@ -373,7 +373,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 	ordinal, _ := cluster.InstanceOrdinal(c.Instance)
 	return mycnf.Input{
 		Server: server, InstanceName: c.Instance, ServerID: api.ServerID(ordinal),
-		ReportHost: cluster.InstanceHost(c.Instance), Port: api.PortMySQL,
+		ReportHost: cluster.InstanceHost(c.Instance), Port: c.port(c.Instance),
 		DataDir: layout.Data, BinlogDir: layout.Binlog, SocketPath: c.Paths.socket(),
 		PidFile: filepath.Join(c.Paths.Run, "mysqld.pid"), TmpDir: c.Paths.tmpDir(),
 		TLS: mycnf.TLS{

@@ -90,7 +90,7 @@ func (d *data) source(instance string) (mysql.Source, error) {
 		return mysql.Source{}, err
 	}
 	tls := d.Paths.replicationTLS()
-	return mysql.Source{Host: host, Port: api.PortMySQL, User: user, Password: password, CA: tls.CA, Cert: tls.Cert, Key: tls.Key}, nil
+	return mysql.Source{Host: host, Port: d.port(instance), User: user, Password: password, CA: tls.CA, Cert: tls.Cert, Key: tls.Key}, nil
 }
 
 func (d *data) account(name string) (user, password string, err error) {

@@ -55,7 +55,7 @@ func newGroup(m *manager, client kube.API, others peers.Asker) *group {
 		Name: m.Instance, Instance: m.instance, Server: sql, Watcher: m.watcher, Peers: others, Stopping: &m.stopping,
 		Clock: clock.Boot{}, StateDir: m.configurer.layout().State, StaleLogin: m.data.keyring.MemberStale, NoRoom: m.reporter.NoRoom,
 		Seed: func(instance string) string {
-			return net.JoinHostPort(api.InstanceHost(m.Namespace, instance), strconv.Itoa(api.PortMySQL))
+			return net.JoinHostPort(api.InstanceHost(m.Namespace, instance), strconv.Itoa(int(m.port(instance))))
 		},
 		PrepareStop: m.server.PrepareStop, Publish: g.publish, Ordered: m.podStopping(client), Grace: m.Grace,
 		Abandon: m.abandon, Disconnect: m.disconnect, Log: m.log.WithName("member"),

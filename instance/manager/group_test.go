@@ -68,7 +68,6 @@ func TestOnlyAnOnlineMemberOfThePresentGroupIsCloned(t *testing.T) {
 func TestAGroupThroughItsLife(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "Group Replication")
 	mysqltest.Extended(t)
-	inNamespaces(t)
 	t.Parallel()
 	g := newTestGroup(t)
 	for _, step := range []struct {
@@ -134,6 +133,7 @@ func (g *testGroup) appliesDeclarations() {
 	NewWithT(g.t).Eventually(func() []string {
 		return other.column("SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_NAME = 'disabled_events'")
 	}, groupPatience).ShouldNot(BeEmpty())
+	NewWithT(g.t).Eventually(func() []string { return other.column("SELECT events FROM heartbeat.disabled_events") }, groupPatience).Should(HaveLen(1))
 	expect(other.column("SELECT User FROM mysql.user")).To(ContainElement("clerk"))
 
 	g.api.Change(func(o *api.Cluster) {
@@ -286,7 +286,7 @@ func (g *testGroup) backUp(id string, donor *member, password string) {
 	tls := donor.Paths.Replication
 	g.writeJSON(dir, "job.json", protocol.Job{Destination: g.destination(), Backup: &protocol.BackupJob{
 		ID: id, Name: id, DonorChosenAt: time.Now(), Donor: protocol.Donor{
-			Instance: donor.Instance, Host: api.InstanceHost(g.namespace(), donor.Instance), Port: api.PortMySQL,
+			Instance: donor.Instance, Host: api.InstanceHost(g.namespace(), donor.Instance), Port: donor.port(donor.Instance),
 			User: api.AccountReplication, Password: password, CA: read(tls, "ca.crt"), Certificate: read(tls, "tls.crt"), Key: read(tls, "tls.key"),
 		},
 	}})

@@ -34,8 +34,10 @@ type testGroup struct {
 
 func newTestGroup(t *testing.T) *testGroup {
 	t.Helper()
+	inNamespaces(t)
 	g := &testGroup{cluster: newCluster(t, false), members: map[string]*member{}}
-	g.mode = api.ReplicationGroup
+	g.must(assignAddresses(g.number))
+	g.mode, g.ports = api.ReplicationGroup, map[string]uint16{"c-2": 3307, "c-3": 3308}
 	g.api.Change(func(o *api.Cluster) {
 		o.Spec.Replication.Mode, o.Spec.PrimaryUpdateStrategy = g.mode, api.UpdateUnsupervised
 		o.Status.GroupReplication = &api.GroupReplicationStatus{GroupName: uuid.NewString()}
@@ -78,7 +80,7 @@ func (g *testGroup) mirror(former ...*member) {
 	var view protocol.ViewID
 	NewWithT(g.t).Eventually(func() bool {
 		for _, m := range g.members {
-			if r := m.reporter.Report(); writable(r) && online(r) && !slices.Contains(former, m) {
+			if r := m.reporter.Report(); writable(r) && online(r) && r.Group().View != "" && !slices.Contains(former, m) {
 				g.primary, view = m, r.Group().View
 				return true
 			}

@@ -3,6 +3,7 @@ package manager
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -89,6 +90,26 @@ func raiseLoopback() error {
 	}
 	device.SetUint16(unix.IFF_UP)
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, device)
+}
+
+// assignAddresses gives the loopback device the addresses of a Cluster. Group Replication accepts only an address that
+// a device has. The caller must be in the test's own namespaces.
+func assignAddresses(cluster int) error {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	for n := 1; n <= instances; n++ {
+		alias, err := unix.NewIfreq(fmt.Sprintf("lo:%d-%d", cluster, n))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(alias.SetInet4Addr(net.ParseIP(address(cluster, n)).To4()), unix.IoctlIfreq(fd, unix.SIOCSIFADDR, alias)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func mountHosts() error {

@@ -112,6 +112,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.server = mysql.Open(mysql.Options{
 		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password: m.data.controlPassword, OtherPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinControl) },
+		RowsOnly:  c.usesGroup(),
 		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   func() error { return m.mode.mayOpen() },
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },

@@ -55,6 +55,7 @@ type cluster struct {
 	api       *apitest.Server
 	authority *pkitest.Authority
 	mode      api.ReplicationMode
+	ports     map[string]uint16
 }
 
 // made counts the Clusters of this process.
@@ -139,7 +140,7 @@ func (c *cluster) start(n int) *member {
 		c.write(filepath.Join(p.Credentials, account), "password", account+"-secret")
 	}
 	e := Config{
-		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address, Mode: c.mode,
+		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address, Mode: c.mode, ports: c.ports,
 		Mysqld: func(args ...string) mysqld.Command {
 			return mysqltest.MysqldWith(root, append(args, "--bind-address="+address)...)
 		},

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
@@ -20,7 +21,7 @@ import (
 func (m *member) client() *sql.DB {
 	m.c.t.Helper()
 	o := driver.NewConfig()
-	o.Net, o.Addr, o.User, o.Passwd, o.DBName = "tcp", net.JoinHostPort(m.Listen, "3306"), "app", "app-secret", "app"
+	o.Net, o.Addr, o.User, o.Passwd, o.DBName = "tcp", net.JoinHostPort(m.Listen, strconv.Itoa(int(m.port(m.Instance)))), "app", "app-secret", "app"
 	o.TLSConfig, o.Logger = "skip-verify", &driver.NopLogger{}
 	connector, err := driver.NewConnector(o)
 	m.c.must(err)

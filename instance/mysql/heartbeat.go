@@ -56,6 +56,9 @@ type heartbeat struct {
 func openWriter(o Options, l *login) *sql.DB {
 	d := o.Dialect.OrDefault()
 	if d.Events.Writer == nil {
+		if o.RowsOnly {
+			return open(o, false, l, map[string]string{"binlog_format": "'ROW'"})
+		}
 		return open(o, false, l, d.Heartbeat.Session)
 	}
 	writer := o

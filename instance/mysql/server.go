@@ -53,6 +53,8 @@ type Options struct {
 	Interrupt func(thread int) error
 	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight. It may be nil.
 	Kill func()
+	// RowsOnly logs the manager's own writes as rows, not as statements. A replication group requires that.
+	RowsOnly bool
 	// Timeout replaces DefaultTimeout.
 	Timeout time.Duration
 	// ServerSession leaves the session variables as the server has them, but for autocommit: for statements of users.
