@@ -26,3 +26,7 @@ func (s *Server) DisconnectClients(ctx context.Context) error { return s.o.SQL.K
 func (s *Server) MakeReadOnly(ctx context.Context) error {
 	return s.o.SQL.Demote(ctx, mysql.DemoteOptions{})
 }
+
+// ApplierLocked reports whether the applier waits for a client's lock. On a newly elected primary only DisconnectClients
+// ends that: the server holds the client's statements, UNLOCK TABLES included, until the applier is done.
+func (s *Server) ApplierLocked(ctx context.Context) (bool, error) { return s.o.SQL.ApplierLocked(ctx) }
