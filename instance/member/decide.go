@@ -134,7 +134,7 @@ func (p *pass) pause() time.Duration {
 	switch {
 	case moving && !p.m.moving.reached(handoverBound, p.f.Now):
 		return closePause
-	case p.g.Serves() && !p.f.MySQL.Offline, p.f.Held:
+	case p.g.Serves() && !p.f.MySQL.Offline && !p.m.server.promoted.on, p.f.Held:
 		return restPause
 	}
 	return busyPause

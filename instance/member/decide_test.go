@@ -58,9 +58,17 @@ func check(t *testing.T, situations map[string]situation) {
 func TestServing(t *testing.T) {
 	writable := func(w *world) { w.server.ReadOnly, w.server.SuperReadOnly = false, false }
 	target := func(v string) func(*world) { return func(w *world) { w.intent.ProtocolTarget = v } }
+	locked := func(w *world) { w.facts.ApplierLocked = true }
+	elected := func(w *world) { primary(w); w.server.ReadOnly, w.server.SuperReadOnly = true, true }
+	next := func(w *world) { w.intent.Switchover = &api.PrimaryTransition{Attempt: "s", From: second, To: me} }
 	check(t, map[string]situation{
-		"a secondary does nothing": {within: 10 * time.Minute, why: "secondary"},
-		"a primary does nothing":   {given: given{primary, target("8.4.2")}, within: 10 * time.Minute, role: Primary},
+		"a lock on a secondary is the client's business": {given: given{locked}, within: time.Minute},
+		"a new primary may work through its backlog":     {given: given{elected}, within: time.Minute, role: Primary, why: "read-only"},
+		"a lock may delay it briefly":                    {given: given{elected, locked}, within: 2 * time.Second, role: Primary},
+		"then its clients are disconnected":              {given: given{elected, locked}, within: 3 * time.Second, steps: steps{RefuseClients, AdmitClients}, role: Primary},
+		"as are those of a switchover's target":          {given: given{next, locked}, within: 3 * time.Second, steps: steps{RefuseClients, AdmitClients}},
+		"a secondary does nothing":                       {within: 10 * time.Minute, why: "secondary"},
+		"a primary does nothing":                         {given: given{primary, target("8.4.2")}, within: 10 * time.Minute, role: Primary},
 		"a member stays when the status is lost": {
 			given: given{func(w *world) { w.intent = Intent{Known: true} }},
 		},

@@ -29,6 +29,8 @@ type Facts struct {
 	NoRoom bool
 	// StaleLogin reports whether the recovery channel should be given another password.
 	StaleLogin bool
+	// ApplierLocked reports whether the applier waits for a lock. It need only be read when Memory.WatchesApplier.
+	ApplierLocked bool
 	// Recorded is the attempt that the last Record step wrote to the volume, in this or an earlier manager process.
 	// RecordDamaged reports whether there is a record that cannot be read.
 	Recorded      string

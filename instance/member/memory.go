@@ -71,6 +71,8 @@ type serverMemory struct {
 	sessions bool
 
 	unreadable, silent, writableSecondary, online, stalled stopwatch
+	// promoted runs while the server is to become the writable primary.
+	promoted stopwatch
 	// executed is what the server had executed when stalled began.
 	executed gtid.Set
 }
@@ -195,10 +197,17 @@ func (m *Memory) begin(s Step, f Facts) {
 		m.handover.called = true
 	case AdmitClients:
 		m.server.sessions = true
+	case RefuseClients:
+		m.server.promoted = stopwatch{}
 	case KillServer, RestartServer:
 		m.server.killed = true
 	default:
 	}
+}
+
+// WatchesApplier reports whether the next decision needs Facts.ApplierLocked.
+func (m *Memory) WatchesApplier(now time.Duration) bool {
+	return m.server.promoted.reached(lockBound, now)
 }
 
 func (m *Memory) runs(k StepKind) bool { return m.running[k.lane()].Kind == k }

@@ -55,6 +55,9 @@ const (
 	leaveBound     = 30 * time.Second
 	// silenceBound is how long every read may time out while nothing waits.
 	silenceBound = time.Minute
+	// lockBound is how long a server may take to become the writable primary before clients that lock out its applier
+	// are disconnected.
+	lockBound = 2 * time.Second
 	// writableBound is how long a secondary may be writable. A former primary is for a moment.
 	writableBound = 2 * time.Second
 )

@@ -62,6 +62,9 @@ func older(a, b string) bool {
 // manageClients admits clients only to a server that serves. A former primary refuses them while -rw may still route
 // to it, because a pooled connection would stay on the read-only server for good.
 func (p *pass) manageClients() {
+	if p.unlockApplier() {
+		return
+	}
 	var why string
 	switch {
 	case p.m.runs(Leave):
@@ -77,6 +80,18 @@ func (p *pass) manageClients() {
 	case why == "" && p.f.MySQL.Offline && !p.f.Stopping && !p.i.Fenced:
 		p.start(Step{Kind: AdmitClients, Why: "admitting clients"})
 	}
+}
+
+// unlockApplier disconnects the clients of a future primary whose applier waits for a lock, and reports whether that is
+// due. The server holds their statements, UNLOCK TABLES included, until the applier is done, so it would wait forever.
+func (p *pass) unlockApplier() bool {
+	target := p.i.Switchover != nil && p.i.Switchover.To == p.f.Instance
+	p.m.server.promoted.track(p.g.Serves() && (p.f.primary() || target) && !p.f.MySQL.Writable(), p.f.Now)
+	if !p.f.ApplierLocked || !p.m.WatchesApplier(p.f.Now) {
+		return false
+	}
+	p.start(Step{Kind: RefuseClients, Why: "disconnecting clients: a lock keeps this server from becoming the primary"})
+	return true
 }
 
 // Ready returns why the instance of a report is not Ready, or "" if it is.

@@ -200,6 +200,11 @@ func (p *pod) Read(ctx context.Context) (*protocol.MySQL, error) {
 	return new(get(p, func() protocol.MySQL { return p.server })), nil
 }
 
+// ApplierLocked is true for as long as clients are admitted.
+func (p *pod) ApplierLocked(context.Context) (bool, error) {
+	return get(p, func() bool { return !p.server.Offline }), nil
+}
+
 func (p *pod) Bootstrap(ctx context.Context) error {
 	return p.call(ctx, "bootstrap", func() {
 		text, _ := os.ReadFile(p.dir + "/group-bootstrap.json")

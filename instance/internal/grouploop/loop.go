@@ -111,6 +111,7 @@ func (l *Loop) observe(ctx context.Context) (member.Facts, member.Intent) {
 	f := member.Facts{Instance: l.o.Name, Server: st.Server, Process: st.Pid, Held: st.Held}
 	if l.o.Instance.Running() && f.Server == protocol.ServerRunning {
 		f.MySQL, f.Silent = l.read(ctx)
+		f.ApplierLocked = f.MySQL != nil && l.memory.WatchesApplier(l.o.Clock.Now()) && l.applierLocked(ctx)
 	}
 	if after, _ := l.o.Instance.Stage(); after.Pid != st.Pid || after.Server != st.Server {
 		f = member.Facts{Instance: l.o.Name, Server: after.Server, Process: after.Pid, Held: after.Held}
@@ -136,4 +137,14 @@ func (l *Loop) read(ctx context.Context) (m *protocol.MySQL, timedOut bool) {
 		return nil, errors.Is(err, context.DeadlineExceeded) || errors.Is(bounded.Err(), context.DeadlineExceeded)
 	}
 	return m, false
+}
+
+func (l *Loop) applierLocked(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, report.ReadTimeout)
+	defer cancel()
+	locked, err := l.o.Server.ApplierLocked(ctx)
+	if err != nil {
+		l.o.Log.V(1).Info("cannot check whether the applier waits for a lock", "error", err.Error())
+	}
+	return locked
 }

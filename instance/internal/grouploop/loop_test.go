@@ -136,6 +136,15 @@ func TestAFencedMemberLeavesBeforeItStops(t *testing.T) {
 	})
 }
 
+func TestClientsThatLockOutANewPrimaryAreDisconnected(t *testing.T) {
+	run(t, func(p *pod) {
+		p.serveAsPrimary()
+		p.server.ReadOnly, p.server.SuperReadOnly = true, true
+		p.start()
+		p.awaitCalls(2*time.Second+2*soon, "refuse", "admit")
+	})
+}
+
 func TestAHungServerIsRestarted(t *testing.T) {
 	run(t, func(p *pod) {
 		p.hangs = "read"

@@ -69,6 +69,7 @@ type Process interface {
 type Server interface {
 	Group
 	Read(ctx context.Context) (*protocol.MySQL, error)
+	ApplierLocked(ctx context.Context) (bool, error)
 	MakeReadOnly(ctx context.Context) error
 	RefuseClients(ctx context.Context) error
 	AdmitClients(ctx context.Context) error
