@@ -90,7 +90,7 @@ var mysqlManaged = []ManagedOption{
 	{Name: "offline_mode", Reason: whoIsPrimary, Remedy: useStatus},
 	{Name: "skip_replica_start", Reason: "the instance manager starts replication when it is safe", Remedy: leaveOut},
 	{Name: "persisted_globals_load", Reason: "persisted variables could make a restarted instance writable", Remedy: "remove it and use spec.mysql.parameters instead of SET PERSIST"},
-	{Name: "group_replication*", Reason: "Group Replication cannot be configured through parameters", Remedy: leaveOut},
+	{Name: "group_replication*", Reason: "the Cluster does not use Group Replication", Remedy: "remove it, or create a Cluster with spec.replication.mode groupReplication"},
 
 	{Name: "relay_log*", Reason: received, Remedy: leaveOut},
 	{Name: "rpl_semi_sync_*", Reason: "semi-synchronous replication is managed", Remedy: useSemiSync},

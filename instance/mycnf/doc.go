@@ -22,6 +22,9 @@
 //     loads no plugins: who initialises with the file makes options loose in a copy of it.
 //   - Managed settings come last in the file and so win over anything before them.
 //
+// In the mode [GroupReplication] the file loads that plugin instead of semi-sync's, and makes commits durable. A server
+// that starts with it is in no group. It names no other member, so scaling does not change it.
+//
 // These are MySQL's names. The options of each flavor are in [flavor.Options].
 //
 // # Refused settings

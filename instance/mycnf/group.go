@@ -38,6 +38,9 @@ func (in Input) validateGroup() error {
 	if !in.Server.GroupReplication {
 		errs = append(errs, fmt.Errorf("%s %s cannot run Group Replication: use MySQL 8.0.29 or later", in.Server.Dialect().Name, in.Server.Version))
 	}
+	if in.binlogFormat() != "ROW" {
+		errs = append(errs, errors.New("a replication group needs the binary log format ROW"))
+	}
 	for _, s := range []setting{{"name", g.Name}, {"consistency", g.Consistency}, {"exit state action", g.ExitStateAction}} {
 		if s.value == "" || badText(s.value) {
 			errs = append(errs, fmt.Errorf("the group's %s %.80q is empty or has control characters", s.key, s.value))

@@ -30,6 +30,7 @@ type instance struct {
 	keeper            *accounts.Keeper
 	primary, noSecret atomic.Bool
 	paused            atomic.Bool // no checks of the running server
+	outside           atomic.Bool // of its replication group
 	starts, rounds    atomic.Int32
 }
 
@@ -45,8 +46,9 @@ func start(t *testing.T, name string, o mysqltest.Options) *instance {
 				err = fs.ErrNotExist
 			}
 			return accounts.Account{User: a.Control.User, Password: a.Control.Password},
-				accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Replication: true, Subject: a.ReplicationSubject}, err
+				accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Replication: true, Subject: a.ReplicationSubject, Group: o.Group != nil}, err
 		},
+		Outside:      func() (string, bool) { return mysqltest.Accounts.Replication.Password, i.outside.Load() },
 		RootPassword: func() (string, error) { return mysqltest.Accounts.Root, nil },
 		Running:      func() bool { i.rounds.Add(1); return !i.paused.Load() && i.running() },
 		Primary:      i.primary.Load,

@@ -34,6 +34,8 @@ type watch struct {
 	passwords map[string]string
 	// denials counts the checks in a row in which the manager was denied.
 	denials int
+	// stranded counts those in which the members of a group could not log in.
+	stranded int
 	// retryAt is the first check that may write again.
 	retryAt int
 	// unlogged are the findings whose repair is not in the binary log yet.
@@ -64,6 +66,9 @@ func (w *watch) check(ctx context.Context) {
 		return // the operator reports the Secret
 	}
 	w.checks++
+	if w.checkOutsider(ctx, all) {
+		return
+	}
 	repairsOnline := w.o.Primary() || w.o.Server.Dialect().Accounts.LocalRepair
 	if !repairsOnline {
 		w.hashes, w.unlogged = nil, nil

@@ -75,7 +75,7 @@ func newPlan(f facts) plan {
 func (p plan) addChange(c mycnf.Change) {
 	at := slices.IndexFunc(c.Names, func(name string) bool { return p.will.Options[name] })
 	switch {
-	case c.Managed && !slices.Contains(durability, c.Name()):
+	case c.Managed && !slices.Contains(durability, c.Name()) && !slices.Contains(groupSettings, c.Name()):
 		p.obstacles[c.Name()] = isManaged
 	case c.Modified:
 		p.obstacles[c.Name()] = isStatic

@@ -76,6 +76,9 @@ var replicationState = []string{
 // if the user sets it.
 var durability = []string{"sync_binlog", "innodb_flush_log_at_trx_commit"}
 
+// groupSettings are managed options that take effect at run time. They come from spec.replication.groupReplication.
+var groupSettings = []string{"group_replication_consistency", "group_replication_exit_state_action", "group_replication_autorejoin_tries"}
+
 const syncRelayLog = "sync_relay_log"
 
 func matches(patterns []string, name string) bool {
