@@ -285,9 +285,15 @@ type target struct {
 
 func newTarget(t testing.TB, request protocol.Recovery, parameters map[string]string) *target {
 	t.Helper()
-	g := &target{Server: mysqltest.New(t, "target", mysqltest.Options{Parameters: parameters}), request: request, accounts: mysqltest.Accounts}
+	return newTargetWith(t, request, mysqltest.Options{Parameters: parameters})
+}
+
+func newTargetWith(t testing.TB, request protocol.Recovery, o mysqltest.Options) *target {
+	t.Helper()
+	g := &target{Server: mysqltest.New(t, "target", o), request: request, accounts: mysqltest.Accounts}
+	g.accounts.Group = o.Group != nil
 	g.accounts.Root, g.accounts.Replication.Password = `new 'root' \`, "new replication"
-	in := mycnf.Input{Server: mysqltest.Flavor(t), Parameters: parameters}
+	in := mycnf.Input{Server: mysqltest.Flavor(t), Parameters: o.Parameters}
 	g.plan = provision.Plan{
 		Dialect: mysqltest.Dialect(t), ClusterUID: "uid", Instance: g.Name, Layout: g.Layout, Reaper: g.Reaper, Supervisor: g.Supervisor, Server: g.SQL,
 		Log: mysqltest.Log(t, "provision"), FirstBackoff: 10 * time.Millisecond,
