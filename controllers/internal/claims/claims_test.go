@@ -91,6 +91,10 @@ func TestWhatIsAdopted(t *testing.T) {
 			w.old.Status.DivergedInstances = all[:1]
 			w.leave(w.old, all...)
 		}, &snapshot.Adoption{From: "old", Instances: all[1:], Latest: 3, Primary: "c1-2"}},
+		{"not an instance that a recovery of the group excluded", func(w *world) {
+			w.old.Status.GroupReplication = &api.GroupReplicationStatus{Excluded: []api.ExcludedMember{{Instance: all[0]}}}
+			w.leave(w.old, all...)
+		}, &snapshot.Adoption{From: "old", Instances: all[1:], Latest: 3, Primary: "c1-2"}},
 		{"an instance that was re-cloned after the others' record", func(w *world) {
 			w.old.Status.DivergedInstances = all[:1]
 			w.leave(w.old, all...)

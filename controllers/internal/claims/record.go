@@ -21,7 +21,7 @@ type Record struct {
 	// Primary was promoted in Generation.
 	Primary    string `json:"primary,omitempty"`
 	Generation int64  `json:"generation,omitempty"`
-	// Instances are the members that have not diverged. Latest is the highest ordinal ever used.
+	// Instances are the members that are neither diverged nor excluded. Latest is the highest ordinal ever used.
 	Instances []string `json:"instances"`
 	Latest    int32    `json:"latest"`
 	// Earlier are the UIDs of the Clusters whose volumes this one adopted. A volume's state file names one of them until
@@ -46,7 +46,8 @@ func RecordOf(c *api.Cluster) string {
 		r.Primary = s.Adoption.Primary
 	}
 	r.Instances = slices.DeleteFunc(slices.Clone(s.InstanceNames), func(name string) bool {
-		return name != r.Primary && slices.Contains(s.DivergedInstances, name)
+		// An excluded instance may hold other transactions under the GTIDs of a recovered group.
+		return name != r.Primary && (slices.Contains(s.DivergedInstances, name) || s.GroupReplication.Exclusion(name) != nil)
 	})
 	text, _ := json.Marshal(r) // strings and numbers always encode
 	return string(text)

@@ -49,8 +49,12 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 
 // lookedAt includes this reconciler's own fields, because a pass may have compared them with an outdated cache.
 func lookedAt(s *api.ClusterStatus) any {
+	var excluded []api.ExcludedMember
+	if g := s.GroupReplication; g != nil {
+		excluded = g.Excluded
+	}
 	return []any{
 		s.InstanceNames, s.LatestGeneratedNode, s.CurrentPrimary, s.CurrentPrimaryGeneration, s.DivergedInstances, s.AdoptedFrom, s.Adoption,
-		s.ResizingPVC, s.GrownStorage, meta.FindStatusCondition(s.Conditions, api.ConditionVolumesReady),
+		s.ResizingPVC, s.GrownStorage, meta.FindStatusCondition(s.Conditions, api.ConditionVolumesReady), excluded,
 	}
 }
