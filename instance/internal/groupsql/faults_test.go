@@ -15,13 +15,14 @@ import (
 
 func TestAGroupUnderFaults(t *testing.T) {
 	mysqltest.Extended(t)
-	g := newGroup(t, func(o *mysqltest.Options) { o.Group.AutoRejoinTries = 3 })
+	g := newGroup(t)
 	g.form(t)
 	story(t, g,
 		part{"a backlog survives a crash", crashWithBacklog},
 		part{"a join that was given up cannot outlast a leave", abandonedJoin},
 		part{"an applier's error is reported", applierError},
 		part{"a new primary holds clients but not the manager, which ends their locks", heldPrimary},
+		part{"the plugin clones a joiner whose transactions are purged", purgedLogs},
 		part{"a minority stops, and the restarted group reuses its GTIDs", lostMajority},
 	)
 }
@@ -93,6 +94,27 @@ func heldPrimary(t *testing.T, g *group) {
 	is.Eventually(count, timeout).Should(gomega.Receive())
 	g.b.await(t, "writable", (*protocol.MySQL).Writable)
 	g.join(t, g.a)
+	g.join(t, g.c)
+}
+
+// No option turns this off, which is why callers compare a server with the donors before they join it.
+func purgedLogs(t *testing.T, g *group) {
+	is := gomega.NewWithT(t)
+	must(t, g.c.sql.Leave(t.Context()))
+	g.b.Exec(t, insert)
+	want := g.b.read(t).Executed
+	for _, m := range []member{g.a, g.b} {
+		m.await(t, "caught up", func(s *protocol.MySQL) bool { return s.Executed.Contains(want) })
+		m.Exec(t, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS")
+		is.Eventually(func() bool {
+			m.Exec(t, "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+			return m.read(t).Purged.Contains(want)
+		}, timeout, poll).Should(gomega.BeTrue())
+	}
+	must(t, g.c.sql.Join(t.Context(), g.seeds()))
+	g.c.await(t, "restarted on the clone", func(s *protocol.MySQL) bool {
+		return s.Group.State == api.MemberOffline && s.SuperReadOnly && s.Executed.Contains(want)
+	})
 	g.join(t, g.c)
 }
 

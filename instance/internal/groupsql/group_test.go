@@ -15,7 +15,7 @@ import (
 )
 
 func TestAGroupOfThree(t *testing.T) {
-	story(t, newGroup(t, nil),
+	story(t, newGroup(t),
 		part{"a new server is offline, and leaving it changes nothing", newServer},
 		part{"members that refuse clients agree on a view", agreeOnAView},
 		part{"the primary changes despite an open transaction", changePrimary},

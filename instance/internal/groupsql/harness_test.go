@@ -37,11 +37,8 @@ type group struct {
 }
 
 // newGroup starts the servers, but no group.
-func newGroup(t *testing.T, change func(*mysqltest.Options)) *group {
+func newGroup(t *testing.T) *group {
 	g := &group{options: mysqltest.NewGroup(t), names: map[uint16]string{}}
-	if change != nil {
-		change(&g.options)
-	}
 	g.password.Store(&mysqltest.Accounts.Replication.Password)
 	g.a, g.b, g.c = g.start(t, "a"), g.start(t, "b"), g.start(t, "c")
 	return g

@@ -13,7 +13,7 @@ import (
 
 const (
 	// changeTimeout bounds the wait for a start or stop. Without a majority, the server takes about 40 s to stop and a
-	// minute to give up joining.
+	// minute to give up joining. A stop also waits for a running attempt to rejoin.
 	changeTimeout = 3 * time.Minute
 	// lockGrace is how long a stop may take before clients are disconnected: it waits for an applier that waits for their
 	// locks.
@@ -40,6 +40,8 @@ func (s *Server) Bootstrap(ctx context.Context) error {
 
 // Join joins the group through the seeds, each "host:port". It returns once the server is a member, which may still be
 // RECOVERING. It does nothing on a member, and ends the state ERROR and automatic rejoins first.
+//
+// If the donors have purged transactions that the server lacks, the plugin replaces its data with a clone and exits.
 func (s *Server) Join(ctx context.Context, seeds []string) error {
 	return s.change(ctx, "joining the group", func(unbounded context.Context) error {
 		m, err := s.Read(ctx)

@@ -34,11 +34,16 @@ type instance struct {
 
 func startInstance(t *testing.T) *instance {
 	t.Helper()
-	i := &instance{Server: mysqltest.Start(t, "a", mysqltest.Options{}), t: t, listings: map[string]Listing{}}
+	return startInstanceWith(t, mysqltest.Options{})
+}
+
+func startInstanceWith(t *testing.T, o mysqltest.Options) *instance {
+	t.Helper()
+	i := &instance{Server: mysqltest.Start(t, "a", o), t: t, listings: map[string]Listing{}}
 	text, err := os.ReadFile(i.Cnf)
 	NewWithT(t).Expect(err).NotTo(HaveOccurred())
 	i.base = string(text)
-	i.wanted = Wanted{Target: Target{Running: i.base}, Revision: "v1-pod-config", SemiSync: true}
+	i.wanted = Wanted{Target: Target{Running: i.base}, Revision: "v1-pod-config", SemiSync: o.Group == nil}
 	record := filepath.Join(i.Dir, "reload.json")
 	NewWithT(t).Expect(Begin(record, i.wanted.Revision, "")).To(Succeed())
 	i.reloader = New(Options{

@@ -1,0 +1,69 @@
+package job_test
+
+import (
+	"testing"
+
+	"github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/internal/groupsql"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+)
+
+// bootstrap makes a server the writable primary of a new group.
+func bootstrap(t *testing.T, s *mysqltest.Server, replication provision.Account) *groupsql.Server {
+	t.Helper()
+	member := groupsql.New(groupsql.Options{SQL: s.SQL, User: replication.User, Password: func() (string, error) { return replication.Password, nil }})
+	check(t, member.Bootstrap(t.Context()))
+	gomega.NewWithT(t).Eventually(member.Read, timeout).WithContext(t.Context()).Should(gomega.Satisfy((*protocol.MySQL).Writable))
+	check(t, member.AdmitClients(t.Context()))
+	return member
+}
+
+func TestTheArchiveOfAGroupIsRecoveredInEitherMode(t *testing.T) {
+	mysqltest.Extended(t)
+	o := mysqltest.NewGroup(t)
+	s := &source{
+		Server: mysqltest.StartMember(t, "source", o), chunkSize: 32 << 10,
+		destination: protocol.Destination{Store: protocol.Store{Directory: t.TempDir()}, Cluster: "shop", Namespace: "default", ArchiveID: "archive-1"},
+	}
+	var err error
+	s.repo, err = repository.Open(s.destination)
+	check(t, err)
+	s.db = s.DB(t)
+	member := bootstrap(t, s.Server, mysqltest.Accounts.Replication)
+	s.createShop(t)
+	s.backup(t, "base")
+	// MySQL 8.0 logs the new view as a transaction, which is replayed too.
+	check(t, member.Leave(t.Context()))
+	bootstrap(t, s.Server, mysqltest.Accounts.Replication)
+	s.session(t, insert("'after the backup'"), "SET sql_require_primary_key = OFF", "CREATE TABLE shop.keyless (id int)")
+	want := s.point(t, "the end")
+	s.archive(t)
+
+	t.Run("asynchronous", func(t *testing.T) {
+		g := newTarget(t, s.request(latest), nil)
+		db, outcome := g.recover(t, 0)
+		requirePoint(t, db, outcome, want)
+		if got := value(t, db, "SELECT COUNT(*) FROM performance_schema.replication_connection_configuration"); got != "0" {
+			t.Errorf("%s channels are left", got)
+		}
+	})
+	t.Run("another group", func(t *testing.T) {
+		o := mysqltest.NewGroup(t)
+		o.Group.Name = "0b9e7c1a-53d2-4f68-8a14-c7d3e2f59a60"
+		g := newTargetWith(t, s.request(latest), o)
+		db, outcome := g.recover(t, 0)
+		requirePoint(t, db, outcome, want)
+		member := bootstrap(t, g.Server, g.accounts.Replication)
+		_, err := db.Exec(insert("'in the new group'"))
+		check(t, err)
+		m, err := member.Read(t.Context())
+		check(t, err)
+		if own := m.Held().BySource(o.Group.Name); own.IsEmpty() || !m.Held().Equal(want.gtids.Union(own)) {
+			t.Errorf("the new group holds %s, and was recovered to %s", m.Held(), want.gtids)
+		}
+	})
+}
