@@ -90,12 +90,13 @@ func (x write) in(log []transaction) bool { return x.number <= len(log) && log[x
 
 func (l *ledger) wrote(w *world, what string) { l.lastWrite, l.wroteAt = what, w.now }
 
-// checkAttempt allows an attempt a second group only on another instance: a recovery can replace its target.
-func (w *world) checkAttempt(i *instance, attempt string) {
-	if slices.Contains(i.attempts, attempt) {
-		w.violate(checkOnce, "%s runs %s a second time", i.name, attempt)
+// checkAttempt allows an attempt a second group only on another volume. A recovery can replace its target, and the first
+// instance of a new Cluster can lose its volume.
+func (w *world) checkAttempt(v *volume, attempt string) {
+	if slices.Contains(v.ran, attempt) {
+		w.violate(checkOnce, "%s runs %s a second time", v.owner.name, attempt)
 	}
-	i.attempts = append(i.attempts, attempt)
+	v.ran = append(v.ran, attempt)
 }
 
 // checkBootstrap looks at a new group. A group never regains a majority and never drops a transaction, so this is the

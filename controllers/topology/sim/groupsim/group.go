@@ -42,8 +42,8 @@ type view struct {
 	primary *seat
 	// election numbers the primaries of the whole run.
 	election int
-	// installed has the bits of the members that have learned of this view.
-	installed uint64
+	// voters has the bits of the members that took part in deciding it, and installed of those that have installed it.
+	voters, installed uint64
 }
 
 // seat is one stay of a server in a group.
@@ -108,7 +108,12 @@ func (g *group) newSeat(srv *server) *seat {
 // decide changes the view, and elects a primary if it has none. Each member learns of it a moment later.
 func (g *group) decide(change func(*view)) {
 	w, old, v := g.w, g.view, *g.view
-	v.seats, v.installed = slices.Clone(v.seats), 0
+	v.seats, v.voters, v.installed = slices.Clone(v.seats), 0, 0
+	for _, s := range old.seats {
+		if s.quorate() {
+			v.voters |= s.bit
+		}
+	}
 	change(&v)
 	if !slices.Equal(v.seats, old.seats) {
 		v.number++
@@ -192,7 +197,13 @@ func (s *seat) online() bool { return s.known.online&s.bit != 0 }
 // catchUp installs the current view and receives the log, or finds that the member was expelled.
 func (s *seat) catchUp() {
 	g, v := s.g, s.srv.volume
-	if s.gone || s.known == g.view && len(v.log) == len(g.log) || !s.informed() {
+	if s.gone || s.known == g.view && len(v.log) == len(g.log) {
+		return
+	}
+	if !s.informed() {
+		if g.view.voters&s.bit != 0 && g.view.has(s) {
+			s.install()
+		}
 		return
 	}
 	if !g.view.has(s) {

@@ -3,6 +3,7 @@ package groupsim
 import (
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,12 +43,15 @@ func TestANewClusterBootstrapsOnce(t *testing.T) {
 }
 
 func TestNoSingleFaultLosesAWriteOrNeedsTheUser(t *testing.T) {
+	outages := []FaultKind{KillTwo, KillAll, DeleteAll, PowerOffMost, PowerOffAll, Hibernate}
 	for _, kind := range Kinds() {
 		for a := range 2 {
 			for _, length := range []time.Duration{2 * time.Second, time.Minute} {
 				p := Plan{Config: Config{Instances: 3}, Faults: []Fault{{Kind: kind, At: time.Second, For: length, A: a}}}
 				if r := mustHold(t, p); r.GivenUp > 0 || r.Excuse != "" || r.Helped > 0 && kind != WriteErrant {
 					t.Errorf("%s%+v", p, r)
+				} else if r.Bootstraps > 1 && !slices.Contains(outages, kind) {
+					t.Errorf("%sthe group had a majority, and was restarted", p)
 				}
 			}
 		}

@@ -42,8 +42,6 @@ type instance struct {
 	lagging, stalled int
 	// failBootstrap makes the next bootstrap fail.
 	failBootstrap bool
-	// attempts are those that it has bootstrapped a group for.
-	attempts []string
 }
 
 func (i *instance) tick() {

@@ -35,6 +35,8 @@ type manager struct {
 	startAt time.Duration
 	// provisioning is the state of an incomplete data directory.
 	provisioning *protocol.Provision
+	// seeking is set while provisioning looks for a donor.
+	seeking bool
 
 	sequence uint64
 	// shape is that of the last report, and shapes counts its changes.
@@ -48,7 +50,7 @@ type manager struct {
 func (i *instance) startManager(podUID string) {
 	m := &manager{w: i.w, i: i, p: &process{node: &i.node}, podUID: podUID, boot: strconv.Itoa(i.w.next())}
 	if !i.volume.complete() {
-		m.provisioning = &protocol.Provision{Step: protocol.StepWaiting}
+		m.provisioning = waiting
 	}
 	i.manager = m
 	m.say("starts")
@@ -83,40 +85,6 @@ func (m *manager) tick() {
 		m.send()
 	}
 }
-
-// provision initializes the data directory of the very first primary, and clones the current primary otherwise.
-func (m *manager) provision() {
-	w, c := m.w, m.cluster
-	if c == nil || m.provisioning.Step != protocol.StepWaiting || m.intent.Fenced {
-		return
-	}
-	var from *server
-	step := protocol.StepInitialising
-	switch t := transitionOf(&c.Status); {
-	case !c.Established() && !groupStatus(&c.Status).Bootstrapped && t.Kind == api.TransitionBootstrap && t.To == m.i.name:
-	case c.Status.CurrentPrimary != "" && c.Status.CurrentPrimary != m.i.name:
-		if from, step = w.instance(c.Status.CurrentPrimary).server, protocol.StepCloning; !m.reaches(from) {
-			return
-		}
-	default:
-		return
-	}
-	m.provisioning = &protocol.Provision{Step: step}
-	w.after(m.p, w.between(500*time.Millisecond, 3*time.Second), func() {
-		switch m.provisioning = nil; {
-		case from == nil:
-			m.say("has initialized the data directory")
-			m.i.volume.fill(nil)
-		case m.reaches(from):
-			m.say("has cloned %s", from.i.name)
-			m.i.volume.fill(from.volume)
-		default:
-			m.provisioning = &protocol.Provision{Step: protocol.StepWaiting}
-		}
-	})
-}
-
-func (m *manager) reaches(s *server) bool { return s.running() && m.w.connected(&m.i.node, &s.i.node) }
 
 // wake schedules a decision.
 func (m *manager) wake(within time.Duration) {

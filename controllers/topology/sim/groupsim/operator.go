@@ -1,6 +1,7 @@
 package groupsim
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -15,9 +16,10 @@ import (
 type operator struct {
 	w *world
 	p *process
-	// cluster is nil until the caches are filled.
-	cluster *api.Cluster
-	sights  [maxOrdinal + 1]sight
+	// cached is the Cluster in the cache, and cluster that or a later one that the operator wrote. Both are nil until the
+	// caches are filled.
+	cached, cluster *api.Cluster
+	sights          [maxOrdinal + 1]sight
 
 	busy, again bool
 	// recheckAt is when the next pass is due without a change; zero for never.
@@ -52,8 +54,8 @@ func (o *operator) watch() {
 	if !w.watches(o.p.node) {
 		return
 	}
-	changed := o.cluster != w.api.cluster
-	o.cluster = w.api.cluster
+	changed := worthAPass(o.cached, w.api.cluster)
+	o.cached, o.cluster = w.api.cluster, w.api.cluster
 	for _, i := range w.instances {
 		s := &o.sights[i.ordinal]
 		if s.pod == i.pod && s.claim == i.claim {
@@ -67,6 +69,16 @@ func (o *operator) watch() {
 	if changed {
 		o.wake()
 	}
+}
+
+// worthAPass is the reconciler's filter for changes of the Cluster. Most of its own status writes cause no pass.
+func worthAPass(old, c *api.Cluster) bool {
+	if old == c || old == nil {
+		return old == nil
+	}
+	a, b := &old.Status, &c.Status
+	return old.Generation != c.Generation || !maps.Equal(old.Annotations, c.Annotations) || a.TargetPrimary != b.TargetPrimary ||
+		a.CurrentPrimaryGeneration != b.CurrentPrimaryGeneration || !slices.Equal(a.FencedInstances, b.FencedInstances)
 }
 
 // tick resumes watches, opens streams and times them out.

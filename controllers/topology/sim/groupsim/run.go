@@ -2,10 +2,12 @@ package groupsim
 
 import (
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
 // Bounds of a run.
@@ -41,8 +43,15 @@ type Result struct {
 // Run runs a plan.
 func Run(p Plan) Result { return run(p, nil) }
 
-func run(p Plan, tell func(time.Duration, string, string)) Result {
+func run(p Plan, tell func(time.Duration, string, string)) (r Result) {
 	w := newWorld(p, tell)
+	defer func() {
+		if cause := recover(); cause != nil {
+			w.violate("panic", "%v", cause)
+			w.say("stack", "%s", debug.Stack())
+			r = w.result
+		}
+	}()
 	if !p.Config.FromStart && !w.converge() {
 		return w.result
 	}
@@ -94,13 +103,17 @@ func (w *world) inject(list []Fault) {
 
 // converge runs until the Cluster is whole, and reports whether it became so.
 func (w *world) converge() bool {
-	deadline, attendAt := w.now+patience, w.now+attendEvery
+	deadline, attendAt, pause := w.now+patience, w.now+attendEvery, time.Duration(0)
 	for w.runFor(time.Second) {
-		lacks := w.lacks()
-		switch s := &w.api.cluster.Status; {
+		lacks, s := w.lacks(), &w.api.cluster.Status
+		if s.Failback != nil {
+			// An aborted switchover delays the next, and with it the primary's restart.
+			pause = 4 * primary.FirstFailbackPause
+		}
+		switch {
 		case lacks == "":
 			return true
-		case w.now >= deadline || w.result.Helped > maxHelp:
+		case w.now >= deadline+pause || w.result.Helped > maxHelp:
 			w.violate(checkProgress, "%s; status: %s: %s", lacks, s.Phase, s.PhaseReason)
 		case w.now >= attendAt:
 			if attendAt = w.now + attendEvery; w.attend() {

@@ -29,8 +29,9 @@ type server struct {
 	seat   *seat
 	failed bool
 	seeds  []string
-	// busy is set while a START or STOP GROUP_REPLICATION runs. joining identifies the current search for a group.
-	busy    bool
+	// busy is set while a START or STOP GROUP_REPLICATION runs, and searching while the server tries to join.
+	busy, searching bool
+	// joining identifies the last search; 0 cancels it and the rejoins that would follow.
 	joining int
 	// changes counts the changes of what read returns, other than transactions. members caches the view's rows.
 	changes int
@@ -144,7 +145,7 @@ func (s *server) vacate() {
 	if s.seat != nil {
 		s.seat.gone, s.seat = true, nil
 	}
-	s.writable, s.joining = false, 0
+	s.writable, s.searching, s.joining = false, false, 0
 	s.changed()
 }
 
@@ -208,18 +209,20 @@ func (s *server) exit() {
 func (s *server) search(done func(joined bool)) {
 	w := s.w
 	search, deadline := w.next(), w.now+joinTimeout
-	s.joining = search
+	s.joining, s.searching = search, true
 	var try func()
 	try = func() {
 		switch g := s.findGroup(); {
 		case s.joining != search:
 		case g != nil:
+			s.searching = false
 			joined := g.admit(s)
 			if !joined {
 				s.say("is refused: it has GTIDs that the group lacks")
 			}
 			done(joined)
 		case w.now >= deadline:
+			s.searching = false
 			done(false)
 		default:
 			w.after(s.p, 5*time.Second, try)

@@ -17,28 +17,34 @@ func (s *server) exclusive(done func(bool), run func(finish func(bool))) {
 	})
 }
 
-// stopGroup is STOP GROUP_REPLICATION. It also cancels an automatic rejoin, and is slow without a majority.
+// stopGroup is STOP GROUP_REPLICATION. It waits for a running automatic rejoin, and cancels later ones. Without a
+// majority it is slow, and the server stays in its view meanwhile.
 func (s *server) stopGroup(done func(bool)) {
 	s.exclusive(done, func(finish func(bool)) {
 		w := s.w
-		s.joining = 0
 		if s.seat == nil && !s.failed {
 			finish(true)
 			return
 		}
-		rest := w.between(100*time.Millisecond, 4*time.Second)
+		pause := w.between(time.Millisecond, 300*time.Millisecond)
 		if s.seat != nil && !s.seat.quorate() {
-			rest = w.between(time.Second, 30*time.Second)
+			pause = w.between(time.Second, 40*time.Second)
 		}
-		w.after(s.p, w.between(time.Millisecond, 300*time.Millisecond), func() {
+		var leave func()
+		leave = func() {
+			if s.searching {
+				w.after(s.p, time.Second, leave)
+				return
+			}
 			s.say("leaves the group")
 			s.depart()
-			w.after(s.p, rest, func() {
+			w.after(s.p, w.between(100*time.Millisecond, 4*time.Second), func() {
 				s.failed = false
 				s.changed()
 				finish(true)
 			})
-		})
+		}
+		w.after(s.p, pause, leave)
 	})
 }
 
@@ -70,7 +76,7 @@ func (s *server) bootstrapGroup(attempt string, done func(bool)) {
 				return
 			}
 			s.say("bootstraps a group from %s", s.volume.held())
-			w.checkAttempt(s.i, attempt)
+			w.checkAttempt(s.volume, attempt)
 			w.bootstrap(s)
 			w.after(s.p, w.between(time.Millisecond, time.Second), func() {
 				s.apply()

@@ -100,7 +100,7 @@ func (m *manager) offServer(s *step) {
 	w, i := m.w, m.i
 	switch s.Kind {
 	case member.AskPeers:
-		m.askPeers(s)
+		m.ask(s.Instances, func(reports []protocol.Report) { m.finish(s, member.Result{Reports: reports}) })
 		return
 	case member.Confirm:
 		var live member.Intent
@@ -130,21 +130,22 @@ func (m *manager) offServer(s *step) {
 	m.finish(s, member.Result{})
 }
 
-func (m *manager) askPeers(s *step) {
-	reports, left := make([]*protocol.Report, len(s.Instances)), len(s.Instances)+1
+// ask queries peers, and passes on the reports that arrive in time.
+func (m *manager) ask(names []string, then func([]protocol.Report)) {
+	reports, left := make([]*protocol.Report, len(names)), len(names)+1
 	answered := func() {
 		if left--; left > 0 {
 			return
 		}
-		var result member.Result
+		var all []protocol.Report
 		for _, r := range reports {
 			if r != nil {
-				result.Reports = append(result.Reports, *r)
+				all = append(all, *r)
 			}
 		}
-		m.finish(s, result)
+		then(all)
 	}
-	for n, name := range s.Instances {
+	for n, name := range names {
 		peer := m.w.instance(name)
 		var r *protocol.Report
 		m.w.call(m.p, &peer.node, pace.AskTimeout, func() {

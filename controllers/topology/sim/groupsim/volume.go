@@ -42,8 +42,9 @@ type volume struct {
 	applied int
 	// local are the transactions written outside a group: the initial ones, and errant ones.
 	local gtid.Set
-	// attempt is the last bootstrap attempt that the manager recorded.
+	// attempt is the last bootstrap attempt that the manager recorded, and ran are those that started a group.
 	attempt string
+	ran     []string
 	// givenUp is set if a fault destroyed the volume, or the user agreed to go on without it.
 	givenUp bool
 }
