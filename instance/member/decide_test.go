@@ -186,7 +186,7 @@ func TestBootstrapping(t *testing.T) {
 		"the others join when it is over": {
 			given: given{outage, after(time.Second), groupExists, func(w *world) { w.intent.Bootstrap = nil }}, steps: steps{Join, AdmitClients},
 		},
-		"no answer while the stop runs": {given: given{outage, hanging(Leave)}, steps: steps{Leave}},
+		"no answer while the stop runs": {given: given{outage, hanging(Leave)}, within: 4 * time.Second, steps: steps{Leave}},
 		"no answer while a join runs":   {given: given{outside, hanging(Join), after(time.Second), outage}, why: "joining"},
 		"a join that does not return is killed": {
 			given: given{outside, hanging(Join), after(time.Second), outage}, within: 11 * time.Second,
@@ -282,6 +282,11 @@ func TestStuckServers(t *testing.T) {
 		"but not forever": {
 			given: given{stopping, hanging(Leave)}, within: 31 * time.Second, steps: steps{Leave, RefuseClients, KillServer}, role: None, exit: true,
 		},
+		"an isolated server may be slow to stop": {
+			given: given{outside, hanging(Leave), func(w *world) { w.peers = nil }}, within: 100 * time.Second, steps: steps{Leave},
+		},
+		"unless a group is there to join": {given: given{outside, hanging(Leave)}, within: 11 * time.Second, steps: steps{Leave, RestartServer, Leave}},
+		"or a bootstrap waits":            {given: given{outage, hanging(Leave)}, within: 6 * time.Second, steps: steps{Leave, RestartServer, Leave}},
 		"an endless join is killed": {
 			given: given{outside, hanging(Join)}, within: 125 * time.Second, steps: steps{Leave, Join, RestartServer, Leave, Join}, problem: protocol.JoinFailed,
 		},

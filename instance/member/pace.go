@@ -47,12 +47,11 @@ const (
 
 // A server that is stuck.
 const (
-	// statementBound is how long starting or stopping Group Replication may take. The server gives up after about a
-	// minute. urgentBound applies instead while a fence, a shutdown or a bootstrap waits, and leaveBound if a member of a
-	// working group is then leaving it.
-	statementBound = 2 * time.Minute
-	urgentBound    = 10 * time.Second
-	leaveBound     = 30 * time.Second
+	// These bound START and STOP GROUP_REPLICATION; see statementBound. The server itself gives up within patientBound.
+	patientBound = 2 * time.Minute
+	orderlyBound = 30 * time.Second
+	urgentBound  = 10 * time.Second
+	outageBound  = 5 * time.Second
 	// silenceBound is how long every read may time out while nothing waits.
 	silenceBound = time.Minute
 	// lockBound is how long a server may take to become the writable primary before clients that lock out its applier

@@ -56,13 +56,9 @@ func (p *pass) checkResponsive() bool {
 func (p *pass) stuck() string {
 	m, now := p.m, p.f.Now
 	stops := p.f.Stopping || p.i.Fenced
-	urgent := stops || p.i.Bootstrap != nil
-	silence, bound := silenceBound, statementBound
-	if urgent {
-		silence, bound = pace.HangBound, urgentBound
-	}
-	if stops && m.runs(Leave) && m.running[membershipLane].majority || m.runs(Bootstrap) && !stops {
-		bound = leaveBound
+	silence, bound := silenceBound, p.statementBound()
+	if stops || p.i.Bootstrap != nil {
+		silence = pace.HangBound
 	}
 	switch {
 	case m.server.silent.reached(silence, now), stops && m.server.unreadable.reached(silence, now):
@@ -75,6 +71,25 @@ func (p *pass) stuck() string {
 		return "it cannot hand over while its volume takes no writes"
 	}
 	return ""
+}
+
+// statementBound is how long starting or stopping Group Replication may take. It is short only if something waits,
+// because a kill costs a crash recovery.
+func (p *pass) statementBound() time.Duration {
+	m := p.m
+	stops := p.f.Stopping || p.i.Fenced
+	// Without a majority, STOP waits up to 90 s for members that will not answer.
+	isolated := m.runs(Leave) && !m.running[membershipLane].majority
+	groupExists := m.peers != nil && len(p.onlinePeers(m.peers.reports)) > 0
+	switch {
+	case stops && m.runs(Leave) && !isolated, !stops && m.runs(Bootstrap):
+		return orderlyBound
+	case isolated && p.i.Bootstrap != nil:
+		return outageBound
+	case stops, p.i.Bootstrap != nil, isolated && groupExists:
+		return urgentBound
+	}
+	return patientBound
 }
 
 // elapsed is how long the step in a lane has been running on the present mysqld.
