@@ -142,6 +142,9 @@ func specMismatch(c *api.Cluster, r *Record, uid string) string {
 	switch {
 	case r != nil && r.Flavor != "" && r.Flavor != c.Spec.Flavor:
 		return fmt.Sprintf("the Cluster %s had the flavor %s; recreate this Cluster with that spec.flavor", uid, r.Flavor)
+	case r != nil && r.Mode != recordedMode(c):
+		return fmt.Sprintf("the Cluster %s had the replication mode %s; recreate this Cluster with that spec.replication.mode; "+
+			"to change the mode, recover a new Cluster from a backup", uid, cmp.Or(r.Mode, api.ReplicationAsync))
 	case c.Recovery() != nil && (r == nil || r.Recovery != recoveryDigest(c)):
 		return "spec.bootstrap.recovery asks for other data; remove it to adopt the PVCs, or delete them to recover from the backup"
 	}

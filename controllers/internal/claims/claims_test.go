@@ -87,6 +87,10 @@ func TestWhatIsAdopted(t *testing.T) {
 			w.old.Status.InstanceNames = all[:2]
 			w.leave(w.old, all...)
 		}, &snapshot.Adoption{From: "old", Instances: all[:2], Latest: 3, Primary: "c1-2"}},
+		{"a group's volumes for a group", func(w *world) {
+			w.old.Spec.Replication.Mode, w.c.Spec.Replication.Mode = api.ReplicationGroup, api.ReplicationGroup
+			w.leave(w.old, all...)
+		}, whole},
 		{"not a diverged instance", func(w *world) {
 			w.old.Status.DivergedInstances = all[:1]
 			w.leave(w.old, all...)
@@ -145,6 +149,11 @@ func TestWhatIsRefused(t *testing.T) {
 		{"volumes of two Clusters", func(w *world) { w.leave(aCluster("other"), "c1-3") }, "(c1-1, c1-2 of old; c1-3 of other)"},
 		{"unmarked volumes of two Clusters", func(w *world) { w.unmark("old", "other", "") }, "(c1-1 of old; c1-2 of other)"},
 		{"one volume of the Cluster itself", func(w *world) { w.leave(w.c, "c1-1") }, "c1-1 of new"},
+		{"asynchronous volumes for a group", func(w *world) { w.c.Spec.Replication.Mode = api.ReplicationGroup }, "had the replication mode async"},
+		{"a group's volumes for another mode", func(w *world) {
+			w.old.Spec.Replication.Mode = api.ReplicationGroup
+			w.leave(w.old, "c1-1", "c1-2", "c1-3")
+		}, "had the replication mode groupReplication"},
 		{"another flavor", func(w *world) { w.c.Spec.Flavor = "other" }, "had the flavor mysql"},
 		{"a recovery that the volumes are not the result of", func(w *world) {
 			w.c.Spec.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: "c1"}}

@@ -18,6 +18,8 @@ const maxEarlier = 16
 // Record is the value of api.AnnotationClusterRecord. It is stored, so fields may only be added.
 type Record struct {
 	Flavor api.Flavor `json:"flavor"`
+	// Mode is empty for asynchronous replication.
+	Mode api.ReplicationMode `json:"mode,omitempty"`
 	// Primary was promoted in Generation.
 	Primary    string `json:"primary,omitempty"`
 	Generation int64  `json:"generation,omitempty"`
@@ -37,7 +39,7 @@ func RecordOf(c *api.Cluster) string {
 	s := &c.Status
 	r := Record{
 		Flavor: c.Spec.Flavor, Primary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration, Latest: s.LatestGeneratedNode,
-		Earlier: s.AdoptedUIDs(), Recovery: recoveryDigest(c),
+		Earlier: s.AdoptedUIDs(), Recovery: recoveryDigest(c), Mode: recordedMode(c),
 	}
 	switch {
 	case len(s.InstanceNames) == 0, s.CurrentPrimary == "" && s.AdoptedFrom == "":
@@ -51,6 +53,13 @@ func RecordOf(c *api.Cluster) string {
 	})
 	text, _ := json.Marshal(r) // strings and numbers always encode
 	return string(text)
+}
+
+func recordedMode(c *api.Cluster) api.ReplicationMode {
+	if mode := c.Spec.Replication.Mode; mode != api.ReplicationAsync {
+		return mode
+	}
+	return ""
 }
 
 // readRecord returns nil if the PVC has no usable record.
