@@ -244,6 +244,10 @@ func (g *testGroup) isRestored() {
 	want := g.primary.ledger()
 	NewWithT(g.t).Expect(want).NotTo(ContainElement("-1"))
 	g.primary.stop()
+	// The subquery fails if the backup has kept a channel of the group, and with it the replication password.
+	g.runJob("verify", protocol.Job{Verify: &protocol.VerifyJob{SQL: []string{
+		"SELECT (SELECT 'none' UNION SELECT Channel_name FROM mysql.slave_master_info WHERE Channel_name LIKE 'group%')",
+	}}})
 	restored := newTestGroup(g.t)
 	restored.api.Change(func(o *api.Cluster) {
 		o.Spec.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: "c"}}
@@ -277,23 +281,29 @@ func (c *cluster) writeJSON(dir, name string, value any) {
 // backUp runs a backup Job.
 func (g *testGroup) backUp(id string, donor *member, password string) {
 	g.t.Helper()
-	dir := filepath.Join(g.dir, id)
 	read := func(path ...string) string {
 		text, err := os.ReadFile(filepath.Join(path...))
 		g.must(err)
 		return string(text)
 	}
 	tls := donor.Paths.Replication
-	g.writeJSON(dir, "job.json", protocol.Job{Destination: g.destination(), Backup: &protocol.BackupJob{
+	g.runJob(id, protocol.Job{Backup: &protocol.BackupJob{
 		ID: id, Name: id, DonorChosenAt: time.Now(), Donor: protocol.Donor{
 			Instance: donor.Instance, Host: api.InstanceHost(g.namespace(), donor.Instance), Port: donor.port(donor.Instance),
 			User: api.AccountReplication, Password: password, CA: read(tls, "ca.crt"), Certificate: read(tls, "tls.crt"), Key: read(tls, "tls.key"),
 		},
 	}})
+	g.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
+}
+
+func (g *testGroup) runJob(name string, j protocol.Job) {
+	g.t.Helper()
+	dir := filepath.Join(g.dir, name)
+	j.Destination = g.destination()
+	g.writeJSON(dir, "job.json", j)
 	g.must(job.Run(g.t.Context(), job.Options{
 		Mysqld: func(args ...string) mysqld.Command { return mysqltest.MysqldWith(g.root, args...) },
 		Reaper: mysqltest.Reaper(), Address: "127.0.0.1:0", Log: mysqltest.Log(g.t, "job"),
 		JobFile: filepath.Join(dir, "job.json"), ResultFile: filepath.Join(dir, "result"), ScratchDir: dir, RunDir: dir,
 	}))
-	g.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
 }
