@@ -112,6 +112,7 @@ func asyncOnlyFields(c *api.Cluster) string {
 		{"spec.replication.heartbeat", !c.HeartbeatEnabled() || c.HeartbeatInterval() != api.DefaultHeartbeatInterval},
 		{"spec.mysql.semiSync", s.MySQL.SemiSync.DataDurability != api.DurabilityPreferred || s.MySQL.SemiSync.TimeoutMillis != api.DefaultSemiSyncTimeout},
 		{"spec.enablePrimaryLease", !c.LeaseEnabled()},
+		{"spec.primaryUpdateMethod", s.PrimaryUpdateMethod == api.UpdateByRestart && s.Instances > 1},
 	} {
 		if f.set {
 			names = append(names, f.name)

@@ -98,6 +98,7 @@ func TestFieldsWithoutEffectOnAGroupGetAWarning(t *testing.T) {
 		`instances: 4`:     "spec.instances: a group of 4 tolerates no more failures than one of 3",
 		`failoverDelay: 5`: "spec.failoverDelay: no effect",
 		`failoverPolicy: {maxTransactionsBehind: 0, maxReplicationLag: 5s}`: "spec.failoverPolicy.maxTransactionsBehind, spec.failoverPolicy.maxReplicationLag: no effect",
+		`primaryUpdateMethod: restart`:                                      "spec.primaryUpdateMethod: no effect",
 		`failoverPolicy: {minTimeBetweenFailovers: 5m}`:                     "spec.failoverPolicy.minTimeBetweenFailovers: does not delay",
 		`replication: {maxReadyLag: 30s}`:                                   "spec.replication.maxReadyLag: no effect",
 		`replication: {heartbeat: {interval: 2s}}`:                          "spec.replication.heartbeat: no effect",
