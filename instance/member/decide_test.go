@@ -227,6 +227,7 @@ func TestBootstrapping(t *testing.T) {
 func TestLeaving(t *testing.T) {
 	leaving := func(w *world) { w.intent.Leaving = true }
 	alone := func(w *world) { w.become(group(me)) }
+	full := func(w *world) { w.facts.NoRoom = true }
 	leaves, handsOver := steps{Leave, RefuseClients}, steps{HandOver, Leave, RefuseClients}
 	check(t, map[string]situation{
 		"a switchover serves on first": {given: given{primary, switchover}, within: pace.ServeOn, role: Primary},
@@ -255,8 +256,15 @@ func TestLeaving(t *testing.T) {
 		"a starting server stops at once": {
 			given: given{stopping, func(w *world) { w.facts.Server = protocol.ServerStarting }}, within: tick, role: None, exit: true,
 		},
-		"a fence leaves, then stops": {given: given{fenced}, steps: steps{Leave, RefuseClients, StopServer}, role: None, why: "fenced"},
-		"its end rejoins":            {given: given{fenced, after(time.Second), func(w *world) { w.intent.Fenced = false }}, steps: steps{StartServer, Leave, Join, AdmitClients}},
+		"a volume may be full for a moment": {given: given{full}, within: 9 * time.Second},
+		"then a secondary leaves":           {given: given{full}, within: time.Minute, steps: leaves, why: "volume"},
+		"by force if need be":               {given: given{full, hanging(Leave)}, within: 41 * time.Second, steps: steps{Leave, RefuseClients, RestartServer, Leave}},
+		"and returns once there is space": {
+			given: given{full, after(time.Minute), func(w *world) { w.facts.NoRoom = false }}, steps: steps{Join, AdmitClients},
+		},
+		"a full primary is the operator's to replace": {given: given{primary, full}, within: time.Minute, role: Primary},
+		"a fence leaves, then stops":                  {given: given{fenced}, steps: steps{Leave, RefuseClients, StopServer}, role: None, why: "fenced"},
+		"its end rejoins":                             {given: given{fenced, after(time.Second), func(w *world) { w.intent.Fenced = false }}, steps: steps{StartServer, Leave, Join, AdmitClients}},
 		"unless the annotation stays": {
 			given: given{fenced, after(time.Second), func(w *world) { w.intent.Fenced, w.intent.FenceAsked = false, true }}, role: None,
 		},

@@ -70,7 +70,7 @@ type serverMemory struct {
 	// sessions reports whether clients may be connected.
 	sessions bool
 
-	unreadable, silent, writableSecondary, online, stalled stopwatch
+	unreadable, silent, writableSecondary, fullSecondary, online, stalled stopwatch
 	// promoted runs while the server is to become the writable primary.
 	promoted stopwatch
 	// executed is what the server had executed when stalled began.
@@ -234,7 +234,9 @@ func (m *Memory) observeServer(f Facts) {
 	}
 	s.sessions = s.sessions || !f.MySQL.Offline
 	s.online.track(g.Serves(), f.Now)
-	s.writableSecondary.track(g.Joined() && g.Primary() != "" && g.Primary() != f.Instance && !f.MySQL.Closed(), f.Now)
+	secondary := g.Joined() && g.Primary() != "" && g.Primary() != f.Instance
+	s.writableSecondary.track(secondary && !f.MySQL.Closed(), f.Now)
+	s.fullSecondary.track(secondary && f.NoRoom, f.Now)
 	if !f.MySQL.Executed.Equal(s.executed) {
 		s.stalled, s.executed = stopwatch{}, f.MySQL.Executed
 	}

@@ -82,7 +82,7 @@ func (p *pass) statementBound() time.Duration {
 	isolated := m.runs(Leave) && !m.running[membershipLane].majority
 	groupExists := m.peers != nil && len(p.onlinePeers(m.peers.reports)) > 0
 	switch {
-	case stops && m.runs(Leave) && !isolated, !stops && m.runs(Bootstrap):
+	case (stops || p.f.NoRoom) && m.runs(Leave) && !isolated, !stops && m.runs(Bootstrap):
 		return orderlyBound
 	case isolated && p.i.Bootstrap != nil:
 		return outageBound

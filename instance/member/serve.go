@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -14,7 +15,7 @@ const knownProtocol = "8.0.27"
 
 // stay decides for a member that has no reason to leave.
 func (p *pass) stay() {
-	if !p.m.runs(Leave) && !p.m.server.stalled.on {
+	if !p.m.runs(Leave) && !p.m.server.stalled.on && !p.m.server.fullSecondary.on {
 		delete(p.m.outcomes, Leave)
 	}
 	switch {
@@ -22,6 +23,9 @@ func (p *pass) stay() {
 		p.d.Why = p.m.running[membershipLane].Why
 	case !p.g.HasMajority():
 		p.d.Why = "this server cannot reach a majority of the group"
+	case p.m.server.fullSecondary.reached(pace.HangBound, p.f.Now):
+		// It would serve stale reads, and the group could elect it.
+		p.leave("a volume takes no writes")
 	case p.g.State == api.MemberRecovering:
 		p.catchUp()
 	case p.handOver():
