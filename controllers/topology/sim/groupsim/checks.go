@@ -90,8 +90,8 @@ func (x write) in(log []transaction) bool { return x.number <= len(log) && log[x
 
 func (l *ledger) wrote(w *world, what string) { l.lastWrite, l.wroteAt = what, w.now }
 
-// checkAttempt allows an attempt a second group only on another volume. A recovery can replace its target, and the first
-// instance of a new Cluster can lose its volume.
+// checkAttempt allows an attempt a second group only on another volume. A recovery can replace its target, and the
+// first instance of a new Cluster can lose its volume.
 func (w *world) checkAttempt(v *volume, attempt string) {
 	if slices.Contains(v.ran, attempt) {
 		w.violate(checkOnce, "%s runs %s a second time", v.owner.name, attempt)

@@ -61,6 +61,8 @@ type seat struct {
 	unreachable uint64
 	// lastMajority is when it last believed that it had a majority.
 	lastMajority time.Duration
+	// viewHidden is set while the server cannot name its new view yet.
+	viewHidden bool
 	// opened is the last election after which its server became writable.
 	opened int
 	// recoveredAt is when its recovery can end.
@@ -232,6 +234,13 @@ func (s *seat) install() {
 			s.heard[t.srv.i.ordinal] = s.g.w.now
 			s.unreachable &^= t.bit
 		}
+	}
+	if w := s.g.w; w.chance(10) {
+		s.viewHidden = true
+		w.after(s.srv.p, w.between(0, 300*time.Millisecond), func() {
+			s.viewHidden = false
+			s.srv.changed()
+		})
 	}
 	s.known = v
 	v.installed |= s.bit

@@ -58,6 +58,30 @@ func TestNoSingleFaultLosesAWriteOrNeedsTheUser(t *testing.T) {
 	}
 }
 
+// The random schedules must reach the situations that the checks are for.
+func TestRandomSchedulesHoldAndReachRecoveriesAndLosses(t *testing.T) {
+	var total Totals
+	for seed := range uint64(150) {
+		p := Random(seed)
+		total.Add(p, mustHold(t, p))
+	}
+	if total.Sum.Recoveries == 0 || total.Sum.GivenUp == 0 || total.Helped == 0 || total.Excused > total.Schedules/10 {
+		t.Error(&total)
+	}
+}
+
+func TestALostMajorityWaitsForAValidRequest(t *testing.T) {
+	outage := Fault{Kind: PowerOffMost, For: 3 * time.Minute}
+	for kind, want := range map[FaultKind]int{Recover: 1, RecoverWrongly: 0} {
+		for seed := range uint64(5) {
+			p := Plan{Config: Config{Instances: 3}, Seed: seed, Faults: []Fault{outage, {Kind: kind, At: time.Minute, For: time.Minute}}}
+			if r := mustHold(t, p); r.Recoveries != want || r.Bootstraps != 2 || r.Excuse != "" || want == 0 && r.GivenUp > 0 {
+				t.Errorf("%s%+v", p, r)
+			}
+		}
+	}
+}
+
 func TestEveryMutantIsFound(t *testing.T) {
 	for _, m := range Mutants {
 		t.Run(m.Name, func(t *testing.T) {

@@ -92,12 +92,15 @@ func (i *instance) kubelet() {
 		i.startManager(pod.UID)
 	}
 	i.probe()
-	if pod == nil || !online {
-		return
+	if pod != nil && online {
+		i.reportStatus(pod)
 	}
+}
+
+func (i *instance) reportStatus(pod *snapshot.Pod) {
 	running := i.manager != nil && i.manager.podUID == pod.UID
 	if ready := running && i.failedProbes < 2; pod.Running != running || pod.Ready != ready {
-		w.api.patchPod(i, func(p *snapshot.Pod) { p.Running, p.Ready = running, ready })
+		i.w.api.patchPod(i, func(p *snapshot.Pod) { p.Running, p.Ready = running, ready })
 	}
 }
 

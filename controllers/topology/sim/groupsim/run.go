@@ -204,6 +204,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Sum.Promotions += r.Promotions
 	t.Sum.Bootstraps += r.Bootstraps
 	t.Sum.Recoveries += r.Recoveries
+	t.Sum.GivenUp += r.GivenUp
 	switch {
 	case r.Violation != nil:
 		t.Violations++
@@ -219,8 +220,8 @@ func (t *Totals) Add(p Plan, r Result) {
 func (t *Totals) String() string {
 	return fmt.Sprintf("schedules %d, faults %d, violations %d\n"+
 		"bootstraps %d, accepted recoveries %d, promotions %d, decisions of the operator %d, of managers %d\n"+
-		"needed the user %d, ended early (no data left, or a false confirmation) %d\n"+
+		"writes given up %d; schedules that needed the user %d, that ended early (no data left, or a false confirmation) %d\n"+
 		"longest from the last repair to Ready without the user: %s (seed %d)",
 		t.Schedules, t.Faults, t.Violations, t.Sum.Bootstraps, t.Sum.Recoveries, t.Sum.Promotions, t.Sum.Passes, t.Sum.Turns,
-		t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed)
+		t.Sum.GivenUp, t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed)
 }

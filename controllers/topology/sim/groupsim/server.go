@@ -63,6 +63,9 @@ func (s *server) read() *protocol.MySQL {
 			s.members = seat.rows()
 		}
 		g.State, g.View, g.Members, g.Protocol = seat.stateOf(seat), seat.known.id, s.members, "8.0.27"
+		if seat.viewHidden {
+			g.View = ""
+		}
 	case s.failed:
 		g.State = api.MemberError
 	}
