@@ -16,23 +16,24 @@ func Await(ctx context.Context, what string, limit time.Duration, look func(cont
 	defer cancel()
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
-	seen := "nothing"
+	// The last look often fails only because time is up, so its error must not hide what was seen before.
+	seen, failed := "nothing", ""
 	for {
 		done, now, err := look(bounded)
 		switch {
 		case err == nil && done:
 			return nil
 		case err == nil:
-			seen = now
+			seen, failed = now, ""
 		case bounded.Err() == nil:
-			seen = err.Error()
+			failed = "; then: " + err.Error()
 		}
 		select {
 		case <-bounded.Done():
 			if ctx.Err() != nil {
 				return fmt.Errorf("waiting for %s: %w", what, ctx.Err())
 			}
-			return fmt.Errorf("timed out after %s waiting for %s; last seen: %s", limit, what, seen)
+			return fmt.Errorf("timed out after %s waiting for %s; last seen: %s%s", limit, what, seen, failed)
 		case <-ticker.C:
 		}
 	}

@@ -19,6 +19,7 @@ func TestGroupOperations(t *testing.T) {
 	key := createReady(t, e, newGroup(t, "managed", 3))
 	groupSteps(t, e, key,
 		groupStep{"forged status writes and bad input are refused", groupRefusesForgedWrites},
+		groupStep{"a client that writes to the former primary is disconnected", aClientThatWritesToTheFormerPrimaryIsSentAway},
 		groupStep{"the preferred primary takes over", groupPrefersAPrimary},
 		groupStep{"the primary is fenced and unfenced", groupFencesThePrimary},
 		groupStep{"a secondary is re-cloned", groupReclonesASecondary},
