@@ -29,7 +29,7 @@ var groupRules = []rule{
 	{Name: groupPrefix + "exit_state_action", Reason: hasOwnField, Remedy: useGroup + "exitStateAction"},
 	{Name: groupPrefix + "autorejoin_tries", Reason: hasOwnField, Remedy: useGroup + "autoRejoinTries"},
 	{Name: groupPrefix + "group_name", Reason: hasOwnField, Remedy: useGroup + "groupName"},
-	{Name: groupPrefix + "member_weight", Reason: "all instances share one value, so it has no effect", Remedy: "remove it and use spec.replication.preferredPrimary"},
+	{Name: groupPrefix + "member_weight", Reason: "all instances share one value, so it has no effect", Remedy: "remove it and use spec.failoverPolicy.preferredPrimary"},
 	{Name: "group_replication*", Reason: "the operator manages the group", Remedy: "remove it; only the group's timeouts, flow control and size limits can be set"},
 	{Name: "rpl_semi_sync*", Reason: "semi-synchronous replication does not work with Group Replication", Remedy: "remove it"},
 	{Name: "sync_binlog", Reason: mustBeDisk, Remedy: "remove it or set it to 1"},
