@@ -67,8 +67,12 @@ func TestServing(t *testing.T) {
 		"a lock may delay it briefly":                    {given: given{elected, locked}, within: 2 * time.Second, role: Primary},
 		"then its clients are disconnected":              {given: given{elected, locked}, within: 3 * time.Second, steps: steps{RefuseClients, AdmitClients}, role: Primary},
 		"as are those of a switchover's target":          {given: given{next, locked}, within: 3 * time.Second, steps: steps{RefuseClients, AdmitClients}},
-		"a secondary does nothing":                       {within: 10 * time.Minute, why: "secondary"},
-		"a primary does nothing":                         {given: given{primary, target("8.4.2")}, within: 10 * time.Minute, role: Primary},
+		"a secondary disconnects clients that write to it": {
+			given: given{after(time.Minute), func(w *world) { w.facts.RefusedWriters = true }}, steps: steps{DisconnectWriters},
+		},
+		"a primary keeps them":     {given: given{primary, func(w *world) { w.facts.RefusedWriters = true }}, role: Primary},
+		"a secondary does nothing": {within: 10 * time.Minute, why: "secondary"},
+		"a primary does nothing":   {given: given{primary, target("8.4.2")}, within: 10 * time.Minute, role: Primary},
 		"a member stays when the status is lost": {
 			given: given{func(w *world) { w.intent = Intent{Known: true} }},
 		},

@@ -31,6 +31,9 @@ type Facts struct {
 	StaleLogin bool
 	// ApplierLocked reports whether the applier waits for a lock. It need only be read when Memory.WatchesApplier.
 	ApplierLocked bool
+	// RefusedWriters reports whether clients are connected whose writes were refused. It need only be read when
+	// MayBeMisrouted, and only every few seconds.
+	RefusedWriters bool
 	// Recorded is the attempt that the last Record step wrote to the volume, in this or an earlier manager process.
 	// RecordDamaged reports whether there is a record that cannot be read.
 	Recorded      string
@@ -46,6 +49,12 @@ func (f Facts) group() *protocol.Group {
 
 // primary reports whether the server is the group's ONLINE primary with a majority.
 func (f Facts) primary() bool { return f.group().Serves() && f.group().Primary() == f.Instance }
+
+// MayBeMisrouted reports whether clients of the primary may be connected to this secondary. A stale route can last as
+// long as an API server outage, and a restarted manager does not know whether its server was the primary.
+func (f Facts) MayBeMisrouted() bool {
+	return f.group().Serves() && !f.primary() && f.group().Primary() != "" && !f.MySQL.Offline
+}
 
 // hasSuccessor reports whether another member is ONLINE.
 func (f Facts) hasSuccessor() bool {

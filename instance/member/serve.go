@@ -83,6 +83,8 @@ func (p *pass) manageClients() {
 		p.start(Step{Kind: RefuseClients, Why: "disconnecting clients: " + why})
 	case why == "" && p.f.MySQL.Offline && !p.f.Stopping && !p.i.Fenced:
 		p.start(Step{Kind: AdmitClients, Why: "admitting clients"})
+	case p.f.RefusedWriters && p.f.MayBeMisrouted():
+		p.start(Step{Kind: DisconnectWriters, Why: "disconnecting stale client sessions that write here instead of to " + p.g.Primary()})
 	}
 }
 

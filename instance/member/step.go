@@ -36,6 +36,8 @@ const (
 	// RefuseClients sets offline_mode and ends the sessions of clients. AdmitClients clears offline_mode.
 	RefuseClients StepKind = "refuse clients"
 	AdmitClients  StepKind = "admit clients"
+	// DisconnectWriters ends the sessions whose writes were refused, so that they reconnect to the primary.
+	DisconnectWriters StepKind = "disconnect writers"
 	// AskPeers requests the reports of Step.Instances, and returns Result.Reports.
 	AskPeers StepKind = "ask peers"
 	// StopServer shuts mysqld down and keeps it stopped. KillServer does that without a shutdown. StartServer lets it
@@ -63,7 +65,7 @@ func (k StepKind) lane() lane {
 	switch k {
 	case HandOver, RaiseProtocol:
 		return actionLane
-	case RefuseClients, AdmitClients:
+	case RefuseClients, AdmitClients, DisconnectWriters:
 		return clientLane
 	case AskPeers:
 		return peerLane
@@ -88,7 +90,7 @@ func (k StepKind) Timeout() time.Duration {
 		return 0
 	case ApplyBacklog:
 		return backlogTimeout
-	case RefuseClients, AdmitClients, Confirm, StopServer:
+	case RefuseClients, AdmitClients, DisconnectWriters, Confirm, StopServer:
 		return pace.ReadTimeout
 	default:
 		return pace.StepTimeout

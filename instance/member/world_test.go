@@ -186,6 +186,8 @@ func (w *world) effect(s member.Step) (r member.Result) {
 		}
 	case member.RefuseClients, member.AdmitClients:
 		w.server.Offline = s.Kind == member.RefuseClients
+	case member.DisconnectWriters:
+		w.facts.RefusedWriters = false
 	case member.AskPeers:
 		r.Reports = w.peers
 	case member.StopServer, member.KillServer:

@@ -56,6 +56,7 @@ type pod struct {
 	hangs      string
 	apiDown    bool
 	staleLogin bool
+	writers    []uint64
 	calls      []string
 	published  report.Decision
 	publishes  int
@@ -203,6 +204,14 @@ func (p *pod) Read(ctx context.Context) (*protocol.MySQL, error) {
 // ApplierLocked is true for as long as clients are admitted.
 func (p *pod) ApplierLocked(context.Context) (bool, error) {
 	return get(p, func() bool { return !p.server.Offline }), nil
+}
+
+func (p *pod) RefusedWriters(context.Context) ([]uint64, error) {
+	return get(p, func() []uint64 { return p.writers }), nil
+}
+
+func (p *pod) DisconnectWriters(ctx context.Context) error {
+	return p.call(ctx, "writers", func() { p.writers = nil })
 }
 
 func (p *pod) Bootstrap(ctx context.Context) error {

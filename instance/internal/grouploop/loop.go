@@ -35,6 +35,8 @@ type Loop struct {
 	// The rest belongs to Run's goroutine.
 	memory  member.Memory
 	journal journal
+	// writersDue is when to look for refused writers again.
+	writersDue time.Duration
 }
 
 // finished is a step that has ended.
@@ -112,6 +114,7 @@ func (l *Loop) observe(ctx context.Context) (member.Facts, member.Intent) {
 	if l.o.Instance.Running() && f.Server == protocol.ServerRunning {
 		f.MySQL, f.Silent = l.read(ctx)
 		f.ApplierLocked = f.MySQL != nil && l.memory.WatchesApplier(l.o.Clock.Now()) && l.applierLocked(ctx)
+		f.RefusedWriters = f.MayBeMisrouted() && l.refusedWriters(ctx)
 	}
 	if after, _ := l.o.Instance.Stage(); after.Pid != st.Pid || after.Server != st.Server {
 		f = member.Facts{Instance: l.o.Name, Server: after.Server, Process: after.Pid, Held: after.Held}
@@ -147,4 +150,20 @@ func (l *Loop) applierLocked(ctx context.Context) bool {
 		l.o.Log.V(1).Info("cannot check whether the applier waits for a lock", "error", err.Error())
 	}
 	return locked
+}
+
+// refusedWriters looks once in pace.RestPause. While their route is stale, such clients come back at once.
+func (l *Loop) refusedWriters(ctx context.Context) bool {
+	now := l.o.Clock.Now()
+	if now < l.writersDue {
+		return false
+	}
+	l.writersDue = now + pace.RestPause
+	ctx, cancel := context.WithTimeout(ctx, report.ReadTimeout)
+	defer cancel()
+	sessions, err := l.o.Server.RefusedWriters(ctx)
+	if err != nil {
+		l.o.Log.V(1).Info("cannot list the sessions with refused writes", "error", err.Error())
+	}
+	return len(sessions) > 0
 }

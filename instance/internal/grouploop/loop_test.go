@@ -145,6 +145,17 @@ func TestClientsThatLockOutANewPrimaryAreDisconnected(t *testing.T) {
 	})
 }
 
+func TestASecondaryKeepsDisconnectingClientsOfAStaleRoute(t *testing.T) {
+	run(t, func(p *pod) {
+		p.start()
+		p.awaitCalls(time.Second, "leave", join, "admit")
+		for range 20 {
+			p.locked(func() { p.writers = []uint64{7} })
+			p.awaitCalls(6*time.Second+soon, "writers")
+		}
+	})
+}
+
 func TestAHungServerIsRestarted(t *testing.T) {
 	run(t, func(p *pod) {
 		p.hangs = "read"

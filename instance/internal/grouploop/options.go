@@ -73,6 +73,8 @@ type Server interface {
 	MakeReadOnly(ctx context.Context) error
 	RefuseClients(ctx context.Context) error
 	AdmitClients(ctx context.Context) error
+	RefusedWriters(ctx context.Context) ([]uint64, error)
+	DisconnectWriters(ctx context.Context) error
 }
 
 // Group is the part of Server that controls Group Replication.

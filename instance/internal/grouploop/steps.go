@@ -79,6 +79,8 @@ func (l *Loop) execute(ctx context.Context, s member.Step) error {
 		return server.RefuseClients(ctx)
 	case member.AdmitClients:
 		return server.AdmitClients(ctx)
+	case member.DisconnectWriters:
+		return server.DisconnectWriters(ctx)
 	default:
 		return fmt.Errorf("unknown step %q", s.Kind)
 	}

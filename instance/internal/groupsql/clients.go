@@ -30,3 +30,11 @@ func (s *Server) MakeReadOnly(ctx context.Context) error {
 // ApplierLocked reports whether the applier waits for a client's lock. On a newly elected primary only DisconnectClients
 // ends that: the server holds the client's statements, UNLOCK TABLES included, until the applier is done.
 func (s *Server) ApplierLocked(ctx context.Context) (bool, error) { return s.o.SQL.ApplierLocked(ctx) }
+
+// RefusedWriters returns the sessions in which a recent write failed because the server is read-only.
+func (s *Server) RefusedWriters(ctx context.Context) ([]uint64, error) {
+	return s.o.SQL.RefusedWriters(ctx)
+}
+
+// DisconnectWriters kills the sessions of clients among RefusedWriters.
+func (s *Server) DisconnectWriters(ctx context.Context) error { return s.o.SQL.KillRefusedWriters(ctx) }
