@@ -6447,8 +6447,8 @@ spec:
                     maxLength: 36
                     type: string
                   hasQuorum:
-                    description: HasQuorum is true while a majority of the current
-                      view's members report that view and the same primary.
+                    description: HasQuorum is true while a member reaches a majority
+                      of the current view, also during an election.
                     type: boolean
                   members:
                     description: Members are the members of that view.
