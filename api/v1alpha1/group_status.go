@@ -15,7 +15,7 @@ type GroupReplicationStatus struct {
 	// Bootstrapped is true once the group has had a primary. It is never cleared.
 	// +optional
 	Bootstrapped bool `json:"bootstrapped,omitempty"`
-	// HasQuorum is true while a majority of the current view's members report that view and the same primary.
+	// HasQuorum is true while a member reaches a majority of the current view, also during an election.
 	// +optional
 	HasQuorum bool `json:"hasQuorum"`
 	// PrimaryMember is the primary of the last view that a majority agreed on.
