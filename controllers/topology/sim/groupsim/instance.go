@@ -45,7 +45,7 @@ type instance struct {
 }
 
 func (i *instance) tick() {
-	if i.pod == nil && i.claim != nil && i.claim.Terminating {
+	if i.pod == nil && i.manager == nil && i.claim != nil && i.claim.Terminating {
 		i.volume = nil
 		i.w.api.putClaim(i, nil)
 	}
