@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/report"
 	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/internal/wake"
+	membership "cnmsql.co/operator/instance/member"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -85,24 +86,12 @@ func (g *group) donor(ctx context.Context) (string, error) {
 		// The primary alone first: waiting for an instance that is down would delay every clone.
 		for _, names := range [][]string{{c.Status.CurrentPrimary}, kube.OtherInstances(c, g.m.Instance)} {
 			names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
-			if donor := onlineMember(c, g.others.Ask(ctx, names)); donor != "" {
+			if donor := membership.Donor(membership.IntentOf(c, g.m.Instance), g.others.Ask(ctx, names)); donor != "" {
 				return donor, nil
 			}
 		}
 	}
 	return "", fmt.Errorf("waiting for an ONLINE member to clone: %w", ctx.Err())
-}
-
-// onlineMember returns the first instance that serves in the Cluster's present group, or "".
-func onlineMember(c *api.Cluster, reports []protocol.Report) string {
-	s := c.Status.GroupReplication
-	for _, r := range reports {
-		g := r.Group()
-		if s != nil && g.Serves() && !r.Stopping && g.View.Incarnation() == protocol.ViewID(s.ViewID).Incarnation() {
-			return r.Instance
-		}
-	}
-	return ""
 }
 
 // publish passes a decision of the loop to the parts that depend on the role.

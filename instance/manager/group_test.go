@@ -40,30 +40,6 @@ func TestNoDataIsCreatedForAGroupThatWasBootstrapped(t *testing.T) {
 	}
 }
 
-func TestOnlyAnOnlineMemberOfThePresentGroupIsCloned(t *testing.T) {
-	c := &api.Cluster{Status: api.ClusterStatus{GroupReplication: &api.GroupReplicationStatus{ViewID: "17:3"}}}
-	for name, tc := range map[string]struct {
-		change func(*protocol.Report)
-		want   string
-	}{
-		"ONLINE":              {func(*protocol.Report) {}, "c-1"},
-		"in a later view":     {func(r *protocol.Report) { r.Group().View = "17:4" }, "c-1"},
-		"in an earlier group": {func(r *protocol.Report) { r.Group().View = "16:9" }, ""},
-		"catching up":         {func(r *protocol.Report) { r.Group().State = api.MemberRecovering }, ""},
-		"in a minority":       {func(r *protocol.Report) { r.Group().Members[1].State = api.MemberUnreachable }, ""},
-		"stopping":            {func(r *protocol.Report) { r.Stopping = true }, ""},
-		"down":                {func(r *protocol.Report) { r.MySQL = nil }, ""},
-	} {
-		r := protocol.Report{Instance: "c-1", MySQL: &protocol.MySQL{Group: &protocol.Group{
-			State: api.MemberOnline, View: "17:3", Members: []protocol.GroupMember{{State: api.MemberOnline}, {State: api.MemberOnline}},
-		}}}
-		tc.change(&r)
-		if got := onlineMember(c, []protocol.Report{r}); got != tc.want {
-			t.Errorf("%s: the donor is %q, want %q", name, got, tc.want)
-		}
-	}
-}
-
 // The steps share one group, because forming it takes most of the time.
 func TestAGroupThroughItsLife(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "Group Replication")

@@ -50,7 +50,7 @@ func (c Catalog) Usable() []Manifest {
 // retention has expired.
 func (c Catalog) Covered() gtid.Set {
 	x := c.index()
-	covered := c.Expired.GTIDs.Union(common(c.Usable()))
+	covered := c.Expired.GTIDs.Minus(x.Group.reusable(c.Expired.GTIDs)).Union(common(c.Usable()))
 	for _, s := range x.Spans {
 		covered = covered.Union(s.GTIDs)
 	}

@@ -46,6 +46,18 @@ func (g *Group) lost(m Manifest) bool {
 	})
 }
 
+// reusable returns the part of a set whose GTIDs a recovery may have given to other transactions. That they expired
+// earlier says nothing about those. g may be nil.
+func (g *Group) reusable(set gtid.Set) (part gtid.Set) {
+	if g == nil {
+		return part
+	}
+	for _, r := range g.Recoveries {
+		part = part.Union(set.Minus(r.Kept))
+	}
+	return part.Minus(part.WithoutSource(g.Name))
+}
+
 // beyond reports whether a set has transactions of the group that kept lacks.
 func (g *Group) beyond(set, kept gtid.Set) bool {
 	extra := set.Minus(kept)

@@ -143,3 +143,22 @@ func TestMembersMayLogConcurrentTransactionsInDifferentOrders(t *testing.T) {
 	w.store(3, w.log[3:], time.Time{}, 1)
 	w.expectReplay(t, base)
 }
+
+func TestReusedGTIDsAreArchivedAlthoughTheLostOnesHadExpired(t *testing.T) {
+	w := newGroupWorld()
+	w.commit(10, time.Minute)
+	w.groupBackup()
+	w.archive(2)
+	w.prune(24 * time.Hour)
+	recovery := w.restartFrom(5)
+	w.commit(1, time.Second)
+	w.elect(recovery)
+	base := w.groupBackup()
+	if !w.Expired.GTIDs.Equal(set(1, "1-10")) || !w.Covered().Equal(set(1, "1-6")) {
+		t.Errorf("expired %s, covered %s", w.Expired.GTIDs, w.Covered())
+	}
+	w.commit(2, time.Second)
+	w.elect(recovery)
+	w.archive(2)
+	w.expectReplay(t, base)
+}

@@ -9,9 +9,11 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sys/unix"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/peers"
@@ -160,9 +162,23 @@ func (p *Purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.
 		return server.Among(r.State.Covered.String()), r.Failure == nil
 	}
 	if s := c.Status.ContinuousArchiving; s != nil && !p.ambiguous(c, server) {
-		covered = server.Among(s.LastArchivedGTID)
+		covered = withoutReused(server.Among(s.LastArchivedGTID), s.LastArchivedTime, server.Group)
 	}
 	return covered, meta.IsStatusConditionTrue(c.Status.Conditions, api.ConditionContinuousArchiving)
+}
+
+// withoutReused returns what is left of a covered set after the recoveries of a group that followed the last upload.
+// uploaded and g may be nil.
+func withoutReused(covered gtid.Set, uploaded *metav1.Time, g *archive.Group) gtid.Set {
+	if g == nil {
+		return covered
+	}
+	for _, r := range g.Recoveries {
+		if uploaded == nil || !uploaded.After(r.At) {
+			covered = covered.Intersect(r.Kept)
+		}
+	}
+	return covered
 }
 
 // holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
