@@ -159,7 +159,7 @@ func (i *instance) lacks(c *api.Cluster) string {
 		if pod != nil {
 			return "was removed and still has a Pod"
 		}
-	case pod == nil || pod.Terminating || !pod.Ready || !s.running() || s.seat == nil || !s.seat.online() || s.offline:
+	case pod == nil || pod.Terminating || !pod.Ready || !s.running() || s.busy || s.seat == nil || !s.seat.online() || s.offline:
 		return "does not serve"
 	case pod.Role != role || !pod.Routable:
 		return "has the wrong labels"
