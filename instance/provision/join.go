@@ -69,10 +69,10 @@ func (m *maker) join(ctx context.Context) error {
 		m.tell(protocol.StepWaiting, 0)
 		donor, err := m.p.Donor(ctx)
 		if err != nil {
-			return fmt.Errorf("finding the primary to clone: %w", err)
+			return fmt.Errorf("finding an instance to clone: %w", err)
 		}
 		m.tell(protocol.StepCloning, 0)
-		m.p.Log.Info("cloning the primary", "host", donor.Host)
+		m.p.Log.Info("cloning", "host", donor.Host)
 		before := m.p.Supervisor.State()
 		err = m.clone(ctx, donor)
 		if err == nil {
@@ -95,7 +95,7 @@ func (m *maker) join(ctx context.Context) error {
 func (m *maker) joinByCopy(ctx context.Context) error {
 	donor, err := m.p.Donor(ctx)
 	if err != nil {
-		return fmt.Errorf("finding the primary to clone: %w", err)
+		return fmt.Errorf("finding an instance to clone: %w", err)
 	}
 	if err := m.p.Layout.wipeData(); err != nil {
 		return err
