@@ -38,18 +38,7 @@ func main() {
 		w.last = *seed + uint64(max(*schedules, 0)) // #nosec G115 -- not negative
 		os.Exit(walkGroups(w, *mode, *mutant, *replay, *workers))
 	}
-	var rules *sim.Rules
-	plan := func(seed uint64) sim.Plan { return sim.Random(seed, rules) }
-	again := "make sim SEED=%d REPLAY=1"
-	if *mutant != "" {
-		m, ok := sim.FindMutant(*mutant)
-		if !ok {
-			_, _ = fmt.Fprintln(os.Stderr, "there is no mutant", *mutant)
-			os.Exit(2)
-		}
-		plan, rules = m.Plan, m.Rules()
-		again += fmt.Sprintf(" MUTANT=%q", *mutant)
-	}
+	plan, rules, again := withMutant(*mutant)
 	switch {
 	case *pairs:
 		plan, *schedules = numberedPairs(rules, *schedules)
@@ -74,6 +63,20 @@ func main() {
 	w.last, w.again = *seed+uint64(max(*schedules, 0)), again // #nosec G115 -- not negative
 	total := &sim.Totals{}
 	os.Exit(w.run(os.Stdout, *workers, total, func() schedule { return asynchronous(plan, total) }))
+}
+
+// withMutant returns the plans, the rules and the command that replays a plan, for a mutant or, without a name, for none.
+func withMutant(name string) (func(uint64) sim.Plan, *sim.Rules, string) {
+	const again = "make sim SEED=%d REPLAY=1"
+	if name == "" {
+		return func(seed uint64) sim.Plan { return sim.Random(seed, nil) }, nil, again
+	}
+	m, ok := sim.FindMutant(name)
+	if !ok {
+		_, _ = fmt.Fprintln(os.Stderr, "there is no mutant", name)
+		os.Exit(2)
+	}
+	return m.Plan, m.Rules(), again + fmt.Sprintf(" MUTANT=%q", name)
 }
 
 // asynchronous runs the schedules of one worker.
