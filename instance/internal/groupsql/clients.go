@@ -2,9 +2,11 @@ package groupsql
 
 import (
 	"context"
+	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // RefuseClients sets offline_mode and disconnects all clients. Members still connect.
@@ -21,9 +23,16 @@ func (s *Server) AdmitClients(ctx context.Context) error { return s.o.SQL.AdmitC
 // DisconnectClients kills the sessions of all clients, and waits until no response can reach them. They may reconnect.
 func (s *Server) DisconnectClients(ctx context.Context) error { return s.o.SQL.KillClients(ctx) }
 
-// MakeReadOnly sets super_read_only on a server that is outside a group. It refuses and disconnects clients, so that
-// their locks cannot delay it.
+// MakeReadOnly sets super_read_only. It refuses and disconnects clients, so that their locks cannot delay it. It leaves a
+// server alone that is the group's primary by now, since nothing would make that writable again.
 func (s *Server) MakeReadOnly(ctx context.Context) error {
+	m, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(m.Group.Members, func(o protocol.GroupMember) bool { return o.Primary && o.ServerUUID == m.ServerUUID }) {
+		return nil
+	}
 	return s.o.SQL.Demote(ctx, mysql.DemoteOptions{})
 }
 

@@ -41,6 +41,7 @@ func agreeOnAView(t *testing.T, g *group) {
 	is.Expect(view.Incarnation()).NotTo(gomega.BeEmpty())
 	for _, m := range g.all() {
 		must(t, m.sql.RefuseClients(t.Context()))
+		must(t, m.sql.MakeReadOnly(t.Context())) // the primary must stay writable
 		must(t, m.sql.Join(t.Context(), g.seeds()))
 		s := m.await(t, "the protocol", func(s *protocol.MySQL) bool { return s.Group.Protocol != "" })
 		is.Expect(s.Group.View).To(gomega.Equal(view))

@@ -2,6 +2,7 @@ package groupsql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,7 +28,8 @@ SELECT MEMBER_ID AS uuid, MEMBER_HOST AS host, MEMBER_PORT AS port, MEMBER_STATE
 SELECT CHANNEL_NAME AS channel, RECEIVED_TRANSACTION_SET AS received, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
  FROM performance_schema.replication_connection_status LIMIT 1000;
 SELECT CHANNEL_NAME AS channel, LAST_ERROR_NUMBER AS errno, LAST_ERROR_MESSAGE AS error
- FROM performance_schema.replication_applier_status_by_worker WHERE LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1000`
+ FROM performance_schema.replication_applier_status_by_worker WHERE LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1000;
+SELECT MEMBER_ID AS uuid FROM performance_schema.replication_group_members LIMIT 100`
 
 // The results of readGroup.
 const (
@@ -35,8 +37,16 @@ const (
 	membersResult
 	receiversResult
 	workersResult
+	membersAgainResult
 	resultCount
 )
+
+// readTries bounds the reads that one call of Read makes while the view changes.
+const readTries = 3
+
+// errTornRead marks a list of members that changed while it was read. The server reads it row by row, so the departure of
+// one member can hide another, including the server itself.
+var errTornRead = errors.New("the members changed while they were read")
 
 // row is one row by column name.
 type row = map[string]string
@@ -51,7 +61,11 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 		if err != nil {
 			return nil, err
 		}
-		if m.Group, err = parseGroup(results, m.ServerUUID, s.o.Instance); err != nil {
+		m.Group, err = parseGroup(results, m.ServerUUID, s.o.Instance)
+		if errors.Is(err, errTornRead) && tries < readTries {
+			continue
+		}
+		if err != nil {
 			return nil, fmt.Errorf("reading the group's state: %w", err)
 		}
 		if !m.Group.Joined() {
@@ -59,7 +73,7 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 			s.protocol.forget()
 			return m, nil
 		}
-		if s.addView(ctx, m.Group) || tries == 3 {
+		if s.addView(ctx, m.Group) || tries == readTries {
 			return m, nil
 		}
 	}
@@ -68,6 +82,9 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 func parseGroup(results [][]row, self string, instance func(string, uint16) string) (*protocol.Group, error) {
 	if len(results) != resultCount {
 		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
+	}
+	if torn(results[membersResult], results[membersAgainResult], self) {
+		return nil, errTornRead
 	}
 	g := &protocol.Group{Name: first(results[nameResult])["name"], State: api.MemberOffline}
 	if own := find(results[membersResult], "uuid", self); own != nil {
@@ -86,6 +103,14 @@ func parseGroup(results [][]row, self string, instance func(string, uint16) stri
 		g.RecoveryErrno, g.RecoveryError = lastError(slices.Concat(results[workersResult], results[receiversResult]), recoveryChannel)
 	}
 	return g, nil
+}
+
+// torn reports whether two reads list different members, or list others but not the server itself. Before its first start
+// a server has one row, without a UUID.
+func torn(members, again []row, self string) bool {
+	same := slices.EqualFunc(members, again, func(a, b row) bool { return a["uuid"] == b["uuid"] })
+	named := slices.ContainsFunc(members, func(r row) bool { return r["uuid"] != "" })
+	return !same || named && find(members, "uuid", self) == nil
 }
 
 func parseMembers(rows []row, instance func(string, uint16) string) []protocol.GroupMember {

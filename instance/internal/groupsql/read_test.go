@@ -35,17 +35,37 @@ func TestParseGroup(t *testing.T) {
 			want:    protocol.Group{State: api.MemberError, ApplierErrno: 1062, ApplierError: "duplicate", RecoveryErrno: 13114, RecoveryError: "purged"},
 		},
 	} {
-		got, err := parseGroup([][]row{nil, c.members, c.receivers, c.workers}, "u1", New(Options{}).o.Instance)
+		got, err := parseGroup([][]row{nil, c.members, c.receivers, c.workers, c.members}, "u1", New(Options{}).o.Instance)
 		if err != nil || !reflect.DeepEqual(*got, c.want) {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
 	for name, results := range map[string][][]row{
 		"too few results":    {nil},
-		"a damaged GTID set": {nil, nil, {{"channel": applierChannel, "received": "nonsense"}}, nil},
+		"a damaged GTID set": {nil, nil, {{"channel": applierChannel, "received": "nonsense"}}, nil, nil},
 	} {
 		if _, err := parseGroup(results, "u1", nil); err == nil {
 			t.Errorf("%s: no error", name)
+		}
+	}
+}
+
+// A primary whose own row was skipped must not count as OFFLINE: its manager would make it read-only.
+func TestMembersThatChangeWhileTheyAreReadAreNotBelieved(t *testing.T) {
+	rows := func(uuids ...string) (all []row) {
+		for _, uuid := range uuids {
+			all = append(all, row{"uuid": uuid, "state": "ONLINE"})
+		}
+		return all
+	}
+	for name, reads := range map[string][2][]row{
+		"the own row is skipped":       {rows("u1", "u3"), rows("u2", "u3")},
+		"the own row is skipped twice": {rows("u1", "u3"), rows("u1", "u3")},
+		"another row is skipped":       {rows("u1", "u2"), rows("u2", "u3")},
+		"a row is repeated":            {rows("u2", "u2", "u3"), rows("u1", "u2", "u3")},
+	} {
+		if g, err := parseGroup([][]row{nil, reads[0], nil, nil, reads[1]}, "u2", New(Options{}).o.Instance); !errors.Is(err, errTornRead) {
+			t.Errorf("%s: got %+v, %v", name, g, err)
 		}
 	}
 }
