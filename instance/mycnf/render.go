@@ -75,7 +75,7 @@ func (in Input) Fit() Input {
 		}
 	}
 	in.Parameters, in.AdditionalFiles = parameters, files
-	if !slices.Contains(binlogFormats, in.BinlogFormat) {
+	if !slices.Contains(binlogFormats, in.BinlogFormat) || in.Mode == GroupReplication {
 		in.BinlogFormat = ""
 	}
 	return in
