@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// answerBootstrap takes part in a pending bootstrap. The answer is derived anew in each decision, so it disappears as
+// answerBootstrap takes part in a pending bootstrap. The answer is recomputed in each decision, so it disappears as
 // soon as it no longer holds.
 func (p *pass) answerBootstrap(t *api.PrimaryTransition) {
 	target := t.To == p.f.Instance

@@ -1,4 +1,4 @@
-// Package group is the Group Replication mode. The group elects its primary, so these rules promote nobody: they route
+// Package group is the Group Replication mode. The group elects its primary, so these rules never promote: they route
 // clients, request switchovers, and say when a member can be spared. Package quorum mirrors the group's primary into
 // the status and decides who may start a group.
 //

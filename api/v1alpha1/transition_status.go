@@ -1,0 +1,155 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// TransitionKind is the kind of a change of primary.
+// +kubebuilder:validation:Enum=bootstrap;switchover;failover
+type TransitionKind string
+
+// The kinds of transition.
+const (
+	// TransitionBootstrap promotes the first primary of a Cluster.
+	TransitionBootstrap TransitionKind = "bootstrap"
+	// TransitionSwitchover moves the primary role from a running primary, which hands off its executed GTID set.
+	TransitionSwitchover TransitionKind = "switchover"
+	// TransitionFailover replaces a failed primary; there is no handoff to wait for.
+	TransitionFailover TransitionKind = "failover"
+)
+
+// TransitionCause is what triggered a change of primary.
+// +kubebuilder:validation:Enum=bootstrap;asked;failed;unreachable;fenced;stopping;cordoned;preferred;restart;acceptedLoss;statusLost
+type TransitionCause string
+
+// The causes of a transition.
+const (
+	// CauseBootstrap: the Cluster's first primary.
+	CauseBootstrap TransitionCause = "bootstrap"
+	// CauseAsked: a user set status.targetPrimary.
+	CauseAsked TransitionCause = "asked"
+	// CauseFailed: the primary has failed.
+	CauseFailed TransitionCause = "failed"
+	// CauseUnreachable: the primary is running, but clients cannot reach it.
+	CauseUnreachable TransitionCause = "unreachable"
+	// CauseFenced: a user fenced the primary, and its server has stopped.
+	CauseFenced TransitionCause = "fenced"
+	// CauseStopping: the primary's Pod is being stopped.
+	CauseStopping TransitionCause = "stopping"
+	// CauseCordoned: the primary's node is cordoned.
+	CauseCordoned TransitionCause = "cordoned"
+	// CauseRestart: the primary must be restarted.
+	CauseRestart TransitionCause = "restart"
+	// CausePreferred: a more preferred instance is eligible (failoverPolicy.preferredPrimary).
+	CausePreferred TransitionCause = "preferred"
+	// CauseAcceptedLoss: a user accepted a stated loss (the annotation mysql.cnmsql.co/accept-loss).
+	CauseAcceptedLoss TransitionCause = "acceptedLoss"
+	// CauseStatusLost: the status lost its primary, and the operator chose one from the instances' state.
+	CauseStatusLost TransitionCause = "statusLost"
+)
+
+// PrimaryTransition is one change of primary. Instances act on it, never on a raw targetPrimary.
+type PrimaryTransition struct {
+	// Attempt is a unique ID. A handoff recorded for another attempt is ignored.
+	Attempt string         `json:"attempt"`
+	Kind    TransitionKind `json:"kind"`
+	// From is the old primary; empty for the first promotion.
+	// +optional
+	From string `json:"from,omitempty"`
+	// To is the instance to promote; empty while the old primary must stop before an election can be held.
+	To string `json:"to"`
+	// Generation is the next value of currentPrimaryGeneration.
+	Generation int64 `json:"generation"`
+	// StartedAt is when the transition started.
+	StartedAt metav1.MicroTime `json:"startedAt"`
+	// Deadline is when the transition is aborted if it has not completed.
+	// +optional
+	Deadline *metav1.MicroTime `json:"deadline,omitempty"`
+	// Cause is what triggered the transition.
+	// +optional
+	Cause TransitionCause `json:"cause,omitempty"`
+	// Reason describes the cause.
+	// +optional
+	Reason string `json:"reason,omitempty"`
+	// Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
+	// set only for MariaDB, and is copied to mariadbTimeline.
+	// +optional
+	Lossless bool `json:"lossless,omitempty"`
+}
+
+// PendingTransition is the change of primary in progress, or nil. A transition is over once its target, or any other
+// instance, has recorded a promotion for its generation.
+func (s *ClusterStatus) PendingTransition() *PrimaryTransition {
+	t := s.PrimaryTransition
+	if t == nil || t.Generation != s.CurrentPrimaryGeneration+1 {
+		return nil
+	}
+	return t
+}
+
+// Unserved reports whether clients can no longer reach the old primary, whatever it does: its Pod is terminating, or
+// the Services do not route to it.
+func (t *PrimaryTransition) Unserved() bool {
+	return t.Cause == CauseStopping || t.Cause == CauseUnreachable
+}
+
+// PrimaryOpening is one mysqld process of a primary that is not serving.
+type PrimaryOpening struct {
+	// Server identifies the mysqld process; empty while none is running.
+	// +optional
+	Server string `json:"server,omitempty"`
+	// Since is when this process was first observed.
+	Since metav1.MicroTime `json:"since"`
+}
+
+// FailbackStatus is an automatic switchover that was aborted.
+type FailbackStatus struct {
+	// Instance is the target of the switchover, or the primary if it did not step down.
+	Instance string `json:"instance"`
+	// Reason is why the switchover was aborted.
+	Reason string `json:"reason"`
+	// Attempts counts the attempts in this primary generation.
+	Attempts int32 `json:"attempts"`
+	// EndedAt is when the last attempt was aborted.
+	EndedAt metav1.Time `json:"endedAt"`
+}
+
+// Election is the result of choosing an instance to promote.
+type Election struct {
+	// At is when the election was held. For consecutive elections with the same verdict and no winner, it is the time
+	// of the first.
+	At metav1.Time `json:"at"`
+	// Verdict explains why the winner may be promoted and what may be lost, or why there is no winner.
+	Verdict string `json:"verdict"`
+	// WaitingSince is when the election started waiting for unreachable instances that are expected back and may have
+	// more transactions than the reachable ones. Time without an eligible candidate counts too. The election proceeds
+	// without them after 45 s, or after 10 minutes if all instances went down together. Absent if it has not waited.
+	// +optional
+	WaitingSince *metav1.MicroTime `json:"waitingSince,omitempty"`
+	// Winner is the chosen instance; absent if there is none.
+	// +optional
+	Winner string `json:"winner,omitempty"`
+	// Candidates are the instances that were considered.
+	// +optional
+	Candidates []Candidate `json:"candidates,omitempty"`
+}
+
+// Candidate is one instance in an election.
+type Candidate struct {
+	// Instance is the candidate's name.
+	Instance string `json:"instance"`
+	// Eligible is true if the instance could be promoted: it won, or an instance with the same transactions ranks
+	// higher.
+	Eligible bool `json:"eligible"`
+	// Reason is why the instance was ineligible or not chosen.
+	// +optional
+	Reason string `json:"reason,omitempty"`
+	// Refused is true if the instance was elected in this failover but did not take over. It is retried after the other
+	// candidates.
+	// +optional
+	Refused bool `json:"refused,omitempty"`
+	// Missing counts the primary's last known transactions that this instance does not have; absent if unknown.
+	// +optional
+	Missing *int64 `json:"missing,omitempty"`
+	// Lag is the instance's heartbeat lag when the primary failed; absent if unknown.
+	// +optional
+	Lag *metav1.Duration `json:"lag,omitempty"`
+}
