@@ -15,7 +15,7 @@ const (
 	ReasonArchiving = "Archiving"
 	// ReasonArchiverStarting: the primary has not reported the state of the archive yet.
 	ReasonArchiverStarting = "ArchiverStarting"
-	// ReasonArchiverOutdated: the primary's Pod must be restarted before it can archive.
+	// ReasonArchiverOutdated: a Pod must be restarted before it can archive, or before it gets its IAM role.
 	ReasonArchiverOutdated = "RestartRequired"
 	// ReasonArchiveForked: the archive has transactions that a failover left behind, which recovery skips.
 	ReasonArchiveForked = "TransactionsDisowned"
@@ -27,6 +27,12 @@ const (
 	ReasonNoBaseBackup = "NoBaseBackup"
 	// ReasonArchiveGap: transactions are missing from the archive, so recovery past them needs a newer base backup.
 	ReasonArchiveGap = "ArchiveGap"
+	// ReasonStoreChecked: every running instance has passed its check of the backup store.
+	ReasonStoreChecked = "StoreChecked"
+	// ReasonStoreNotChecked: an instance has not checked its access to the backup store yet.
+	ReasonStoreNotChecked = "StoreNotChecked"
+	// ReasonOldVersionsKept: the bucket is versioned and no lifecycle rule is known to expire old versions.
+	ReasonOldVersionsKept = "OldVersionsKept"
 	// ReasonVerifying: the first backup verification is running.
 	ReasonVerifying = "Verifying"
 	// ReasonVerified: the last backup verification passed.

@@ -25,6 +25,8 @@ const (
 	ConditionArchiveForked = "ArchiveForked"
 	// ConditionRecoverable on a Cluster: a base backup exists and, with archiving, reaches the end of the archive.
 	ConditionRecoverable = "Recoverable"
+	// ConditionStoreAccessible on a Cluster: every running instance can list, read and write the backup store.
+	ConditionStoreAccessible = "StoreAccessible"
 	// ConditionBackupVerified on a Cluster: the last verification passed.
 	ConditionBackupVerified = "BackupVerified"
 	// ConditionRecovered on a Cluster with bootstrap.recovery: the first instance holds the requested data.

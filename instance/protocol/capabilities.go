@@ -17,11 +17,13 @@ const (
 	CapabilityRotation Capability = "rotation"
 	// CapabilityMonitoring: the manager follows spec.monitoring and runs custom queries.
 	CapabilityMonitoring Capability = "monitoring"
+	// CapabilityStoreCheck: the manager checks its access to the backup store.
+	CapabilityStoreCheck Capability = "storeCheck"
 )
 
 // Capabilities lists the capabilities of this version's manager.
 func Capabilities() []Capability {
-	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring}
+	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityStoreCheck}
 }
 
 // Can reports whether the manager that sent a report has a capability.

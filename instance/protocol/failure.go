@@ -15,6 +15,7 @@ const (
 	CauseStoreUntrusted      Cause = "StoreCertificateUntrusted"
 	CauseStoreAccessDenied   Cause = "StoreAccessDenied"
 	CauseStoreFull           Cause = "StoreFull"
+	CauseStoreLocked         Cause = "StoreLocked"
 	CauseBucketNotFound      Cause = "BucketNotFound"
 	CauseObjectMissing       Cause = "ObjectMissing"
 	CauseObjectDamaged       Cause = "ObjectDamaged"

@@ -138,6 +138,8 @@ type Progress struct {
 	SecondsLeft int64  `json:"secondsLeft,omitempty"`
 	// CommitTime is that of the last replayed transaction.
 	CommitTime time.Time `json:"commitTime,omitzero"`
+	// Outage is why the store cannot be reached, while the step waits for it.
+	Outage string `json:"outage,omitempty"`
 }
 
 // The steps that only Jobs have.

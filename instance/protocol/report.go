@@ -86,6 +86,8 @@ type Report struct {
 	Certificates *Certificates `json:"certificates,omitempty"`
 	// Archive is present while archiving is enabled, unless the manager is too old to archive.
 	Archive *Archive `json:"archive,omitempty"`
+	// StoreAccess is absent without a backup store, before the first check, and without CapabilityStoreCheck.
+	StoreAccess *StoreAccess `json:"storeAccess,omitempty"`
 	// Recovered is present on the instance whose data came from a backup.
 	Recovered *Recovered `json:"recovered,omitempty"`
 	// Accounts is the state of the internal accounts, unless the manager is too old to check them.

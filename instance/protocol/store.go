@@ -73,6 +73,14 @@ type Destination struct {
 	Parent    string `json:"parent,omitempty"`
 }
 
+// StoreAccess is the result of an instance's last check of the Cluster's backup store.
+type StoreAccess struct {
+	// Failure is why this instance cannot list, read or write; nil if it can.
+	Failure *Failure `json:"failure,omitempty"`
+	// OldVersions is set if the bucket keeps deleted and overwritten objects for ever. It states the remedy.
+	OldVersions string `json:"oldVersions,omitempty"`
+}
+
 // Recovery is a request to recover data.
 type Recovery struct {
 	Store Store `json:"store"`
