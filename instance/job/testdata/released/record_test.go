@@ -1,0 +1,64 @@
+package job_test
+
+// record.sh copies this file into instance/job of a released commit. It uses that commit's test helpers.
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/branch"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+var recordInto = flag.String("record", "", "the directory that takes the store and its ledger")
+
+// Two primaries archive in turn with the real archiver. The first archives a row that the second never receives.
+// MariaDB's store is encrypted.
+func TestRecordStore(t *testing.T) {
+	store := protocol.Store{Directory: filepath.Join(*recordInto, "store")}
+	check(t, os.MkdirAll(store.Directory, 0o750))
+	if !mysqltest.IsMySQL(t) {
+		store.EncryptionKey = newKey(t)
+	}
+	a := newSource(t, store, nil)
+	b := a.sibling(t, "second")
+	a.createShop(t)
+	a.session(t, insert("'in the base'"))
+	a.backup(t, "first")
+	first := branch.Timeline{{Generation: 1, ServerID: uint32(a.Port)}}
+	a.session(t, insert("'first primary'"))
+	a.archiveAll(t, first, nil)
+	if mysqltest.IsMySQL(t) {
+		check(t, a.SQL.Stamp(t.Context(), 1))
+	}
+	a.session(t, "FLUSH BINARY LOGS", insert("REPEAT('large', 2000000)"))
+
+	check(t, b.Follow(t.Context(), a.Source(a.PKI.Issue(t, "cnmsql-replication"))))
+	gomega.NewWithT(t).Eventually(func() string { return executed(t, b.db).String() }, time.Minute).Should(gomega.Equal(executed(t, a.db).String()))
+	check(t, b.SQL.Execute(t.Context(), "STOP REPLICA"))
+	a.session(t, insert("'lost in the failover'"))
+	a.archiveAll(t, first, nil)
+
+	open(t, b.Server)
+	second := append(slices.Clip(first), gtid.TimelineEntry{Generation: 2, ServerID: uint32(b.Port), Handoff: executed(t, b.db)})
+	b.session(t, insert("'second primary'"))
+	b.archiveAll(t, second, nil)
+	middle := b.point(t, "middle")
+	b.session(t, "DELETE FROM shop.ledger WHERE note = 'first primary'", "CREATE TABLE shop.later (id int PRIMARY KEY)", insert("'last'"))
+	end := b.point(t, "end")
+	if state := b.archiveAll(t, second, nil); !state.Recoverable || state.Disowned.Count() != 1 {
+		t.Fatalf("the archive reports %+v", state)
+	}
+	writeJSON(t, filepath.Join(*recordInto, "ledger.json"), map[string]any{
+		"version": mysqltest.Flavor(t).Version.String(), "encryptionKey": store.EncryptionKey,
+		"middleTime": middle.at, "middle": middle.gtids.String(), "end": end.gtids.String(),
+	})
+}
