@@ -1,10 +1,12 @@
 #!/bin/bash
 # Rewrites testdata/released.txt by running this package's collectors inside each released commit.
+# With commits as arguments, it adds their names to the file instead.
 set -euo pipefail
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-for commit in $(grep -v '^#' releases); do
+if [ $# -gt 0 ]; then grep -v '^#' testdata/released.txt >"$work/earlier.txt"; fi
+for commit in ${*:-$(grep -v '^#' releases)}; do
   ./extract.sh "$commit" "$work/$commit"
   rm -rf "$work/$commit/compat"
   mkdir "$work/$commit/compat"
