@@ -49,6 +49,8 @@ const (
 	EventBackupsExpired = "BackupsExpired"
 	// EventRetentionIncomplete: the retention Job finished with a warning.
 	EventRetentionIncomplete = "RetentionIncomplete"
+	// EventRecoveryWarning: the recovery completed, and status.recovery.warning lists what needs attention.
+	EventRecoveryWarning = "RecoveryWarning"
 	// EventUnarchivedPurged: an instance purged binary logs that were not archived, because its volume was almost full.
 	EventUnarchivedPurged = "UnarchivedBinlogsPurged"
 	// EventArchiveDeleted: the deleted Cluster's archive was removed from the store.

@@ -104,4 +104,8 @@ type RecoveryStatus struct {
 	// EndTime is the commit time of the last replayed transaction, or the time of the base backup if none was replayed.
 	// +optional
 	EndTime *metav1.MicroTime `json:"endTime,omitempty"`
+	// Warning lists what needed attention when the recovery ended: disabled scheduled events, tables without their rows,
+	// and tables that a replication group cannot write to.
+	// +optional
+	Warning string `json:"warning,omitempty"`
 }

@@ -33,6 +33,7 @@ const (
 	CauseCloneFailed         Cause = "CloneFailed"
 	CauseReplayFailed        Cause = "ReplayFailed"
 	CauseChecksumMismatch    Cause = "ChecksumMismatch"
+	CauseKeyringNotCopied    Cause = "KeyringNotCopied"
 	CauseCheckFailed         Cause = "CheckFailed"
 	CauseBinlogUnreadable    Cause = "BinlogUnreadable"
 	CauseVolumeFull          Cause = "VolumeFull"

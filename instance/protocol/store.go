@@ -121,4 +121,6 @@ type Recovered struct {
 	End       gtid.Set `json:"end"`
 	// EndTime is the commit time of the last replayed transaction, else the time of the base backup.
 	EndTime time.Time `json:"endTime"`
+	// Warning lists what needs the user's attention, each with its remedy.
+	Warning string `json:"warning,omitempty"`
 }

@@ -159,7 +159,11 @@ func recovered(c *api.Cluster) (bool, string, error) {
 		return false, "", fmt.Errorf("the recovery is blocked (%s): %s; correct spec.bootstrap.recovery of %s, or delete the Cluster",
 			condition.Reason, condition.Message, c.Name)
 	case st.Phase == api.PhaseReady && st.Recovery != nil && st.Recovery.EndTime != nil:
-		return true, fmt.Sprintf("%s is ready, recovered to %s", c.Name, view.Stamp(st.Recovery.EndTime.Time)), nil
+		done := fmt.Sprintf("%s is ready, recovered to %s", c.Name, view.Stamp(st.Recovery.EndTime.Time))
+		if st.Recovery.Warning != "" {
+			done += "\nWarning: " + st.Recovery.Warning
+		}
+		return true, done, nil
 	case st.Phase == "":
 		return false, "waiting for the operator", nil
 	}

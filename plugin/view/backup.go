@@ -57,6 +57,9 @@ func timeOf(t *metav1.Time) *time.Time {
 func (s Status) backupText(row rowFunc, now time.Time) {
 	if r := s.Recovery; r != nil && r.EndTime != nil {
 		row("Recovered", "to %s, from backup %s", Stamp(r.EndTime.Time), r.BackupID)
+		if r.Warning != "" {
+			row("", "%s", r.Warning)
+		}
 	}
 	b := s.Backup
 	if b == nil {

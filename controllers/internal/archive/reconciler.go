@@ -110,6 +110,7 @@ func (p *pass) run(ctx context.Context) error {
 		failed = errors.Join(failed, p.backUp(ctx), p.prune(ctx), p.verify(ctx))
 	}
 	p.warnOfPurges()
+	p.warnOfRecovery()
 	p.measure()
 	p.poll()
 	return errors.Join(failed, p.commit(ctx))

@@ -78,12 +78,19 @@ func recordRecovery(f *facts, next *api.ClusterStatus) {
 	for _, instance := range f.cluster.Status.InstanceNames {
 		if report := f.reports[instance]; report != nil && report.Recovered != nil {
 			r := report.Recovered
-			next.Recovery = &api.RecoveryStatus{ArchiveID: r.ArchiveID, BackupID: r.BackupID, EndGTID: r.End.String()}
+			next.Recovery = &api.RecoveryStatus{ArchiveID: r.ArchiveID, BackupID: r.BackupID, EndGTID: r.End.String(), Warning: r.Warning}
 			if !r.EndTime.IsZero() {
 				next.Recovery.EndTime = new(metav1.NewMicroTime(r.EndTime.Truncate(time.Microsecond)))
 			}
 			return
 		}
+	}
+}
+
+// warnOfRecovery emits the warning of a recovery when it first reaches the status.
+func (p *pass) warnOfRecovery() {
+	if r := p.next.Recovery; r != nil && r.Warning != "" && p.cluster.Status.Recovery == nil {
+		p.warn("recovery", api.EventRecoveryWarning, "%s", r.Warning)
 	}
 }
 
@@ -103,6 +110,9 @@ func recovered(f *facts, next *api.ClusterStatus) *metav1.Condition {
 		message := fmt.Sprintf("recovered from backup %s of archive %s", r.BackupID, r.ArchiveID)
 		if r.EndTime != nil {
 			message += " to " + r.EndTime.UTC().Format(time.RFC3339Nano)
+		}
+		if r.Warning != "" {
+			message += ". " + r.Warning
 		}
 		return condition(metav1.ConditionTrue, api.ReasonRecoveryCompleted, message)
 	}

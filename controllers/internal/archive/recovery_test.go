@@ -85,6 +85,18 @@ func TestTheConditionRecoveredNamesWhatBlocksARecovery(t *testing.T) {
 	}
 }
 
+func TestTheWarningOfARecoveryOutlastsTheRecoveredInstance(t *testing.T) {
+	const warning = "Recovery disabled scheduled events."
+	g, f := NewWithT(t), healthy()
+	recovers(f.cluster, api.RecoveryConfiguration{Source: "old"})
+	f.reports["c1-1"] = &protocol.Report{Recovered: &protocol.Recovered{Warning: warning}}
+	recordRecovery(f, &f.cluster.Status)
+	delete(f.reports, "c1-1")
+	s := f.step(0)
+	g.Expect(s.Recovery).To(HaveField("Warning", warning))
+	g.Expect(recovered(f, s).Message).To(HaveSuffix(warning))
+}
+
 // As after the loss of both the status and the recovered instance.
 func TestAnEstablishedClusterWithoutARecoveryOutcomeIsNotBlockedAndArchives(t *testing.T) {
 	g, f := NewWithT(t), healthy()

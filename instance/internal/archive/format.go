@@ -52,6 +52,9 @@ type Manifest struct {
 	Parts []Part `json:"parts,omitempty"`
 	// Checksums is one more part, numbered after the others, with a checksum per table.
 	Checksums *Part `json:"checksums,omitempty"`
+	// Settings are the server variables that replay depends on and the binary log does not record, by name. Older backups
+	// have none.
+	Settings map[string]string `json:"settings,omitempty"`
 }
 
 // Server is what a data directory depends on.

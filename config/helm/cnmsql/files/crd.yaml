@@ -7013,6 +7013,11 @@ spec:
                       or the time of the base backup if none was replayed.
                     format: date-time
                     type: string
+                  warning:
+                    description: |-
+                      Warning lists what needed attention when the recovery ended: disabled scheduled events, tables without their rows,
+                      and tables that a replication group cannot write to.
+                    type: string
                 type: object
               reinit:
                 description: |-
