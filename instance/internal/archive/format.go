@@ -18,6 +18,8 @@ type Info struct {
 	Namespace string `json:"namespace"`
 	// Parent is the archive that the Cluster was recovered from.
 	Parent string `json:"parent,omitempty"`
+	// ParentEnd is the GTID set or position that it was recovered to. Older archives lack it.
+	ParentEnd string `json:"parentEnd,omitempty"`
 }
 
 // The Method of a data directory that was copied by the clone plugin, and of one that mariadb-backup copied and prepared.

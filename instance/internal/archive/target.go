@@ -37,6 +37,9 @@ func (p planner) atTime(t time.Time) (gtid.Set, error) {
 			return end, err
 		}
 	}
+	if end, found, err := p.atPrintedTime(t); found || err != nil {
+		return end, err
+	}
 	switch {
 	case !tried:
 		return gtid.Set{}, p.refuse(protocol.CauseTargetBeforeBackup, "targetTime %s is before the base backup", stamp(t))

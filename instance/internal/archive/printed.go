@@ -1,0 +1,35 @@
+package archive
+
+import (
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// atPrintedTime resolves the times that a status or a plan shows and that lie outside the recoverable windows: a
+// backup's own time, and the time of a transaction that was replayed onto a later backup of a lagging replica.
+func (p planner) atPrintedTime(t time.Time) (end gtid.Set, found bool, err error) {
+	for _, base := range p.candidates {
+		steps, reached := p.walk(base.GTIDs)
+		// A status has microseconds. No commit time is finer, so the base has nothing after the truncated time.
+		own := t.Equal(base.ConsistentAt) || t.Equal(base.ConsistentAt.Truncate(time.Microsecond))
+		// MariaDB's times do not follow the order of commits, so they prove nothing about the base.
+		overtaken := !p.wholeSeconds && t.Before(base.ConsistentAt) && slices.ContainsFunc(steps, func(s step) bool { return !s.FirstCommit.After(t) })
+		if !own && !overtaken {
+			continue
+		}
+		if end, found, err = p.walkUntil(base, t); err != nil {
+			return end, false, err
+		}
+		switch {
+		case found && (own || !end.Equal(base.GTIDs)):
+			// If a transaction after the base is not later than t, then none in the base is.
+			return end, true, nil
+		case own && end.Equal(reached) && reached.Contains(p.head):
+			// The archive has not passed the backup, or there is none. The store knows of no other transaction.
+			return end, true, nil
+		}
+	}
+	return gtid.Set{}, false, nil
+}
