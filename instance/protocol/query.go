@@ -17,7 +17,8 @@ type Query struct {
 // CatalogQuery lists the base backups in the store.
 type CatalogQuery struct{}
 
-// PlanQuery plans a recovery. An empty ArchiveID is this Cluster's archive.
+// PlanQuery plans a recovery. An empty ArchiveID is this Cluster's archive, with what it inherited from earlier Clusters
+// of the same name.
 type PlanQuery struct {
 	ArchiveID string `json:"archiveID,omitempty"`
 	BackupID  string `json:"backupID,omitempty"`
@@ -97,6 +98,8 @@ type FindAnswer struct {
 type Match struct {
 	GTID   gtid.Set  `json:"gtid"`
 	Commit time.Time `json:"commit"`
+	// ArchiveID is set if the transaction is in the archive of an earlier Cluster of the same name.
+	ArchiveID string `json:"archiveID,omitempty"`
 	// Tables are the first tables that the transaction changed, as database.table.
 	Tables []string `json:"tables,omitempty"`
 	// Statement is the beginning of the first matching statement, on one line. For row events without

@@ -71,6 +71,8 @@ type Destination struct {
 	// ArchiveID is the Cluster's UID. Parent is the archive that the Cluster was recovered from, if any.
 	ArchiveID string `json:"archiveID"`
 	Parent    string `json:"parent,omitempty"`
+	// ParentEnd is the GTID set or position of Parent that the Cluster was recovered to.
+	ParentEnd string `json:"parentEnd,omitempty"`
 }
 
 // StoreAccess is the result of an instance's last check of the Cluster's backup store.

@@ -15,7 +15,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/search"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -56,25 +56,25 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 	if err != nil {
 		return a, err
 	}
-	if q.Plan != nil && q.Plan.ArchiveID != "" {
+	named := q.Plan != nil && q.Plan.ArchiveID != ""
+	if named {
 		d.ArchiveID = q.Plan.ArchiveID
 	}
-	r, err := repository.Open(d)
-	if err != nil {
+	own, err := search.Open(ctx, d)
+	var plan archive.Plan
+	switch {
+	case err != nil:
 		return a, err
-	}
-	if q.Find != nil {
-		a.Find, err = search.Find(ctx, r, *q.Find)
+	case q.Find != nil:
+		a.Find, err = search.Find(ctx, own, *q.Find)
 		return a, err
+	case q.Catalog != nil:
+		return protocol.Answer{Catalog: search.Catalog(own.Content)}, nil
+	case named:
+		plan, err = own.Plan(ctx, own.Content, q.Plan.BackupID, q.Plan.Target)
+	default:
+		plan, err = search.PlanInLineage(ctx, own, *q.Plan)
 	}
-	c, err := r.Catalog(ctx)
-	if err != nil {
-		return a, err
-	}
-	if q.Catalog != nil {
-		return protocol.Answer{Catalog: search.Catalog(c)}, nil
-	}
-	plan, err := r.Plan(ctx, c, q.Plan.BackupID, q.Plan.Target)
 	return protocol.Answer{Plan: search.Plan(plan)}, err
 }
 

@@ -217,6 +217,8 @@ func TestQueriesAboutTheArchiveOfARealServer(t *testing.T) {
 		t.Errorf("%+v, %v", p, plan.Failure)
 	}
 
+	t.Run("after a recovery under the same name", func(t *testing.T) { testInheritedHistory(t, d, all) })
+
 	// A failover disowns the last transaction, and with it the last backup.
 	index.Disowned = index.Spans[len(index.Spans)-1].GTIDs
 	must(t, r.PutIndex(t.Context(), index, false))

@@ -93,11 +93,17 @@ func (s *archiveSearch) print(o Options, source *api.Cluster, found view.Matches
 	}
 	match := found.Matches[0]
 	name := cmp.Or(s.manifest, fmt.Sprintf("%.20s-recovered", source.Name))
-	c, err := recoveredCluster(source, name, api.RecoveryConfiguration{RecoveryTarget: &api.RecoveryTarget{TargetBeforeGTID: match.GTID.String()}})
+	c, err := recoveredCluster(source, name, api.RecoveryConfiguration{
+		ArchiveID: match.ArchiveID, RecoveryTarget: &api.RecoveryTarget{TargetBeforeGTID: match.GTID.String()},
+	})
 	if err != nil {
 		return err
 	}
+	archive := ""
+	if match.ArchiveID != "" {
+		archive = " --archive-id " + match.ArchiveID
+	}
 	return printManifest(o, c,
 		fmt.Sprintf("A new Cluster with everything before the transaction of %s. Apply it, or run:", view.Stamp(match.Commit)),
-		fmt.Sprintf("kubectl cnmsql recover %s %s --namespace %s --target-before-gtid %s --wait", source.Name, name, source.Namespace, match.GTID))
+		fmt.Sprintf("kubectl cnmsql recover %s %s --namespace %s%s --target-before-gtid %s --wait", source.Name, name, source.Namespace, archive, match.GTID))
 }

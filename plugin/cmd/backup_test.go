@@ -45,6 +45,8 @@ type fakeInstance struct {
 	matches int
 	// found replaces badGTID.
 	found string
+	// archive is that of the plan or the match.
+	archive string
 }
 
 func (f *fakeInstance) exec(_ context.Context, in io.Reader, args ...string) ([]byte, error) {
@@ -63,9 +65,9 @@ func (f *fakeInstance) exec(_ context.Context, in io.Reader, args ...string) ([]
 		a.Catalog = &protocol.CatalogAnswer{ArchiveID: "uid-c1", Windows: []protocol.Window{{From: base.ConsistentAt, To: noon}},
 			Backups: []protocol.StoredBackup{base, {ID: "base-2", Unusable: &protocol.Failure{Message: "its manifest is damaged"}}}}
 	case f.query.Plan != nil:
-		a.Plan = &protocol.PlanAnswer{Base: base, Transactions: 7, End: set, EndTime: noon}
+		a.Plan = &protocol.PlanAnswer{ArchiveID: f.archive, Base: base, Transactions: 7, End: set, EndTime: noon}
 	default:
-		match := protocol.Match{GTID: set, Commit: noon, Tables: []string{"shop.orders"}, Statement: "DROP TABLE `orders`"}
+		match := protocol.Match{ArchiveID: f.archive, GTID: set, Commit: noon, Tables: []string{"shop.orders"}, Statement: "DROP TABLE `orders`"}
 		a.Find = &protocol.FindAnswer{Matches: slices.Repeat([]protocol.Match{match}, 1+f.matches)}
 	}
 	return json.Marshal(a)

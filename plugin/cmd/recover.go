@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/plugin/view"
 )
@@ -96,17 +97,37 @@ func (r *recovery) run(cmd *cobra.Command, o Options, sourceName, name string) e
 	switch cause := protocol.CauseOf(err); {
 	case err == nil:
 		plan = view.Plan(*a.Plan)
+		if own := cluster.Recovery(); a.Plan.ArchiveID != "" && a.Plan.ArchiveID != own.ArchiveID {
+			own.ArchiveID = a.Plan.ArchiveID
+			plan = slices.Insert(plan, 0, fmt.Sprintf("Use the archive %s, from before %s was recovered.", own.ArchiveID, source.Name))
+		}
 	case cmd.Context().Err() != nil:
 		return err
 	case slices.Contains(finalCauses, cause), r.dryRun && cause != protocol.CauseOther:
 		return fmt.Errorf("cannot recover (%s): %w", cause, err)
 	default: // a source that is down is a reason to recover, and the archive may still reach the target
 		_, _ = fmt.Fprintf(o.Err, "Warning: the target is not confirmed: %v\n", err)
+		if r.archiveID == "" && precedesRecovery(source, target) {
+			cluster.Recovery().ArchiveID = source.Status.Recovery.ArchiveID
+		}
 	}
 	if r.dryRun {
 		return printManifest(o, cluster, plan...)
 	}
 	return r.create(cmd.Context(), &request{o: o, c: c, cluster: client.ObjectKeyFromObject(cluster)}, cluster, plan)
+}
+
+// precedesRecovery reports whether the status shows that a Cluster inherited the target from an earlier one of its name.
+func precedesRecovery(c *api.Cluster, t protocol.Target) bool {
+	spec, done := c.Recovery(), c.Status.Recovery
+	if spec == nil || done == nil || spec.Source != c.Name {
+		return false
+	}
+	if t.Kind == protocol.TargetTime {
+		return done.EndTime != nil && !t.Time.After(done.EndTime.Time)
+	}
+	end, err := gtid.ParseAny(done.EndGTID)
+	return err == nil && !t.GTIDs.IsEmpty() && end.Contains(t.GTIDs)
 }
 
 func (r *recovery) create(ctx context.Context, q *request, cluster *api.Cluster, plan []string) error {

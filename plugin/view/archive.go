@@ -57,6 +57,9 @@ func (m Matches) Text(on Screen) string {
 	}
 	for _, t := range m.Matches {
 		fmt.Fprintf(&b, "%s  %s\n", t.GTID, Stamp(t.Commit))
+		if t.ArchiveID != "" {
+			fmt.Fprintf(&b, "  Archive    %s, from before the recovery\n", t.ArchiveID)
+		}
 		if len(t.Tables) > 0 {
 			fmt.Fprintf(&b, "  Tables     %s\n", strings.Join(t.Tables, ", "))
 		}

@@ -95,7 +95,7 @@ func (p *pass) archiveFile(ctx context.Context) file {
 func (p *pass) destination(s protocol.Store) protocol.Destination {
 	d := stores.Destination(p.cluster, s)
 	if p.next.Recovery != nil {
-		d.Parent = p.next.Recovery.ArchiveID
+		d.Parent, d.ParentEnd = p.next.Recovery.ArchiveID, p.next.Recovery.EndGTID
 	}
 	return d
 }

@@ -21,7 +21,7 @@ const labelClaim = "mysql.cnmsql.co/store-claim"
 func Destination(c *api.Cluster, s protocol.Store) protocol.Destination {
 	d := protocol.Destination{Store: s, Cluster: c.Name, Namespace: c.Namespace, ArchiveID: string(c.UID)}
 	if c.Status.Recovery != nil {
-		d.Parent = c.Status.Recovery.ArchiveID
+		d.Parent, d.ParentEnd = c.Status.Recovery.ArchiveID, c.Status.Recovery.EndGTID
 	}
 	return d
 }

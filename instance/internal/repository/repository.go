@@ -31,7 +31,7 @@ func Open(d protocol.Destination) (*Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(s, codec, archive.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent}), nil
+	return New(s, codec, archive.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}), nil
 }
 
 func connect(c protocol.Store) (store.Store, *store.Codec, error) {

@@ -22,22 +22,50 @@ import (
 // buffered is the size up to which a transaction is copied. A larger one is streamed, which costs a goroutine.
 const buffered = 1 << 20
 
-// Find returns the newest transactions that match. It reads spans from the newest back, and stops once no older one can
-// change the answer.
-func Find(ctx context.Context, r *repository.Repository, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+// Find returns the newest transactions that match, including those that the Cluster inherited from earlier Clusters of
+// the same name.
+func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.FindAnswer, error) {
 	if q.Limit < 1 || q.Limit > protocol.MaxFindLimit {
 		return nil, fmt.Errorf("limit: %d is not between 1 and %d", q.Limit, protocol.MaxFindLimit)
 	}
-	c, err := r.Catalog(ctx)
-	if err != nil {
-		return nil, err
+	found, err := own.find(ctx, q)
+	if err != nil || own.Content.Index != nil && (found.More || own.existedAt(q.Since)) {
+		return found, err
 	}
-	if c.Index == nil {
+	archived := own.Content.Index != nil
+	for a, err := range own.ancestors(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		older, err := a.find(ctx, q)
+		if err != nil {
+			return nil, fmt.Errorf("the earlier archive %s: %w", a.destination.ArchiveID, err)
+		}
+		for n := range older.Matches {
+			older.Matches[n].ArchiveID = a.destination.ArchiveID
+		}
+		all := append(older.Matches, found.Matches...)
+		found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
+		found.Missing, archived = found.Missing.Union(older.Missing), archived || a.Content.Index != nil
+		if archived && (found.More || a.existedAt(q.Since)) {
+			break
+		}
+	}
+	if !archived {
 		return nil, protocol.Failf(protocol.CauseObjectMissing, "no binary log has been archived; set spec.backup.continuousArchiving.enabled")
+	}
+	return found, nil
+}
+
+// find searches one archive. It reads spans from the newest back, and stops once no older one can change the answer.
+func (a Archive) find(ctx context.Context, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+	r, c := a.Repository, a.Content
+	if c.Index == nil {
+		return &protocol.FindAnswer{Matches: []protocol.Match{}}, nil
 	}
 	f := &finder{query: q, reader: eventReader{filter: newFilter(q)}}
 	defer f.reader.close()
-	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(c.Index.Missing)}
+	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(a.relevant(c.Index.Missing))}
 	spans := slices.Clone(c.Index.Spans)
 	slices.Reverse(spans) // Of two with the same time, the later one was written last.
 	slices.SortStableFunc(spans, func(a, b archive.Span) int { return b.LastCommit.Compare(a.LastCommit) })
@@ -46,10 +74,10 @@ func Find(ctx context.Context, r *repository.Repository, q protocol.FindQuery) (
 		if f.answer.More && s.LastCommit.Before(f.answer.Matches[0].Commit) {
 			break
 		}
-		if !f.overlaps(s.FirstCommit, s.LastCommit) {
+		want := a.relevant(s.GTIDs.Minus(skip))
+		if want.IsEmpty() || !f.overlaps(s.FirstCommit, s.LastCommit) {
 			continue
 		}
-		want := s.GTIDs.Minus(skip)
 		// MariaDB's commit times are whole seconds, so the order of the spans must break ties.
 		newer := f.answer.Matches
 		f.answer.Matches, f.line = []protocol.Match{}, branch.LineOf(s.GTIDs)
