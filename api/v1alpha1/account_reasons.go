@@ -20,6 +20,9 @@ const (
 	ReasonUserConflict = "UserConflict"
 	// ReasonServerRefused: the primary rejected a statement for a database or account; the operator retries.
 	ReasonServerRefused = "ServerRefused"
+	// ReasonAccountUnusable: the account exists as declared, but it is locked, its password has expired, or no client
+	// can match its host.
+	ReasonAccountUnusable = "AccountUnusable"
 )
 
 // Events about databases and accounts.

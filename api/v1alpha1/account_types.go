@@ -33,7 +33,7 @@ type Grant struct {
 	Privileges []string `json:"privileges"`
 
 	// On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-	// and $ with backticks. Default: *.*, or in a Database its schema.
+	// and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
 	// +kubebuilder:validation:MaxLength=300
 	// +optional
 	On string `json:"on,omitempty"`

@@ -34,7 +34,8 @@ const (
 	RotationChanging RotationState = "Changing"
 	// RotationRetiring: the new password works, and the previous one may still be valid.
 	RotationRetiring RotationState = "Retiring"
-	// RotationFailed: the Secret is unusable or the server rejects the change. The previous password stays valid.
+	// RotationFailed: the Secret is unusable, the server rejects the change, or the account does not log in with exactly
+	// the Secret's password. A previous password stays valid.
 	RotationFailed RotationState = "Failed"
 )
 

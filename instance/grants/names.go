@@ -57,7 +57,7 @@ func CheckHost(host string) error {
 	return nil
 }
 
-// CheckSchema returns why a schema cannot be declared or granted on.
+// CheckSchema returns why a schema cannot be declared.
 func CheckSchema(name string) error {
 	if slices.Contains(systemSchemas, strings.ToLower(name)) {
 		return errors.New("is a schema of the server or the operator: choose another one")
@@ -67,7 +67,7 @@ func CheckSchema(name string) error {
 
 func checkSchemaName(name string) error {
 	if strings.ContainsAny(name, `%\`) {
-		return errors.New("must not contain % or a backslash: patterns are not supported, and _ needs no escape")
+		return errors.New("must not contain % or a backslash: only a grant on schema.* takes a pattern, and _ needs no escape")
 	}
 	return checkName(name, maxIdentifier)
 }

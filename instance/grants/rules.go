@@ -17,7 +17,8 @@ type Rules struct {
 	Flavor flavor.Flavor
 	// Administrative allows ALL on *.* and the privileges that control the server. It is for managed roles.
 	Administrative bool
-	// Internal allows reserved user names and system schemas. It is for the instance manager's own accounts.
+	// Internal allows reserved user names and any grant on a system schema, but no pattern.
+	// It is for the instance manager's own accounts.
 	Internal bool
 	// Schema is the default target. Empty means *.*.
 	Schema string
@@ -42,7 +43,8 @@ func (p Problem) Error() string {
 	return fmt.Sprintf("%s: %.100q %s", path, p.Value, p.Message)
 }
 
-// Declared are an account's parsed grants and partial revokes. Schema names are literal, and ALL is not expanded.
+// Declared are an account's parsed grants and partial revokes. ALL is not expanded. In a schema name, % is
+// a wildcard and _ is not.
 type Declared struct{ Grants, Revokes Set }
 
 // Check returns the faults of a declaration. It does not look at the password.
@@ -134,6 +136,11 @@ func (p *parser) account(a protocol.DeclaredAccount) {
 		on, err := p.grantTarget(g.On)
 		p.list(Problem{Field: "grants", Index: i}, g, err, func(privilege grantsql.Privilege) error { return p.grant(privilege, on) })
 	}
+	for i, g := range a.Grants {
+		if on, err := p.grantTarget(g.On); err == nil && p.report(Problem{Field: "grants", Index: i, Child: "on"}, g.On, p.Grants.checkOverlap(on)) {
+			break
+		}
+	}
 	for i, g := range a.Revokes {
 		on, err := p.revokeTarget(g.On)
 		p.list(Problem{Field: "revokes", Index: i}, g, err, func(privilege grantsql.Privilege) error { return p.revoke(privilege, on) })
@@ -158,11 +165,18 @@ func (p *parser) list(at Problem, g protocol.DeclaredGrant, targetErr error, add
 }
 
 func (p *parser) grantTarget(text string) (on grantsql.Target, err error) {
-	if on.Schema = p.Schema; text != "" {
+	switch {
+	case text != "" && p.Internal:
 		on, err = ParseTarget(text)
+	case text != "":
+		on, err = parseGrantTarget(text)
+	case p.Schema != "" && !p.Internal:
+		on.Schema, err = p.Schema, CheckSchema(p.Schema)
+	default:
+		on.Schema = p.Schema
 	}
-	if err == nil && on.Schema != "" && !p.Internal {
-		err = CheckSchema(on.Schema)
+	if err == nil {
+		err = p.checkSystemTarget(on)
 	}
 	return on, err
 }
@@ -192,6 +206,9 @@ func (p *parser) grant(privilege grantsql.Privilege, on grantsql.Target) error {
 	case !p.Administrative && privilege.Name == grantsql.All && on.Level() == grantsql.Global:
 		return errors.New("on *.* includes administrative privileges: name a schema, or declare the account in the Cluster's spec.managed.roles")
 	}
+	if err := p.checkSystemPrivilege(privilege.Name, on); err != nil {
+		return err
+	}
 	p.Grants.Add(on, privilege.Name)
 	return nil
 }
@@ -201,6 +218,8 @@ func (p *parser) revoke(privilege grantsql.Privilege, on grantsql.Target) error 
 	switch {
 	case privilege.Narrowest == grantsql.Global || privilege.Name == grantsql.GrantOption:
 		return errors.New("cannot be revoked for one schema")
+	case slices.ContainsFunc(p.Grants.Targets(), func(t grantsql.Target) bool { return IsPattern(t.Schema) }):
+		return errors.New("needs partial_revokes=ON, which disables the schema patterns in grants: remove one of the two")
 	case !all && !p.Grants.Has(global, privilege.Name) && !p.Grants.Has(global, grantsql.All):
 		return errors.New("is not granted on *.*, so there is nothing to revoke")
 	case p.Grants.Has(on, privilege.Name) || p.Grants.Has(on, grantsql.All) || all && len(p.Grants[on]) > 0:

@@ -53,8 +53,27 @@ func TestWhatADeclarationMayContain(t *testing.T) {
 		"administration in a role":       {role, account{Grants: on("", "ALL", "SUPER", "CLONE_ADMIN")}, ""},
 		"bypassing read_only in a role":  {mariadbRole, account{Grants: on("", "read only admin")}, privileges},
 		"a system schema in a role":      {role, account{Grants: on("MySQL.user", "SELECT")}, target},
-		"the heartbeat":                  {mysql, account{Grants: on("`heartbeat`.*", "SELECT")}, target},
-		"a pattern":                      {mysql, account{Grants: on("`my%`.*", "SELECT")}, target},
+		"performance_schema":             {unknown, account{Grants: on("performance_schema.*", "SELECT", "UPDATE")}, ""},
+		"performance_schema in a role":   {mariadbRole, account{Grants: on("`performance\\_schema`.*", "SELECT")}, ""},
+		"sys":                            {mysql, account{Grants: on("sys.*", "SELECT", "EXECUTE")}, ""},
+		"dropping sys":                   {role, account{Grants: on("sys.*", "ALL")}, privileges},
+		"statistics in mysql":            {mysql, account{Grants: on("mysql.innodb_index_stats", "SELECT")}, ""},
+		"password hashes":                {mysql, account{Grants: on("mysql.user", "SELECT")}, target},
+		"password hashes in a role":      {role, account{Grants: on("mysql.*", "SELECT")}, ""},
+		"writing grant tables":           {role, account{Grants: on("mysql.db", "INSERT")}, privileges},
+		"information_schema":             {role, account{Grants: on("information_schema.*", "SELECT")}, target},
+		"reading the heartbeat":          {mysql, account{Grants: on("`heartbeat`.*", "SELECT")}, ""},
+		"writing the heartbeat":          {mysql, account{Grants: on("heartbeat.*", "DELETE")}, privileges},
+		"a pattern":                      {mysql, account{Grants: on("`my%`.*", "SELECT")}, ""},
+		"an unquoted pattern in a role":  {mariadbRole, account{Grants: on(`shop\_%.*`, "ALL")}, ""},
+		"a pattern with a table":         {mysql, account{Grants: on("`a%`.t", "SELECT")}, target},
+		"a trailing backslash":           {mysql, account{Grants: on("`a%\\`.*", "SELECT")}, target},
+		"ALL on every schema":            {mysql, account{Grants: on("%.*", "ALL")}, privileges},
+		"ALL on every schema in a role":  {role, account{Grants: on("%.*", "ALL")}, ""},
+		"nested prefixes":                {mysql, account{Grants: append(on("a%.*", "SELECT"), on("ab%.*", "INSERT")...)}, ""},
+		"overlapping patterns":           {mysql, account{Grants: append(on("a%.*", "SELECT"), on("%b.*", "INSERT")...)}, target},
+		"disjoint patterns":              {mysql, account{Grants: append(on("%a.*", "SELECT"), on("%b.*", "INSERT")...)}, ""},
+		"a pattern and a revoke":         {mysql, account{Grants: append(on("a%.*", "INSERT"), on("", "SELECT")...), Revokes: on("b.*", "SELECT")}, "revokes[0].privileges"},
 		"text after the target":          {mysql, account{Grants: on("a.* TO b", "SELECT")}, target},
 		"superuser with grants":          {mysql, account{Superuser: true, Grants: on("", "SELECT")}, "superuser"},
 		"a revoke":                       {mysql, account{Grants: on("", "SELECT"), Revokes: on("mysql.*", "SELECT")}, ""},
@@ -121,11 +140,13 @@ func FuzzDeclaration(f *testing.F) {
 	f.Add("select", "`a``b`.t")
 	f.Add("ALL PRIVILEGES", "a . *")
 	f.Add("x_y", "*.*")
+	f.Add("select", `a\_%.*`)
 	f.Fuzz(func(t *testing.T, privilege, target string) {
 		declared, _ := grants.Rules{Administrative: true}.Parse(account{Name: "app", Grants: on(target, privilege)})
 		for parsed, names := range declared.Grants {
-			if again, err := grants.ParseTarget(parsed.String()); err != nil || again != parsed {
-				t.Errorf("%+v is written as %s, which means %+v (%v)", parsed, parsed, again, err)
+			again, problems := grants.Rules{Administrative: true}.Parse(account{Name: "app", Grants: on(parsed.String(), privilege)})
+			if !reflect.DeepEqual(again, declared) {
+				t.Errorf("%+v is written as %s, which means %+v (%v)", parsed, parsed, again, problems)
 			}
 			if strings.Trim(names[0], "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_ ") != "" {
 				t.Errorf("%q would go into a statement", names[0])

@@ -28,12 +28,14 @@ func (s *scanner) word() string {
 	if s.done() {
 		return ""
 	}
-	after := strings.TrimLeftFunc(s.rest, func(r rune) bool {
-		return r == '_' || r == '$' || r >= utf8.RuneSelf || unicode.IsLetter(r) || unicode.IsDigit(r)
-	})
+	after := strings.TrimLeftFunc(s.rest, inWord)
 	word := strings.TrimSuffix(s.rest, after)
 	s.rest = after
 	return word
+}
+
+func inWord(r rune) bool {
+	return r == '_' || r == '$' || r >= utf8.RuneSelf || unicode.IsLetter(r) || unicode.IsDigit(r)
 }
 
 // keywords reads these words in any case, all or none.
@@ -84,6 +86,18 @@ func (s *scanner) target() (t grantsql.Target, ok bool) {
 	}
 	t.Object, _ = s.name("`")
 	return t, t.Object != ""
+}
+
+// schemaPattern reads a schema name, which may contain wildcards and escapes even without backticks.
+func (s *scanner) schemaPattern() (string, bool) {
+	if s.done() || s.rest[0] == '`' {
+		name, _ := s.name("`")
+		return name, name != ""
+	}
+	after := strings.TrimLeftFunc(s.rest, func(r rune) bool { return inWord(r) || r == '%' || r == '\\' })
+	name := strings.TrimSuffix(s.rest, after)
+	s.rest = after
+	return name, name != ""
 }
 
 // account reads user@host, or a role without a host.

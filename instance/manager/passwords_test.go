@@ -61,6 +61,14 @@ func hasBothPasswords(p protocol.PasswordReport) bool {
 	return p.Accepted && p.HasPrevious && !p.Pending
 }
 
+// checkedAs reports whether root and the owner were checked with this result.
+func checkedAs(fault protocol.LoginFault) func(protocol.Report) bool {
+	return func(r protocol.Report) bool {
+		checks := r.Passwords.Checks
+		return len(checks) == 2 && checks[api.BuiltinRoot].Fault == fault && checks[api.BuiltinApp].Fault == fault
+	}
+}
+
 // expectLogins tries the accounts that can use the socket. A replica that refuses clients denies no password.
 func expectLogins(t *testing.T, previous, current bool, members ...*member) {
 	t.Helper()
@@ -102,6 +110,7 @@ func TestPasswordsRotateAcrossARestartAndASwitchover(t *testing.T) {
 	before := executed(one)
 	sendPasswords(c.rotationRequest(protocol.PhaseStable), nil, one, two)
 	expectLogins(t, true, false, one, two)
+	one.await("checked", time.Minute, checkedAs(protocol.LoginOtherPassword))
 
 	t.Log("nor does a request of another generation change root")
 	request := c.rotationRequest(protocol.PhaseAdd)
@@ -155,6 +164,7 @@ func TestPasswordsRotateAcrossARestartAndASwitchover(t *testing.T) {
 	one.await("a replica", time.Minute, acknowledging("c-2"))
 	g.Eventually(func() string { return executed(one) }, time.Minute).Should(gomega.Equal(executed(two)))
 	expectLogins(t, false, true, one, two)
+	two.await("checked", time.Minute, checkedAs(""))
 	for _, m := range []*member{one, two} {
 		g.Expect(m.reporter.Report().Accounts).To(gomega.Equal(&protocol.Accounts{}), "a rotation is no damage on %s", m.Instance)
 	}

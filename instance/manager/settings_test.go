@@ -75,8 +75,9 @@ func TestDeclaredExtensionsReachEveryInstanceAndRepairReplication(t *testing.T) 
 	primary.await("writable", 2*time.Minute, writable)
 	for _, m := range []*member{primary, replica} {
 		g.Expect(m.readSettings()).To(Equal(&protocol.Settings{
-			Plugins:    []string{"auth_socket", "mysql_clone", "semisync_replica", "semisync_source"},
-			Components: []string{"component_log_sink_json", "component_validate_password"},
+			Plugins:          []string{"auth_socket", "mysql_clone", "semisync_replica", "semisync_source"},
+			Components:       []string{"component_log_sink_json", "component_validate_password"},
+			AccountVariables: map[string]string{"lower_case_table_names": "0", "partial_revokes": "OFF", "skip_name_resolve": "ON"},
 		}), m.Instance)
 	}
 }

@@ -87,3 +87,12 @@ func bytes(text string) string {
 	}
 	return text
 }
+
+// Enabled reports whether a user's parameters and files turn on a boolean option that is off by default.
+func Enabled(parameters, files map[string]string, option string) bool {
+	key, value := lookup(settings(parameters, files), option)
+	name := strings.TrimPrefix(plainName(key), "loose_")
+	n, _ := Scalar(cmp.Or(value, "ON"))
+	negated := strings.HasPrefix(name, "skip_") || strings.HasPrefix(name, "disable_")
+	return key != "" && (n != 0) != negated
+}

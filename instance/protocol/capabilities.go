@@ -17,13 +17,15 @@ const (
 	CapabilityRotation Capability = "rotation"
 	// CapabilityMonitoring: the manager follows spec.monitoring and runs custom queries.
 	CapabilityMonitoring Capability = "monitoring"
+	// CapabilityLogins: the manager checks that accounts can log in, and passes them from one object to another.
+	CapabilityLogins Capability = "logins"
 	// CapabilityStoreCheck: the manager checks its access to the backup store.
 	CapabilityStoreCheck Capability = "storeCheck"
 )
 
 // Capabilities lists the capabilities of this version's manager.
 func Capabilities() []Capability {
-	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityStoreCheck}
+	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck}
 }
 
 // Can reports whether the manager that sent a report has a capability.

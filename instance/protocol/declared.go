@@ -29,6 +29,11 @@ type Declaration struct {
 	Owner      Owner `json:"owner"`
 	// Adopt takes over, or drops, existing accounts that Owner does not own.
 	Adopt bool `json:"adopt,omitempty"`
+	// Inherit takes over the accounts of another object, unless that is among Rivals. It drops none of them. It needs
+	// CapabilityLogins.
+	Inherit bool `json:"inherit,omitempty"`
+	// Rivals are the other objects that declare one of the accounts.
+	Rivals []Owner `json:"rivals,omitempty"`
 	// GracePeriod is how long a replaced password stays valid. The primary discards it without another request.
 	GracePeriod time.Duration     `json:"gracePeriod,omitempty"`
 	Schema      *DeclaredSchema   `json:"schema,omitempty"`
@@ -113,6 +118,8 @@ type ItemResult struct {
 	Outcome ItemOutcome `json:"outcome"`
 	// Message explains an outcome other than ItemApplied.
 	Message string `json:"message,omitempty"`
+	// Unusable is why an account cannot log in although it matches its declaration.
+	Unusable string `json:"unusable,omitempty"`
 	// Changes describes what this request changed, such as "set the password". It is empty if nothing was written.
 	Changes []string `json:"changes,omitempty"`
 }

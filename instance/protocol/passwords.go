@@ -58,11 +58,34 @@ type PasswordsReport struct {
 	Version string `json:"version"`
 	// Accounts has the accounts whose password is being changed. It is empty while the server cannot be read.
 	Accounts map[string]PasswordReport `json:"accounts,omitempty"`
+	// Checks has the state of root and app while their passwords are not being changed. Only a writable server with
+	// CapabilityLogins is checked.
+	Checks map[string]LoginCheck `json:"checks,omitempty"`
 	// Superuser is whether root can log in over the network. It is read only while that is being changed.
 	Superuser *bool `json:"superuser,omitempty"`
 	// SuperuserError is why the primary could not change that.
 	SuperuserError string `json:"superuserError,omitempty"`
 }
+
+// LoginCheck is how a built-in account compares with its password.
+type LoginCheck struct {
+	// Fault is empty if that password, and no other, logs in.
+	Fault LoginFault `json:"fault,omitempty"`
+	// Account is the account with the fault, quoted for SQL.
+	Account string `json:"account,omitempty"`
+}
+
+// LoginFault is why an account does not log in with exactly its password.
+type LoginFault string
+
+// The faults.
+const (
+	LoginMissing        LoginFault = "missing"
+	LoginLocked         LoginFault = "locked"
+	LoginExpired        LoginFault = "expired"
+	LoginOtherPassword  LoginFault = "otherPassword"
+	LoginSecondPassword LoginFault = "secondPassword"
+)
 
 // PasswordReport is the state of one built-in account on one server.
 type PasswordReport struct {

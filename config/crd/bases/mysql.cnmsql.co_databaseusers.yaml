@@ -97,7 +97,7 @@ spec:
                     "on":
                       description: |-
                         On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                        and $ with backticks. Default: *.*, or in a Database its schema.
+                        and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
                       maxLength: 300
                       type: string
                     privileges:
@@ -195,7 +195,7 @@ spec:
                     "on":
                       description: |-
                         On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                        and $ with backticks. Default: *.*, or in a Database its schema.
+                        and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
                       maxLength: 300
                       type: string
                     privileges:

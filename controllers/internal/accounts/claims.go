@@ -3,11 +3,13 @@ package accounts
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // byAge orders subjects from the oldest. A role has no creation time. It is older than every object once it has been
@@ -98,4 +100,54 @@ func (s *snapshot) heir(deleted *subject) *subject {
 		}
 	}
 	return nil
+}
+
+// mayDropOthers reports whether a request drops a schema that another Database spells in another case, while the primary
+// has not yet reported whether case matters.
+func (s *snapshot) mayDropOthers(request protocol.Declaration) bool {
+	schema := request.Schema
+	return schema != nil && schema.Absent && s.primary.Settings == nil && slices.ContainsFunc(s.subjects, func(other *subject) bool {
+		theirs := other.declaration.Schema
+		return theirs != nil && !theirs.Absent && theirs.Name != schema.Name && strings.EqualFold(theirs.Name, schema.Name)
+	})
+}
+
+// declarers returns the subjects that want each account to exist, by name@host.
+func declarers(subjects []*subject) map[string][]*subject {
+	out := map[string][]*subject{}
+	for _, sub := range subjects {
+		for n, account := range sub.declaration.Accounts {
+			if !account.Absent {
+				out[sub.account(n)] = append(out[sub.account(n)], sub)
+			}
+		}
+	}
+	return out
+}
+
+// rivals returns the other objects that want one of a subject's accounts, in a fixed order. An account that one of them
+// owns is not taken from it.
+func (s *snapshot) rivals(sub *subject) []protocol.Owner {
+	var out []protocol.Owner
+	for n := range sub.declaration.Accounts {
+		for _, other := range s.declarers[sub.account(n)] {
+			if other != sub {
+				out = append(out, other.declaration.Owner)
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b protocol.Owner) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.Compact(out)
+}
+
+// unwanted returns the accounts of a deleted object that no other one wants. The others are inherited, so that their
+// clients can keep logging in. An older manager cannot pass an account on, and drops it for the heir to create again.
+func (s *snapshot) unwanted(deleted *subject) []protocol.DeclaredAccount {
+	// An heir that cannot be applied would leave the deleted object's password valid.
+	ready := func(heir *subject) bool {
+		return len(heir.invalid) == 0 && !slices.Contains(slices.Collect(maps.Values(s.versions(heir))), "")
+	}
+	return slices.DeleteFunc(slices.Clone(deleted.declaration.Accounts), func(a protocol.DeclaredAccount) bool {
+		return s.primary.Can(protocol.CapabilityLogins) && slices.ContainsFunc(s.declarers[grants.AccountName(a.Name, a.Host)], ready)
+	})
 }

@@ -26,6 +26,8 @@ type snapshot struct {
 	// foldSchemas is set if the server ignores case in schema names.
 	foldSchemas bool
 	subjects    []*subject
+	// declarers is derived from subjects.
+	declarers map[string][]*subject
 	// secrets has the subjects' Secrets that exist.
 	secrets  map[string]secretState
 	attempts map[id]attempt
@@ -46,6 +48,8 @@ type step struct {
 	// request is the declaration to send, without passwords, or nil. inputs identifies it.
 	request *protocol.Declaration
 	inputs  digest
+	// variables are the primary's protocol.Settings.AccountVariables; nil if they are unknown.
+	variables map[string]string
 	// result is what the status shows unless the request gives a newer one. Nil leaves the status as it is.
 	result *result
 	// due is when to decide again without an event; zero for never.
@@ -57,6 +61,7 @@ type step struct {
 // decide returns a step for each subject. Changes come before drift checks and retries.
 func decide(s *snapshot) []step {
 	duplicates := s.duplicates()
+	s.declarers = declarers(s.subjects)
 	steps := make([]step, 0, len(s.subjects))
 	for _, sub := range s.subjects {
 		steps = append(steps, s.step(sub, duplicates[sub.id]))
@@ -127,6 +132,7 @@ func (s *snapshot) schedule(st *step) {
 		if st.heir = s.heir(st.subject); st.heir != nil {
 			request.Schema = nil
 		}
+		request.Accounts = s.unwanted(st.subject)
 	}
 	st.inputs = s.inputs(st.subject, request)
 	last, sent := s.attempts[st.id]
@@ -146,8 +152,13 @@ func (s *snapshot) schedule(st *step) {
 		}
 		return
 	}
-	request.Generation = s.cluster.Status.CurrentPrimaryGeneration
-	if sent && last.generation == request.Generation {
+	if s.mayDropOthers(request) {
+		st.result = failure(api.ReasonNoPrimary, "waiting for the primary of Cluster %s to report lower_case_table_names", s.clusterName)
+		st.due = s.now.Add(firstRetry)
+		return
+	}
+	request.Generation, request.Inherit, request.Rivals = s.cluster.Status.CurrentPrimaryGeneration, true, s.rivals(st.subject)
+	if st.variables = s.variables(); sent && last.holdsFor(request, st.variables) {
 		if st.due = last.next(st.drift); st.due.IsZero() || st.due.After(s.now) {
 			return
 		}
@@ -156,6 +167,14 @@ func (s *snapshot) schedule(st *step) {
 		request.GracePeriod = grace.Duration
 	}
 	st.request, st.due = &request, time.Time{}
+}
+
+// variables returns the primary's protocol.Settings.AccountVariables, or nil.
+func (s *snapshot) variables() map[string]string {
+	if s.primary == nil || s.primary.Settings == nil {
+		return nil
+	}
+	return s.primary.Settings.AccountVariables
 }
 
 // unavailable tells why nothing can be sent, or nil.

@@ -7,6 +7,7 @@
 //
 // What must stay true:
 //   - Only the oldest declaration of a name is sent. Deleting another one drops nothing.
+//   - An account passes to another declaration only once its owner no longer declares it.
 //   - A declaration that is applied keeps its status while there is no primary, so a failover causes no writes here.
 //   - Passwords exist only between reading a Secret and sending the request. User-provided Secrets are never written.
 package accounts

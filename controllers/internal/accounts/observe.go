@@ -1,11 +1,11 @@
 package accounts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,6 +15,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
@@ -61,7 +62,7 @@ func (r *reconciler) observe(ctx context.Context, s *snapshot, m *memory) (err e
 	if report, age, ok := r.instances.Report(client.ObjectKeyFromObject(c), c.Status.CurrentPrimary); ok && age <= protocol.SilentAfter {
 		s.primary = &report
 	}
-	s.foldSchemas = foldsSchemas(c)
+	s.foldSchemas = foldsSchemas(c, s.variables())
 	if s.secrets, err = r.secretStates(ctx, c, s.subjects); err != nil {
 		return err
 	}
@@ -69,14 +70,11 @@ func (r *reconciler) observe(ctx context.Context, s *snapshot, m *memory) (err e
 	return err
 }
 
-// foldsSchemas reports whether the Cluster sets lower_case_table_names.
-func foldsSchemas(c *api.Cluster) bool {
-	for name, value := range c.Spec.MySQL.Parameters {
-		if strings.HasSuffix(strings.ToLower(strings.ReplaceAll(name, "-", "_")), "lower_case_table_names") {
-			return value != "0"
-		}
-	}
-	return false
+// foldsSchemas reports whether lower_case_table_names is set on the primary, or else in the spec if the primary has not
+// reported it.
+func foldsSchemas(c *api.Cluster, reported map[string]string) bool {
+	const name = "lower_case_table_names"
+	return cmp.Or(reported[name], mycnf.FixedOptions(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles)[name]) != "0"
 }
 
 func (r *reconciler) secretStates(ctx context.Context, c *api.Cluster, subjects []*subject) (map[string]secretState, error) {

@@ -1,11 +1,15 @@
 package accounts
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -42,10 +46,18 @@ func (r *result) waiting() bool {
 type attempt struct {
 	inputs     digest
 	generation int64
+	rivals     []protocol.Owner
+	variables  map[string]string
 	at         time.Time
 	result     result
 	// retry is the delay before the next attempt; 0 after a success.
 	retry time.Duration
+}
+
+// holdsFor reports whether the same declaration would still get the same answer, apart from drift.
+func (a attempt) holdsFor(request protocol.Declaration, variables map[string]string) bool {
+	return a.generation == request.Generation && (variables == nil || maps.Equal(a.variables, variables)) &&
+		(a.result.reason != api.ReasonUserConflict || slices.Equal(a.rivals, request.Rivals))
 }
 
 // next is when to send the same request to the same primary again; zero for never.
@@ -61,7 +73,7 @@ func (a attempt) next(drift bool) time.Time {
 
 // record returns the attempt that follows last when a step's request has this result.
 func record(last attempt, st *step, got result, now time.Time) attempt {
-	a := attempt{inputs: st.inputs, generation: st.request.Generation, at: now, result: got}
+	a := attempt{inputs: st.inputs, generation: st.request.Generation, rivals: st.request.Rivals, variables: st.variables, at: now, result: got}
 	if got.applied() {
 		return a
 	}
@@ -91,7 +103,8 @@ func interpret(st *step, answer protocol.DeclarationResult, versions map[string]
 	}
 	for n, item := range answer.Accounts {
 		if item.Outcome == protocol.ItemApplied {
-			r.versions[st.account(n)] = versions[st.account(n)]
+			name := grants.AccountName(st.request.Accounts[n].Name, st.request.Accounts[n].Host)
+			r.versions[name] = versions[name]
 		}
 	}
 	var problems []string
@@ -100,13 +113,13 @@ func interpret(st *step, answer protocol.DeclarationResult, versions map[string]
 			changes = append(changes, item.Name+": "+strings.Join(item.Changes, ", "))
 		}
 		// A deleted object leaves the accounts that it does not own.
-		if item.Outcome == protocol.ItemApplied || item.Outcome == protocol.ItemConflict && st.deleting() {
+		if item.Outcome == protocol.ItemApplied && item.Unusable == "" || item.Outcome == protocol.ItemConflict && st.deleting() {
 			continue
 		}
 		if r.applied() || r.transient {
 			r.reason, r.transient = reasonOf(item.Outcome), item.Outcome == protocol.ItemBusy
 		}
-		problems = append(problems, item.Name+": "+item.Message)
+		problems = append(problems, item.Name+": "+cmp.Or(item.Message, item.Unusable))
 	}
 	r.message = strings.Join(problems, "; ")
 	return r, changes
@@ -114,6 +127,8 @@ func interpret(st *step, answer protocol.DeclarationResult, versions map[string]
 
 func reasonOf(outcome protocol.ItemOutcome) string {
 	switch outcome {
+	case protocol.ItemApplied:
+		return api.ReasonAccountUnusable
 	case protocol.ItemConflict:
 		return api.ReasonUserConflict
 	case protocol.ItemInvalid:

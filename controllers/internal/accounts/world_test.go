@@ -38,6 +38,8 @@ type server struct {
 	schemas  map[string]bool
 	accounts map[string]account
 	requests int
+	// unusable is reported for every account.
+	unusable string
 	// onRequest runs during each request.
 	onRequest func()
 }
@@ -77,8 +79,10 @@ func (s *server) Declare(_ context.Context, _ types.NamespacedName, _ string, d 
 	for _, a := range d.Accounts {
 		item := protocol.ItemResult{Name: grants.AccountName(a.Name, a.Host), Outcome: protocol.ItemApplied}
 		now, exists := s.accounts[item.Name]
+		item.Unusable = s.unusable
+		inherits := d.Inherit && !a.Absent && now.owner != "" && !slices.ContainsFunc(d.Rivals, func(o protocol.Owner) bool { return o.String() == now.owner })
 		switch want := (account{d.Owner.String(), string(a.Password)}); {
-		case exists && now.owner != want.owner && !d.Adopt:
+		case exists && now.owner != want.owner && !d.Adopt && !inherits:
 			item.Outcome, item.Message = protocol.ItemConflict, "belongs to another owner"
 		case a.Absent:
 			delete(s.accounts, item.Name)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -71,10 +72,15 @@ func (f facts) nextEntry(s credentials.Login) (e entry, known bool) {
 }
 
 // adopts reports whether a Secret must be applied although it has not changed, because the adopted data may not know it.
-// The managers repair the internal accounts themselves. The owner keeps its password unless its Secret is new.
+// A Secret that was unusable at the adoption is applied later. The managers repair the internal accounts themselves.
 func (f facts) adopts(s credentials.Login) bool {
-	return f.cluster.Status.AdoptedFrom != f.record.AdoptedFrom && f.cluster.Status.AdoptedFrom != "" &&
-		(s.Account == api.BuiltinRoot || s.Account == api.BuiltinApp && s.Generated)
+	_, known := f.record.Accounts[s.Account]
+	return !internal(s.Account) && (f.newlyAdopted() || !known && f.cluster.Status.AdoptedFrom != "")
+}
+
+// newlyAdopted reports whether the Cluster has adopted volumes that the record does not know of.
+func (f facts) newlyAdopted() bool {
+	return f.cluster.Status.AdoptedFrom != "" && f.cluster.Status.AdoptedFrom != f.record.AdoptedFrom
 }
 
 // obstacle is why a change cannot start; the zero value is none.
@@ -176,6 +182,9 @@ func (f facts) stillUsed(account string) string {
 func (f facts) nextSuperuser() (bool, protocol.RotationPhase) {
 	r, want := f.record, f.cluster.Spec.EnableSuperuserAccess
 	switch {
+	case f.newlyAdopted():
+		// The adopted data may have either setting. Root cannot be enabled without its password.
+		return want && slices.ContainsFunc(f.secrets, func(s credentials.Login) bool { return s.Account == api.BuiltinRoot && s.Usable }), protocol.PhaseAdd
 	case r.ClusterUID == "":
 		return want, protocol.PhaseStable
 	case want != r.Superuser && f.cannotStartSuperuser().message == "":

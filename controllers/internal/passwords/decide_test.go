@@ -53,6 +53,7 @@ func converged() *facts {
 		f.reports[name] = aReport(name != "c1-1")
 		f.reports[name].Passwords = &protocol.PasswordsReport{Version: "v", Accounts: map[string]protocol.PasswordReport{}}
 	}
+	f.reports["c1-1"].Passwords.Checks = map[string]protocol.LoginCheck{root: {}, app: {}}
 	return f
 }
 
@@ -107,7 +108,12 @@ func TestDecideAnAccount(t *testing.T) {
 		{"an unreachable replica blocks control", control, stable, func(f *facts) { f.secret(control).Password, f.reports["c1-2"] = "new", nil }, "old"},
 		{"adoption sets root", root, stable, func(f *facts) { f.cluster.Status.AdoptedFrom = "former" }, "old  add"},
 		{"adoption sets root once", root, stable, func(f *facts) { f.cluster.Status.AdoptedFrom, f.record.AdoptedFrom = "former", "former" }, "old"},
-		{"adoption leaves an owner whose Secret was kept", app, stable, func(f *facts) { f.cluster.Status.AdoptedFrom = "former" }, "old"},
+		{"adoption sets an owner whose Secret was kept", app, stable, func(f *facts) { f.cluster.Status.AdoptedFrom = "former" }, "old  add"},
+		{"adoption sets an owner whose Secret comes later", app, stable, func(f *facts) {
+			f.cluster.Status.AdoptedFrom, f.record.AdoptedFrom = "former", "former"
+			delete(f.record.Accounts, app)
+		}, "old  add"},
+		{"adoption leaves the internal accounts to the managers", control, stable, func(f *facts) { f.cluster.Status.AdoptedFrom = "former" }, "old"},
 		{"adoption sets an owner whose Secret is new", app, stable, func(f *facts) { f.cluster.Status.AdoptedFrom, f.secret(app).Generated = "former", true }, "old  add"},
 
 		{"add ends", control, add, func(*facts) {}, "new old use"},
@@ -223,6 +229,8 @@ func TestSuperuserAccessFollowsOnlyChanges(t *testing.T) {
 		phase protocol.RotationPhase
 	}{
 		{"the first value is only recorded", func(f *facts) { f.record = record{} }, true, stable},
+		{"adoption applies it", func(f *facts) { f.record, f.cluster.Status.AdoptedFrom = record{}, "former" }, true, add},
+		{"adoption applies its absence", func(f *facts) { f.cluster.Spec.EnableSuperuserAccess, f.cluster.Status.AdoptedFrom = false, "former" }, false, add},
 		{"it is turned on", func(*facts) {}, true, add},
 		{"it is turned off", func(f *facts) { f.record.Superuser, f.cluster.Spec.EnableSuperuserAccess = true, false }, false, add},
 		{"not without root's password", func(f *facts) { delete(f.record.Accounts, root); f.secret(root).Usable = false }, false, stable},
@@ -251,6 +259,14 @@ func TestDescribe(t *testing.T) {
 		reason, says  string
 	}{
 		{"converged", "7", func(*facts) {}, api.RotationApplied, api.ReasonReconciled, ""},
+		{"not checked yet", "6", func(f *facts) { f.reports["c1-1"] = nil }, api.RotationWaiting, api.ReasonPasswordChanging, ""},
+		{"checked before a failover", "7", func(f *facts) {
+			f.cluster.Status.Passwords, _ = describe(*f)
+			f.reports["c1-1"] = nil
+		}, api.RotationApplied, api.ReasonReconciled, ""},
+		{"a manager that cannot check", "7", func(f *facts) {
+			f.reports["c1-1"].Capabilities, f.reports["c1-1"].Passwords.Checks = []protocol.Capability{protocol.CapabilityRotation}, nil
+		}, api.RotationApplied, api.ReasonReconciled, ""},
 		{"unusable", "6", func(f *facts) { f.secret(root).Usable = false }, api.RotationFailed, api.ReasonPasswordNotApplied, "CredentialsReady"},
 		{"outdated", "6", func(f *facts) { f.secret(root).Password, f.reports["c1-1"].Capabilities = "new", nil }, api.RotationWaiting, api.ReasonManagerOutdated, "c1-1"},
 		{"changing", "6", func(f *facts) { f.at(root, add); f.version = "next" }, api.RotationChanging, api.ReasonPasswordChanging, "primary"},

@@ -10,7 +10,9 @@
 //
 // Invariants:
 //
-//   - The first usable value of a Secret is only recorded. A missing or unusable value changes nothing.
+//   - The first usable value of a Secret is only recorded, unless the Cluster has adopted volumes. A missing or unusable
+//     value changes nothing.
+//   - Root and the owner become Applied only after the primary has compared them with their passwords.
 //   - The previous password of an internal account is discarded only after every instance has stopped using it.
 //   - A change stays open until every instance has confirmed it, so a new primary repeats what a failover has lost.
 //   - One replica reconnects at a time, and never while the primary has account statements of this package to run: such

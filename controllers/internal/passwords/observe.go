@@ -85,5 +85,10 @@ func (r *reconciler) stillConverged(c *api.Cluster, inputs string) bool {
 	remembered, _ := r.converged.Load(client.ObjectKeyFromObject(c))
 	last, known := remembered.(convergence)
 	reports := r.reports(c)
+	if primary := reports[c.Status.CurrentPrimary]; primary != nil && primary.Passwords != nil {
+		for _, check := range primary.Passwords.Checks {
+			known = known && check.Fault == ""
+		}
+	}
 	return known && last.inputs == inputs && !slices.ContainsFunc(c.Status.InstanceNames, func(name string) bool { return lacks(reports[name], last.version) })
 }

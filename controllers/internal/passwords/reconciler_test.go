@@ -29,6 +29,8 @@ type managers struct {
 	mu       sync.Mutex
 	requests map[string]protocol.Passwords
 	sent     int
+	// ownerFault is what the primary finds.
+	ownerFault protocol.LoginFault
 }
 
 func (m *managers) SetPasswords(_ context.Context, _ types.NamespacedName, instance string, p protocol.Passwords) error {
@@ -43,6 +45,7 @@ func (m *managers) Report(_ types.NamespacedName, instance string) (protocol.Rep
 	r := aReport(instance != "c1-1")
 	if p, ok := m.requests[instance]; ok {
 		r.Passwords = &protocol.PasswordsReport{Version: p.Version, Accounts: map[string]protocol.PasswordReport{}, Superuser: p.Superuser}
+		r.Passwords.Checks = map[string]protocol.LoginCheck{root: {}, app: {Fault: m.ownerFault}}
 		for name, a := range p.Accounts {
 			r.Passwords.Accounts[name] = protocol.PasswordReport{Accepted: true, HasPrevious: a.Phase != discard, InUse: true}
 		}
@@ -144,6 +147,17 @@ func TestAConvergedClusterCausesNoWritesAndANewManagerGetsThePasswords(t *testin
 	b.settle()
 	g.Expect(b.managers.sent).To(Equal(4))
 	g.Expect(b.Taken()).To(BeEmpty())
+}
+
+func TestAnOwnerThatDoesNotLogInIsNotApplied(t *testing.T) {
+	g, b := NewWithT(t), newBench(t, aCluster())
+	b.settle()
+	b.managers.ownerFault = protocol.LoginOtherPassword
+	got := b.settle().Status
+	g.Expect(got.Passwords).To(ContainElement(And(HaveField("Account", app), HaveField("State", api.RotationFailed))))
+	g.Expect(meta.FindStatusCondition(got.Conditions, api.ConditionPasswordsApplied).Reason).To(Equal(api.ReasonPasswordNotApplied))
+	b.managers.ownerFault = ""
+	g.Expect(b.settle().Status.Passwords).To(HaveEach(HaveField("State", api.RotationApplied)))
 }
 
 func TestAnotherRootSecretChangesThePassword(t *testing.T) {

@@ -56,7 +56,7 @@ func (f facts) stateOf(s credentials.Login) (api.RotationState, obstacle) {
 	case s.Password != e.Current || s.User != e.User:
 		return api.RotationWaiting, cmp.Or(f.cannotStart(s.Account), obstacle{api.ReasonPasswordChanging, "waiting for a replica to reconnect"})
 	case e.Phase == protocol.PhaseStable:
-		return api.RotationApplied, obstacle{}
+		return f.checkedState(s)
 	case failure != "":
 		return api.RotationFailed, obstacle{api.ReasonPasswordNotApplied, failure}
 	case e.Phase == protocol.PhaseAdd:
@@ -65,6 +65,41 @@ func (f facts) stateOf(s credentials.Login) (api.RotationState, obstacle) {
 		return api.RotationRetiring, obstacle{api.ReasonPasswordRetiring, f.graceMessage(e)}
 	}
 	return api.RotationRetiring, obstacle{api.ReasonPasswordRetiring, cmp.Or(f.cannotAdvance(s.Account), "continuing")}
+}
+
+// checkedState is the state of an account whose password is not being changed, as the primary has found it. Without a
+// finding, as during a failover, an account stays applied if it was so with the same Secret.
+func (f facts) checkedState(s credentials.Login) (api.RotationState, obstacle) {
+	primary := f.cluster.Status.CurrentPrimary
+	check, checked := f.answer(primary).Checks[s.Account]
+	tooOld := f.reports[primary] != nil && !f.reports[primary].Can(protocol.CapabilityLogins)
+	wasApplied := slices.ContainsFunc(f.cluster.Status.Passwords, func(p api.BuiltinPassword) bool {
+		return p.Account == s.Account && p.SecretResourceVersion == s.ResourceVersion && (p.State == api.RotationApplied || p.State == api.RotationRetiring)
+	})
+	switch {
+	case check.Fault != "":
+		return api.RotationFailed, obstacle{api.ReasonPasswordNotApplied, "the account " + check.Account + " " + explain(check, s.Secret)}
+	case checked || wasApplied || tooOld || internal(s.Account):
+		return api.RotationApplied, obstacle{}
+	}
+	return api.RotationWaiting, obstacle{api.ReasonPasswordChanging, "waiting for the primary to check the password"}
+}
+
+// explain returns a fault and its remedy, as the predicate of a sentence.
+func explain(check protocol.LoginCheck, secret string) string {
+	change := "change the password in Secret " + secret
+	switch check.Fault {
+	case protocol.LoginMissing:
+		return "does not exist: create it with the password in Secret " + secret
+	case protocol.LoginLocked:
+		return "is locked: run ALTER USER " + check.Account + " ACCOUNT UNLOCK"
+	case protocol.LoginExpired:
+		return "has an expired password: " + change
+	case protocol.LoginSecondPassword:
+		return "also accepts a second password: " + change
+	default:
+		return "has another password than its Secret: " + change + ", and the operator applies it"
+	}
 }
 
 // failure returns the first error that an instance reports for an account.

@@ -24,11 +24,19 @@ type Dialect struct {
 	// Session prepares a session that changes accounts.
 	Session []string
 
-	// ReadSettings returns one row: partial_revokes and lower_case_table_names, as numbers.
+	// PrefixLengths: a host may be a network in CIDR notation. Otherwise it needs a netmask.
+	PrefixLengths bool
+
+	// ReadSettings returns one row: partial_revokes, lower_case_table_names and skip_name_resolve, as numbers.
 	ReadSettings string
 	// ReadAccount returns no row, or one for ParseAccount.
 	ReadAccount  func(Name) string
 	ParseAccount func(row []string) (Account, error)
+	// ReadExpired returns a row if the account's password has expired.
+	ReadExpired func(Name) string
+	// ReadSchemaGrants returns the user, the host, the schema and Mark.Owner of each grant on a schema with _ in its name.
+	// It is empty without PartialRevokes.
+	ReadSchemaGrants string
 	// ReadDeadlines returns the user, the host and Mark.DiscardAt of each account that has one.
 	ReadDeadlines string
 	// Marks is nil if the account itself stores its Mark.

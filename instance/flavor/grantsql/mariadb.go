@@ -25,9 +25,10 @@ var mariadb = Dialect{
 	// Otherwise a GRANT would recreate an account that was just dropped, without a password.
 	Session:       []string{"SET SESSION sql_mode = 'NO_AUTO_CREATE_USER'"},
 	Probe:         "REPLACE INTO heartbeat.accounts VALUES ('', '', JSON_OBJECT('probe', NOW(6)))",
-	ReadSettings:  "SELECT 0, @@global.lower_case_table_names" + allRows,
+	ReadSettings:  "SELECT 0, @@global.lower_case_table_names, @@global.skip_name_resolve" + allRows,
 	ReadAccount:   func(n Name) string { return "SELECT Priv FROM mysql.global_priv" + n.where() + allRows },
 	ParseAccount:  mariadbParseAccount,
+	ReadExpired:   mariadbReadExpired,
 	ReadDeadlines: "SELECT User, Host, JSON_VALUE(annotation, '$.cnmsql.discardAt') AS deadline FROM heartbeat.accounts HAVING deadline > 0" + allRows,
 	Marks: &MarkTable{
 		Find: "SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'heartbeat' AND TABLE_NAME = 'accounts'" + allRows,
@@ -73,6 +74,16 @@ func native(hash string) string { return nativePlugin + " USING " + flavor.Quote
 
 func mariadbAnnotate(n Name, a Annotation) []string {
 	return []string{"REPLACE INTO heartbeat.accounts VALUES (" + flavor.Quote(n.User) + ", " + flavor.Quote(n.Host) + ", " + a.quoted() + ")"}
+}
+
+// mariadbReadExpired relies on the server's encoding: a change time of 0 is PASSWORD EXPIRE, a lifetime of -1 the default.
+func mariadbReadExpired(n Name) string {
+	const (
+		changed = "CAST(JSON_VALUE(Priv, '$.password_last_changed') AS SIGNED)"
+		days    = "COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime)"
+	)
+	return "SELECT 1 FROM mysql.global_priv" + n.where() + " AND (" + changed + " = 0 OR UNIX_TIMESTAMP() - " + changed +
+		" >= 86400 * NULLIF(" + days + ", 0))" + allRows
 }
 
 func mariadbParseAccount(row []string) (Account, error) {

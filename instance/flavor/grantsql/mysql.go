@@ -12,14 +12,22 @@ import (
 var mysql = Dialect{
 	Name:           "MySQL",
 	PartialRevokes: true,
+	PrefixLengths:  true,
 	Probe:          flavor.CreateHeartbeatDatabase,
-	ReadSettings:   "SELECT @@global.partial_revokes, @@global.lower_case_table_names" + allRows,
+	ReadSettings:   "SELECT @@global.partial_revokes, @@global.lower_case_table_names, @@global.skip_name_resolve" + allRows,
 	ReadAccount: func(n Name) string {
 		return "SELECT plugin, authentication_string, JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password'))," +
 			" JSON_EXTRACT(User_attributes, '$.metadata'), CASE ssl_type WHEN '' THEN 'NONE' WHEN 'ANY' THEN 'SSL' ELSE ssl_type END," +
 			" JSON_ARRAY(max_user_connections, max_questions, max_updates, max_connections), account_locked FROM mysql.user" + n.where() + allRows
 	},
 	ParseAccount: mysqlParseAccount,
+	ReadExpired: func(n Name) string {
+		const days = "COALESCE(password_lifetime, @@global.default_password_lifetime)"
+		return "SELECT 1 FROM mysql.user" + n.where() + " AND (password_expired = 'Y' OR " +
+			"TIMESTAMPDIFF(DAY, password_last_changed, NOW()) >= NULLIF(" + days + ", 0))" + allRows
+	},
+	ReadSchemaGrants: "SELECT User, Host, Db, User_attributes->>'$.metadata.cnmsql.owner' FROM mysql.db JOIN mysql.user USING (User, Host)" +
+		" WHERE LOCATE('_', Db) > 0" + allRows,
 	ReadDeadlines: "SELECT User, Host, JSON_EXTRACT(User_attributes, '$.metadata.cnmsql.discardAt') AS deadline FROM mysql.user" +
 		" HAVING deadline > 0" + allRows,
 	Create: func(n Name, password string, a Annotation) []string {

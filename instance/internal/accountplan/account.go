@@ -3,6 +3,8 @@ package accountplan
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -19,6 +21,8 @@ type Have struct {
 	Shown grants.Shown
 	// PasswordMatches: the current credential is the wanted password.
 	PasswordMatches bool
+	// Expired: the server demands a new password at login.
+	Expired bool
 }
 
 // Step is one change.
@@ -36,11 +40,17 @@ func step(change string, sql ...string) []Step { return []Step{{Change: change, 
 
 // Next returns the next steps for an account, or none if it matches. The error is a Refusal.
 func (s Server) Next(want Want, have Have, now time.Time) ([]Step, error) {
-	if have.Exists && have.Mark.Owner != want.Owner && !want.Adopt {
+	if want.Absent && have.Mark.Owner == loopbackOwner && want.Owner != loopbackOwner {
+		return nil, nil
+	}
+	if have.Exists && !want.mayChange(have.Mark.Owner) {
 		return nil, conflict(have.Mark.Owner)
 	}
 	if want.Absent {
 		return s.drop(want, have), nil
+	}
+	if !have.Exists && want.Unmatchable != "" {
+		return nil, invalid("host: %s", want.Unmatchable)
 	}
 	if !have.Exists {
 		a := grantsql.Annotation{Comment: want.Comment, Mark: grantsql.Mark{Owner: want.Owner, Incomplete: true}}
@@ -55,6 +65,15 @@ func (s Server) Next(want Want, have Have, now time.Time) ([]Step, error) {
 		}
 	}
 	return nil, nil
+}
+
+// mayChange reports whether an existing account with this owner may be changed or dropped.
+func (w Want) mayChange(owner string) bool {
+	if owner == w.Owner || owner == loopbackOwner || w.Adopt {
+		return true
+	}
+	kind, name, ofObject := strings.Cut(owner, "/")
+	return w.Inherit && !w.Absent && ofObject && !slices.Contains(w.Rivals, protocol.Owner{Kind: kind, Name: name})
 }
 
 func conflict(owner string) error {

@@ -6,7 +6,7 @@
 // Invariants:
 //
 //   - An account that matches its declaration needs no step.
-//   - An account with another owner, or none, is not changed unless it is adopted.
+//   - An account with another owner, or none, is not changed unless it is adopted or inherited.
 //   - A new account is locked until it has its grants, because a session keeps the global privileges of its login.
 //   - A privilege that stays declared is not revoked meanwhile, except where the server offers no other way to remove a
 //     role, Dialect.Bypass, or the grant option of a dynamic privilege.

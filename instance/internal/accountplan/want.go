@@ -19,6 +19,10 @@ type Server struct {
 	Privileges []grantsql.Privilege
 	// PartialRevokes also makes schema names in grants literal. FoldsCase: names of schemas and tables are in lower case.
 	PartialRevokes, FoldsCase bool
+	// PartialRevokesWanted: the Cluster's spec turns partial_revokes on, so other instances may already have it.
+	PartialRevokesWanted bool
+	// ResolvesNames: skip_name_resolve is off.
+	ResolvesNames bool
 }
 
 // Refusal is why a declaration is not applied.
@@ -43,9 +47,14 @@ type Want struct {
 	Options *grantsql.Options
 	// Grants and Revokes have ALL expanded.
 	Grants, Revokes grants.Set
+	// Unmatchable is why no client can match the host; empty if one can.
+	Unmatchable string
 
 	Owner string
 	Adopt bool
+	// Inherit and Rivals are as in protocol.Declaration.
+	Inherit bool
+	Rivals  []protocol.Owner
 	// Grace is how long a replaced password stays valid.
 	Grace time.Duration
 	// Unlock also unlocks an account that a user has locked.
@@ -58,7 +67,7 @@ func (s Server) Want(rules grants.Rules, a protocol.DeclaredAccount) (Want, erro
 	if len(problems) > 0 {
 		return Want{}, invalid("%v", problems[0])
 	}
-	w := Want{Name: grantsql.Name{User: a.Name, Host: grants.Host(a.Host)}, Absent: a.Absent}
+	w := Want{Name: grantsql.Name{User: a.Name, Host: s.host(a.Host)}, Absent: a.Absent}
 	if a.Absent {
 		return w, nil
 	}
@@ -68,7 +77,7 @@ func (s Server) Want(rules grants.Rules, a protocol.DeclaredAccount) (Want, erro
 	if err := s.supports(declared); err != nil {
 		return Want{}, err
 	}
-	w.Password, w.Comment = a.Password, a.Comment
+	w.Password, w.Comment, w.Unmatchable = a.Password, a.Comment, s.unmatchable(w.Name.Host)
 	w.Options = &grantsql.Options{
 		Require: strings.ToUpper(cmp.Or(a.RequireTLS, "none")), UserConnections: a.Limits.UserConnections,
 		QueriesPerHour: a.Limits.QueriesPerHour, UpdatesPerHour: a.Limits.UpdatesPerHour, ConnectionsPerHour: a.Limits.ConnectionsPerHour,
@@ -87,6 +96,9 @@ func (s Server) supports(d grants.Declared) error {
 		return invalid("revokes need partial_revokes=ON: set it in the Cluster's spec.mysql.parameters")
 	}
 	for _, on := range d.Grants.Targets() {
+		if s.PartialRevokes && grants.IsPattern(on.Schema) {
+			return invalid("the pattern %s matches no schema while partial_revokes is ON: name each schema, or turn that parameter off", on)
+		}
 		for _, name := range d.Grants[on] {
 			if name != grantsql.All && !slices.ContainsFunc(s.Privileges, func(p grantsql.Privilege) bool { return p.Name == name }) {
 				return invalid("this server has no privilege %s: SHOW PRIVILEGES lists those that it has", name)
@@ -96,14 +108,19 @@ func (s Server) supports(d grants.Declared) error {
 	return nil
 }
 
-// stored returns the targets as the server stores them. Where a schema name is a pattern, an unescaped _ in shop_1
-// would also grant on shopX1.
+// stored returns the targets as the server stores them. For each schema the server uses only the most specific grant,
+// so that one also gets the privileges of the patterns that cover it.
 func (s Server) stored(declared grants.Set) grants.Set {
 	out := grants.Set{}
 	for on, privileges := range declared {
 		on.Schema, on.Object = s.fold(on.Schema), s.fold(on.Object)
-		if on.Level() == grantsql.Schema && !s.PartialRevokes {
-			on.Schema = strings.ReplaceAll(on.Schema, "_", `\_`)
+		if on.Level() == grantsql.Schema {
+			for pattern, inherited := range declared {
+				if grants.IsPattern(pattern.Schema) && grants.Covers(s.fold(pattern.Schema), on.Schema) {
+					privileges = slices.Concat(privileges, inherited)
+				}
+			}
+			on.Schema = s.spell(on.Schema)
 		}
 		out.Add(on, privileges...)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +29,10 @@ type Options struct {
 	ControlUser string
 	// Primary returns the generation in which the instance is the writable primary, or false. It must not block.
 	Primary func() (generation int64, ok bool)
+	// WantsPartialRevokes reports whether the Cluster's spec turns partial_revokes on. It must not block. Default: false.
+	WantsPartialRevokes func() bool
+	// InitDB returns what the Cluster was initialized with. Default: unknown.
+	InitDB func() InitDB
 	// Kill kills the server process.
 	Kill func()
 	Log  logr.Logger
@@ -51,6 +54,12 @@ type Applier struct {
 // New returns an Applier. Old passwords are discarded only while Run runs.
 func New(o Options) *Applier {
 	o.StuckAfter = cmp.Or(o.StuckAfter, 4*time.Second)
+	if o.WantsPartialRevokes == nil {
+		o.WantsPartialRevokes = func() bool { return false }
+	}
+	if o.InitDB == nil {
+		o.InitDB = func() InitDB { return InitDB{} }
+	}
 	return &Applier{o: o, d: grantsql.For(o.Server.Dialect().Flavor), writing: semaphore.NewWeighted(1)}
 }
 
@@ -70,18 +79,25 @@ func (a *Applier) Apply(ctx context.Context, d protocol.Declaration) (protocol.D
 		changes, err := a.applySchema(ctx, d.Generation, server, *d.Schema)
 		result.Schema = new(a.result(d.Owner, d.Schema.Name, changes, err))
 	}
-	for i, account := range d.Accounts {
+	seen := map[grantsql.Name]bool{}
+	for _, account := range d.Accounts {
 		var changes []string
-		name := grants.AccountName(account.Name, account.Host)
+		var unusable string
 		want, err := server.Want(rules, account)
-		if slices.ContainsFunc(result.Accounts[:i], func(r protocol.ItemResult) bool { return r.Name == name }) {
+		if err == nil && seen[want.Name] {
 			err = &accountplan.Refusal{Outcome: protocol.ItemInvalid, Message: "the account is declared twice: remove one"}
 		}
 		if err == nil {
-			want.Owner, want.Adopt, want.Grace = d.Owner.String(), d.Adopt, d.GracePeriod
-			changes, err = a.applyAccount(ctx, d.Generation, server, want)
+			seen[want.Name] = true
+			want.Owner, want.Adopt, want.Inherit, want.Rivals, want.Grace = d.Owner.String(), d.Adopt, d.Inherit, d.Rivals, d.GracePeriod
+			changes, err = a.applyWithCompanions(ctx, d.Generation, server, want, account.Host)
 		}
-		result.Accounts = append(result.Accounts, a.result(d.Owner, name, changes, err))
+		if err == nil {
+			unusable, err = a.unusable(ctx, want)
+		}
+		item := a.result(d.Owner, grants.AccountName(account.Name, account.Host), changes, err)
+		item.Unusable = unusable
+		result.Accounts = append(result.Accounts, item)
 	}
 	return result, nil
 }

@@ -28,6 +28,13 @@ func TestAPrimaryAndItsReplica(t *testing.T) {
 		{"drift is repaired", driftIsRepaired},
 		{"a superuser has root's privileges", superuser},
 		{"partial revokes", partialRevokes},
+		{"access survives a change of partial_revokes", accessSurvivesPartialRevokes},
+		{"a host works or is refused", hostsWorkOrAreRefused},
+		{"localhost includes the loopback address", localhostIncludesLoopback},
+		{"an account that cannot log in is reported", unusableAccounts},
+		{"monitoring grants", monitoringGrants},
+		{"schema patterns", schemaPatterns},
+		{"an account passes to a renamed object", inheritance},
 		{"only the owner changes an account", ownership},
 		{"bad input changes nothing", badInput},
 		{"awkward passwords log in or are rejected", awkwardPasswords},
@@ -232,6 +239,7 @@ func partialRevokes(t *testing.T, c *cluster) {
 		c.primary.Exec(t, "SET GLOBAL partial_revokes = "+value)
 	}
 	set("ON")
+	c.awaitLiteral(t)
 	c.converge(t, d)
 	c.caughtUp(t)
 	if c.replica.can(t, "partial", "SELECT * FROM shop_1.t") || !c.replica.can(t, "partial", "SELECT * FROM shopx1.t") ||
@@ -248,6 +256,7 @@ func partialRevokes(t *testing.T, c *cluster) {
 	a.Revokes = nil
 	c.converge(t, d)
 	set("OFF")
+	c.awaitEscaped(t)
 }
 
 func ownership(t *testing.T, c *cluster) {

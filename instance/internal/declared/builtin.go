@@ -23,6 +23,8 @@ type PasswordState struct {
 	Exists, Locked bool
 	// Current: the password is the account's. Retained: it is an old one that is still valid.
 	Current, Retained bool
+	// Expired: the password is the account's, and the server demands a new one at login.
+	Expired bool
 	// HasOld: some old password is still valid. DiscardAt is its deadline, or zero if it has none.
 	HasOld    bool
 	DiscardAt time.Time
@@ -35,7 +37,7 @@ func (a *Applier) Password(ctx context.Context, user, host, password string) (Pa
 		return PasswordState{}, err
 	}
 	state := PasswordState{
-		Exists: have.Exists, Locked: have.Locked, Current: have.PasswordMatches, HasOld: len(have.Old) > 0,
+		Exists: have.Exists, Locked: have.Locked, Current: have.PasswordMatches, Expired: have.Expired, HasOld: len(have.Old) > 0,
 		Retained: slices.ContainsFunc(have.Old, func(c grantsql.Credential) bool { return a.verdicts.matches(c, password) }),
 	}
 	if state.HasOld && have.Mark.DiscardAt > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"sync"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor/grantsql"
@@ -18,8 +19,14 @@ const (
 	retryAfter  = 5 * time.Second
 )
 
-// Run discards old passwords at their deadlines whenever the instance is the writable primary, until ctx ends.
+// Run discards old passwords at their deadlines whenever the instance is the writable primary, until ctx ends. It
+// also adapts grants to partial_revokes.
 func (a *Applier) Run(ctx context.Context) error {
+	var following sync.WaitGroup
+	defer following.Wait()
+	if a.d.PartialRevokes {
+		following.Go(func() { a.followPartialRevokes(ctx) })
+	}
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	var due time.Time

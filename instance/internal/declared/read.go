@@ -22,14 +22,20 @@ func (a *Applier) rows(ctx context.Context, what, query string) ([][]string, err
 	return rows, nil
 }
 
-func (a *Applier) readServer(ctx context.Context) (accountplan.Server, error) {
-	server := accountplan.Server{Dialect: a.d}
+// readSettings reads all but the privileges.
+func (a *Applier) readSettings(ctx context.Context) (accountplan.Server, error) {
+	server := accountplan.Server{Dialect: a.d, PartialRevokesWanted: a.d.PartialRevokes && a.o.WantsPartialRevokes()}
 	settings, err := a.rows(ctx, "the server's settings", a.d.ReadSettings)
+	for _, row := range settings {
+		server.PartialRevokes, server.FoldsCase, server.ResolvesNames = row[0] != "0", row[1] != "0", row[2] == "0"
+	}
+	return server, err
+}
+
+func (a *Applier) readServer(ctx context.Context) (accountplan.Server, error) {
+	server, err := a.readSettings(ctx)
 	if err != nil {
 		return server, err
-	}
-	for _, row := range settings {
-		server.PartialRevokes, server.FoldsCase = row[0] != "0", row[1] != "0"
 	}
 	privileges, err := a.rows(ctx, "the server's privileges", grantsql.ShowPrivileges)
 	for _, row := range privileges {
@@ -56,6 +62,10 @@ func (a *Applier) readAccount(ctx context.Context, n grantsql.Name, password str
 	if have.Exists = len(rows) > 0; have.Exists {
 		have.Account, err = a.d.ParseAccount(rows[0])
 		have.PasswordMatches = a.verdicts.matches(have.Current, password)
+	}
+	if err == nil && have.PasswordMatches {
+		rows, err = a.rows(ctx, "the password's expiry", a.d.ReadExpired(n))
+		have.Expired = len(rows) > 0
 	}
 	if err != nil || a.d.Marks == nil {
 		return have, err

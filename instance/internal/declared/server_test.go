@@ -32,6 +32,8 @@ type instance struct {
 	// generation is what the Applier is told about the role. 0 means that it is not the primary.
 	generation atomic.Int64
 	kills      atomic.Int64
+	// wantsPartialRevokes is what the Applier is told about the spec.
+	wantsPartialRevokes atomic.Bool
 }
 
 // cluster is a primary and a replica.
@@ -85,7 +87,9 @@ func (c *cluster) start(t *testing.T, name string, pki *mysqltest.PKI) *instance
 func (c *cluster) applier(i *instance, stuckAfter time.Duration) *declared.Applier {
 	return declared.New(declared.Options{
 		Server: i.SQL, ControlUser: mysqltest.Accounts.Control.User, StuckAfter: stuckAfter,
-		Primary: func() (int64, bool) { return i.generation.Load(), i.generation.Load() > 0 },
+		Primary:             func() (int64, bool) { return i.generation.Load(), i.generation.Load() > 0 },
+		WantsPartialRevokes: i.wantsPartialRevokes.Load,
+		InitDB:              func() declared.InitDB { return declared.InitDB{Owner: "shop_owner", Database: "shop_prod"} },
 		Kill: func() {
 			i.kills.Add(1)
 			i.Supervisor.Kill()

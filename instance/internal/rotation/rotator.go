@@ -19,6 +19,8 @@ import (
 
 const (
 	defaultInterval = 500 * time.Millisecond
+	// checkAfter is how many intervals pass between two checks of the accounts while none is being changed.
+	checkAfter = 20
 	// retryAfter is the pause after the server has rejected a change.
 	retryAfter = 10 * time.Second
 	// passTimeout bounds the statements of one pass.
@@ -62,7 +64,7 @@ func New(o Options) *Rotator {
 	return &Rotator{o: o, failures: map[string]failure{}}
 }
 
-// Run follows the requests until ctx ends. It does not touch the server while no change is in progress.
+// Run follows the requests until ctx ends. It only reads the server while no change is in progress.
 func (r *Rotator) Run(ctx context.Context) error {
 	links, err := newPublisher(r.o.PublishDir)
 	if err != nil {
@@ -79,15 +81,18 @@ func (r *Rotator) Run(ctx context.Context) error {
 		case <-again:
 		}
 		request, before := r.o.Keyring.lastRequest(), r.o.Keyring.Report()
-		r.o.Keyring.record(request, r.pass(ctx, request))
+		found := r.pass(ctx, request)
+		r.o.Keyring.record(request, found)
 		r.publish(links, request)
 		if !reflect.DeepEqual(before, r.o.Keyring.Report()) {
 			r.o.Changed()
 		}
-		again = nil
-		if request.Superuser != nil || len(changing(request)) > 0 {
-			again = time.After(r.o.Interval)
+		// A pass on a server that is not writable runs no query, and a new primary must be checked soon.
+		pause := r.o.Interval
+		if request.Superuser == nil && len(changing(request)) == 0 && len(found.Checks) > 0 {
+			pause *= checkAfter
 		}
+		again = time.After(pause)
 	}
 }
 
@@ -139,6 +144,9 @@ func (r *Rotator) pass(ctx context.Context, request protocol.Passwords) protocol
 	}
 	if request.Superuser != nil {
 		out.Superuser, out.SuperuserError = p.superuser(ctx, *request.Superuser)
+	}
+	if now.MySQL.Writable() {
+		out.Checks = p.checks(ctx)
 	}
 	return out
 }

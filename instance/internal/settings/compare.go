@@ -38,8 +38,22 @@ func compare(dialect *flavor.Dialect, options map[string]mycnf.Requested, baseli
 	deviations := slices.SortedFunc(maps.Values(found), func(a, b protocol.Deviation) int { return cmp.Compare(a.Variable, b.Variable) })
 	return &protocol.Settings{
 		Plugins: names(now.Plugins, mycnf.PluginName), Components: names(now.Components, mycnf.ComponentName),
-		Deviations: deviations[:min(len(deviations), maxDeviations)],
+		Deviations: deviations[:min(len(deviations), maxDeviations)], AccountVariables: accountVariables(now.Variables),
 	}
+}
+
+// accountVariables returns protocol.Settings.AccountVariables.
+func accountVariables(all map[string]string) map[string]string {
+	var out map[string]string
+	for _, name := range []string{"lower_case_table_names", "partial_revokes", "skip_name_resolve"} {
+		if value, exists := all[name]; exists {
+			if out == nil {
+				out = map[string]string{}
+			}
+			out[name] = value
+		}
+	}
+	return out
 }
 
 // configured compares one option with its variable.
