@@ -47,6 +47,7 @@ func Parse(expression, timeZone string) (Schedule, error) {
 	if err := checkShape(fields); err != nil {
 		return Schedule{}, err
 	}
+	fields[fieldCount-1] = sundayAsZero(fields[fieldCount-1])
 	parsed, err := parser.Parse(strings.Join(fields, " "))
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if err != nil || !ok {

@@ -34,6 +34,28 @@ func TestNextIsTheFirstLaterSlot(t *testing.T) {
 	}
 }
 
+func TestSundayIsZeroOrSeven(t *testing.T) {
+	for days, want := range map[string]string{
+		"7": "Sun", "07": "Sun", "0,7": "Sun", "7-7": "Sun", "7/2": "Sun", "3,7": "Wed Sun", "5-7": "Fri Sat Sun", "fri-7": "Fri Sat Sun",
+		"SAT-SUN": "Sat Sun", "6-0": "Sat Sun", "7-2": "Mon Tue Sun", "1-7/2": "Mon Wed Fri Sun", "2-7/2": "Tue Thu Sat",
+		"0-7": "Mon Tue Wed Thu Fri Sat Sun", "0-0": "Sun", "*/7": "Sun", "1/2": "Mon Wed Fri", "1-5/7": "Mon",
+	} {
+		s, err := schedule.Parse("0 0 3 * * "+days, "")
+		if err != nil {
+			t.Errorf("%s: %v", days, err)
+			continue
+		}
+		monday := time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)
+		var got []string
+		for slot := s.Next(monday); slot.Before(monday.AddDate(0, 0, 7)); slot = s.Next(slot) {
+			got = append(got, slot.Format("Mon"))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s runs on %v, want %s", days, got, want)
+		}
+	}
+}
+
 // A five-field expression read as six would run a daily backup every hour; an impossible date would never run.
 func TestABadScheduleIsRefusedWithTheFix(t *testing.T) {
 	for _, c := range []struct{ expression, zone, want string }{
@@ -46,6 +68,9 @@ func TestABadScheduleIsRefusedWithTheFix(t *testing.T) {
 		{"TZ=UTC 0 3 * * *", "", "spec.timeZone"},
 		{"CRON_TZ=UTC", "", "spec.timeZone"},
 		{" ", "", "empty"},
+		{"0 0 3 * * 8", "", "above maximum"},
+		{"0 0 3 * * 5-8", "", "above maximum"},
+		{"0 0 3 * * 5-7/0", "", "invalid cron expression"},
 		{"0 0 3 * * * 2026", "", "found 7 fields"},
 		{"0 0 24 * * *", "", "above maximum"},
 		{"*/0 * * * * *", "", "step"},

@@ -67,6 +67,9 @@ type VerificationStatus struct {
 	// JobName is the Job of this run.
 	// +optional
 	JobName string `json:"jobName,omitempty"`
+	// Retries counts how often this run started again because its Pod was evicted or deleted.
+	// +optional
+	Retries int32 `json:"retries,omitempty"`
 	// StartedAt is when the run started.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`

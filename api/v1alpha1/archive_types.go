@@ -35,7 +35,8 @@ type BackupConfiguration struct {
 	// ContinuousArchiving copies the binary log to the store, for point-in-time recovery.
 	// +optional
 	ContinuousArchiving *ContinuousArchiving `json:"continuousArchiving,omitempty"`
-	// Verification restores the backups in a Job and compares table checksums.
+	// Verification restores the backups in a Job and compares table checksums. Default: weekly in a Cluster that is
+	// created with a store, else none. Set enabled to false to turn it off.
 	// +optional
 	Verification *BackupVerification `json:"verification,omitempty"`
 }
@@ -122,10 +123,10 @@ type JobTemplate struct {
 
 // ScratchVolume is a volume that is deleted with its Pod.
 type ScratchVolume struct {
-	// Size of the volume. Default: spec.storage.size.
+	// Size of the volume. Default: the size of the data volume, and at least a quarter more than the data.
 	// +optional
 	Size *resource.Quantity `json:"size,omitempty"`
-	// StorageClass of the volume. Default: that of spec.storage.
+	// StorageClass of the volume. Its reclaimPolicy should be Delete. Default: that of spec.storage.
 	// +optional
 	StorageClass *string `json:"storageClass,omitempty"`
 }
@@ -168,6 +169,9 @@ type ContinuousArchiving struct {
 
 // BackupVerification is a scheduled test restore.
 type BackupVerification struct {
+	// Enabled false stops the schedule, and backups record no table checksums. Default: true.
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
 	// Schedule is a cron expression in UTC with six fields, seconds first. Default: verify only on request.
 	// +kubebuilder:validation:MaxLength=256
 	// +optional

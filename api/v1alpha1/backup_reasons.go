@@ -19,6 +19,8 @@ const (
 	ReasonBackupJobPending = "JobPending"
 	// ReasonBackupRunning: the backup's Job is running.
 	ReasonBackupRunning = "Running"
+	// ReasonBackupRetrying: the Pod of the backup's Job was evicted or deleted, and the backup starts again.
+	ReasonBackupRetrying = "Retrying"
 	// ReasonBackupCompleted: the backup is in the store.
 	ReasonBackupCompleted = "Completed"
 	// ReasonBackupCanceled: the Cluster, the Job or the Backup was deleted before the backup finished.
@@ -51,6 +53,8 @@ const (
 	EventBackupDataDeleted = "BackupDataDeleted"
 	// EventBackupDataKept: the Backup was deleted, but its data stays in the store despite reclaimPolicy Delete.
 	EventBackupDataKept = "BackupDataKept"
+	// EventScratchRetained: the StorageClass of a Job's scratch volume keeps the volume after the Job.
+	EventScratchRetained = "ScratchVolumeRetained"
 	// EventBackupsUnavailable: the Cluster configures backups, but this operator installation cannot run them.
 	EventBackupsUnavailable = "BackupsUnavailable"
 )

@@ -112,6 +112,13 @@ type BackupStatus struct {
 	// JobName is the Job that takes the backup.
 	// +optional
 	JobName string `json:"jobName,omitempty"`
+	// Retries counts how often the backup started again because its Pod was evicted or deleted.
+	// +optional
+	Retries int32 `json:"retries,omitempty"`
+	// JobSettings is what a Job needs from the Cluster to delete this backup after the Cluster is gone, such as its IAM
+	// role, pull secrets and security context. The format is internal.
+	// +optional
+	JobSettings string `json:"jobSettings,omitempty"`
 	// DestinationPath is the backup's location, as a URL.
 	// +optional
 	DestinationPath string `json:"destinationPath,omitempty"`

@@ -42,7 +42,7 @@ func (c *Cluster) Default() {
 	s := &c.Spec
 	// Only admission knows that a Cluster is new. One that was stored without a strategy must stay manual.
 	strategy := s.PrimaryUpdateStrategy
-	c.DefaultStored(nil)
+	defaultPersisted(c, nil)
 	s.PrimaryUpdateStrategy = strategy
 	orDefault(&s.Instances, 1)
 	orDefault(&s.MaxSyncReplicas, s.MinSyncReplicas)
@@ -90,6 +90,11 @@ func (c *Cluster) Default() {
 // before is the stored Cluster, or nil for a new one. A field that a replacing manifest omits keeps its stored value. A
 // field that is empty in before stays empty: it was stored without defaults, and some such fields are immutable.
 func (c *Cluster) DefaultStored(before *Cluster) {
+	defaultVerification(c, before)
+	defaultPersisted(c, before)
+}
+
+func defaultPersisted(c, before *Cluster) {
 	stored := before != nil
 	if before == nil {
 		before = &Cluster{Spec: ClusterSpec{

@@ -37,6 +37,10 @@ const (
 	CauseCheckFailed         Cause = "CheckFailed"
 	CauseBinlogUnreadable    Cause = "BinlogUnreadable"
 	CauseVolumeFull          Cause = "VolumeFull"
+	// CauseInterrupted is a Job whose Pod was evicted or deleted.
+	CauseInterrupted Cause = "Interrupted"
+	// CauseIncompatibleSettings is a running server whose variables do not allow archiving.
+	CauseIncompatibleSettings Cause = "IncompatibleSettings"
 	// CauseOther is every error without a more specific cause.
 	CauseOther Cause = "Failed"
 )

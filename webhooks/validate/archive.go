@@ -28,7 +28,7 @@ func backupConfiguration(c *api.Cluster) field.ErrorList {
 		verification(backupPath.Child("verification"), b.Verification),
 	)
 	archives := b.ContinuousArchiving != nil && b.ContinuousArchiving.Enabled
-	if b.IsSet() || archives || b.Verification != nil || b.RetentionPolicy != "" || b.ReclaimPolicy == api.ReclaimDelete {
+	if b.IsSet() || archives || b.Verifies() || b.RetentionPolicy != "" || b.ReclaimPolicy == api.ReclaimDelete {
 		errs = append(errs, store(c, backupPath, b.Store)...)
 	}
 	return errs

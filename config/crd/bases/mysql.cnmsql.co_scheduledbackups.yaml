@@ -1108,12 +1108,13 @@ spec:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: 'Size of the volume. Default: spec.storage.size.'
+                        description: 'Size of the volume. Default: the size of the
+                          data volume, and at least a quarter more than the data.'
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       storageClass:
-                        description: 'StorageClass of the volume. Default: that of
-                          spec.storage.'
+                        description: 'StorageClass of the volume. Its reclaimPolicy
+                          should be Delete. Default: that of spec.storage.'
                         type: string
                     type: object
                   tolerations:

@@ -1156,12 +1156,14 @@ spec:
                             anyOf:
                             - type: integer
                             - type: string
-                            description: 'Size of the volume. Default: spec.storage.size.'
+                            description: 'Size of the volume. Default: the size of
+                              the data volume, and at least a quarter more than the
+                              data.'
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           storageClass:
-                            description: 'StorageClass of the volume. Default: that
-                              of spec.storage.'
+                            description: 'StorageClass of the volume. Its reclaimPolicy
+                              should be Delete. Default: that of spec.storage.'
                             type: string
                         type: object
                       tolerations:
@@ -1392,9 +1394,14 @@ spec:
                     - prefer-standby
                     type: string
                   verification:
-                    description: Verification restores the backups in a Job and compares
-                      table checksums.
+                    description: |-
+                      Verification restores the backups in a Job and compares table checksums. Default: weekly in a Cluster that is
+                      created with a store, else none. Set enabled to false to turn it off.
                     properties:
+                      enabled:
+                        description: 'Enabled false stops the schedule, and backups
+                          record no table checksums. Default: true.'
+                        type: boolean
                       schedule:
                         description: 'Schedule is a cron expression in UTC with six
                           fields, seconds first. Default: verify only on request.'
@@ -6142,6 +6149,11 @@ spec:
                         description: Request is the last value of the annotation mysql.cnmsql.co/verify-backup
                           for which a run was started.
                         type: string
+                      retries:
+                        description: Retries counts how often this run started again
+                          because its Pod was evicted or deleted.
+                        format: int32
+                        type: integer
                       startedAt:
                         description: StartedAt is when the run started.
                         format: date-time

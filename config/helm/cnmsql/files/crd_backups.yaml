@@ -1089,12 +1089,13 @@ spec:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: 'Size of the volume. Default: spec.storage.size.'
+                        description: 'Size of the volume. Default: the size of the
+                          data volume, and at least a quarter more than the data.'
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       storageClass:
-                        description: 'StorageClass of the volume. Default: that of
-                          spec.storage.'
+                        description: 'StorageClass of the volume. Its reclaimPolicy
+                          should be Delete. Default: that of spec.storage.'
                         type: string
                     type: object
                   tolerations:
@@ -1433,6 +1434,11 @@ spec:
               jobName:
                 description: JobName is the Job that takes the backup.
                 type: string
+              jobSettings:
+                description: |-
+                  JobSettings is what a Job needs from the Cluster to delete this backup after the Cluster is gone, such as its IAM
+                  role, pull secrets and security context. The format is internal.
+                type: string
               method:
                 description: Method is the method that was used.
                 enum:
@@ -1622,6 +1628,11 @@ spec:
                 required:
                 - step
                 type: object
+              retries:
+                description: Retries counts how often the backup started again because
+                  its Pod was evicted or deleted.
+                format: int32
+                type: integer
               sha256:
                 description: SHA256 is the checksum of the backup's manifest, which
                   holds the checksum of every part.
