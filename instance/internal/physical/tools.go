@@ -183,6 +183,9 @@ func (t Tools) start(ctx context.Context, name string, c mysqld.Command) (*proce
 	if p.Process, err = t.Reaper.Start(c); err != nil {
 		return nil, fmt.Errorf("%w; spec.imageName must have %s, as the official image does", err, name)
 	}
+	if err := raiseOpenFiles(p.Pid()); err != nil {
+		t.Log.Error(err, "a copy of many tables may fail", "program", name)
+	}
 	p.release = context.AfterFunc(ctx, func() { _ = p.Kill() })
 	return p, nil
 }
