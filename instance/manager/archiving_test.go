@@ -69,6 +69,10 @@ func (m *member) commit(statements ...string) gtid.Set {
 	return facts.Executed
 }
 
+func (m *member) waitsForSettings(r protocol.Report) bool {
+	return r.Archive != nil && r.Archive.Failure != nil && r.Archive.Failure.Cause == protocol.CauseIncompatibleSettings && m.archiver.Running() == nil
+}
+
 func (m *member) awaitRetention(want string) {
 	m.c.t.Helper()
 	db, err := sql.Open("mysql", api.AccountControl+":control-secret@unix("+m.Paths.socket()+")/")
@@ -116,8 +120,12 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 		t.Errorf("archiving is off: %+v", a)
 	}
 
+	// As during a manual rollout, the running server does not have the spec's format yet.
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = STATEMENT"))
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
 	m.awaitRetention("0 1048576")
+	m.await("waiting for ROW", time.Minute, m.waitsForSettings)
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = ROW"))
 	if !strings.HasSuffix(cnf(), "binlog_expire_logs_seconds = 0\nmax_binlog_size = 1048576\n") {
 		t.Errorf("the next start would purge:\n%s", cnf())
 	}
@@ -125,6 +133,11 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	executed := m.commit("INSERT INTO d.t VALUES (REPEAT('larger than a chunk', 300000))")
 	m.await("archived", time.Minute, covering(executed))
 	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
+
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL sync_binlog = 0"))
+	m.await("pausing without sync_binlog", time.Minute, m.waitsForSettings)
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL sync_binlog = 1"))
+	m.await("resuming", time.Minute, covering(executed))
 
 	c.must(m.archiver.Running().Kill())
 	m.await("reporting the archiver's exit", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })

@@ -76,6 +76,8 @@ type Process struct {
 	Writable func() bool
 	Log      logr.Logger
 
+	// checks belongs to the goroutine of Run.
+	checks  preconditions
 	running atomic.Pointer[mysqld.Process]
 	// finishedAt is when the final upload was requested; nil before.
 	finishedAt atomic.Pointer[time.Time]
@@ -91,6 +93,11 @@ func (p *Process) Run(ctx context.Context) error {
 	for p.Command != nil && pause(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
 		generation := p.generation(p.Cluster())
 		if generation == 0 || !p.Writable() {
+			p.resetChecks()
+			backoff = first
+			continue
+		}
+		if !p.mayStart(ctx, time.Now()) {
 			backoff = first
 			continue
 		}
@@ -141,7 +148,7 @@ func (p *Process) supervise(ctx context.Context, socket string, generation int64
 	defer p.running.Store(nil)
 	ticker := time.NewTicker(archiverCheckEvery)
 	defer ticker.Stop()
-	for ctx.Err() == nil && p.generation(p.Cluster()) == generation {
+	for ctx.Err() == nil && p.generation(p.Cluster()) == generation && p.settingsAllow(ctx, time.Now()) {
 		select {
 		case <-child.Gone():
 			if exit, err := child.Wait(ctx); err == nil && p.finishedAt.Load() == nil {
