@@ -89,12 +89,20 @@ func runJob(ctx context.Context, t testing.TB, j protocol.Job) protocol.JobResul
 	}
 	writeJSON(t, o.JobFile, j)
 	err := job.Run(ctx, o)
+	requireEmptyScratch(t, o)
 	var result protocol.JobResult
 	check(t, json.Unmarshal(read(t, o.ResultFile), &result))
 	if (err != nil) != (result.Failure != nil) {
 		t.Fatalf("Run returned %v and reported %+v", err, result.Failure)
 	}
 	return result
+}
+
+func requireEmptyScratch(t testing.TB, o job.Options) {
+	t.Helper()
+	if left, err := os.ReadDir(filepath.Join(o.ScratchDir, "job")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the Job left %v on its scratch volume: %v", left, err)
+	}
 }
 
 // source is a primary with an archive.

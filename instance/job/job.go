@@ -50,12 +50,20 @@ type Options struct {
 func Run(ctx context.Context, o Options) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
+	// A StorageClass with reclaimPolicy Retain keeps the volume. This runs last, so that it cannot delay the result.
+	defer func() {
+		if err := (isolated.Scratch{Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir)}).Empty(); err != nil {
+			o.Log.Error(err, "a copy of the data stays on the scratch volume")
+		}
+	}()
 	progress := &progress{log: o.Log}
+	serving, stopServing := context.WithCancel(ctx)
+	defer stopServing()
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
 		l := server.Listener{Address: cmp.Or(o.Address, ":"+strconv.Itoa(api.PortProbes)), Handler: progress.handler()}
-		if err := l.Run(ctx); err != nil {
+		if err := l.Run(serving); err != nil {
 			o.Log.Error(err, "progress is not available")
 		}
 	}()
@@ -66,7 +74,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		result = protocol.JobResult{Failure: protocol.FailureOf(transfer.VolumeFull(err, "jobTemplate.scratch.size"))}
 	}
-	stop()
+	stopServing()
 	<-served
 	return errors.Join(err, writeResult(cmp.Or(o.ResultFile, "/dev/termination-log"), result))
 }

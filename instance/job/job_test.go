@@ -63,6 +63,7 @@ func TestAJobServesItsProgressAndStopsOnSIGTERM(t *testing.T) {
 	check(t, l.Close())
 	o.Mysqld = func(...string) mysqld.Command { return mysqld.Command{Args: []string{"sleep", "600"}} }
 	writeJSON(t, o.JobFile, protocol.Job{Destination: destination(t), Backup: &protocol.BackupJob{ID: "b"}})
+	check(t, os.MkdirAll(filepath.Join(o.ScratchDir, "job", "copy"), 0o750))
 	done := make(chan error)
 	go func() { done <- job.Run(t.Context(), o) }()
 	gomega.NewWithT(t).Eventually(func() (p protocol.Progress, err error) {
@@ -79,6 +80,7 @@ func TestAJobServesItsProgressAndStopsOnSIGTERM(t *testing.T) {
 	if err := <-done; err == nil || json.Unmarshal(read(t, o.ResultFile), &r) != nil || r.Failure == nil {
 		t.Errorf("a stopped Job returned %v and reported %+v", err, r)
 	}
+	requireEmptyScratch(t, o)
 }
 
 func TestAResultFitsIntoATerminationMessage(t *testing.T) {

@@ -54,10 +54,10 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	if err != nil {
 		return Workspace{}, err
 	}
-	dir := filepath.Join(s.Dir, "job")
+	dir := s.workDir()
 	w := Workspace{Dir: dir, DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "log")}
-	if err := os.RemoveAll(dir); err != nil {
-		return Workspace{}, fmt.Errorf("emptying the scratch volume: %w", err)
+	if err := s.Empty(); err != nil {
+		return Workspace{}, err
 	}
 	tmp := cmp.Or(s.TmpDir, filepath.Join(dir, "tmp"))
 	for _, d := range []string{w.DataDir, w.LogDir, tmp} {
@@ -84,6 +84,16 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	w.Command.Args = slices.Concat(w.Command.Args, small, w.Dialect.Recovery().Small)
 	w.Server = Describe(in)
 	return w, nil
+}
+
+func (s Scratch) workDir() string { return filepath.Join(s.Dir, "job") }
+
+// Empty removes the Workspace, with its copy of the data.
+func (s Scratch) Empty() error {
+	if err := os.RemoveAll(s.workDir()); err != nil {
+		return fmt.Errorf("emptying the scratch volume: %w", err)
+	}
+	return nil
 }
 
 // Describe is what the data directory of a server with this configuration depends on.
