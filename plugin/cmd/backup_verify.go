@@ -35,8 +35,8 @@ func backupVerifyCommand(o Options) *cobra.Command {
 				return err
 			}
 			r.say("verification of %s requested", cluster.Name)
-			if cluster.Spec.Backup.Verification == nil {
-				r.say("spec.backup.verification is not set, so backups record no table checksums to compare")
+			if !cluster.Spec.Backup.Verifies() {
+				r.say("spec.backup.verification is not set or not enabled, so backups record no table checksums to compare")
 			}
 			if !w.wait {
 				return nil

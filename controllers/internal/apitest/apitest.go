@@ -151,6 +151,13 @@ func (s *Server) FinishJob(t testing.TB, namespace, name string, result protocol
 	must(t, client.IgnoreNotFound(s.Client.Status().Patch(t.Context(), job, touch)))
 }
 
+// EvictJob ends a Job's Pod as the kubelet does under node pressure.
+func (s *Server) EvictJob(t testing.TB, namespace, name string) {
+	pod := s.RunJob(t, namespace, name)
+	pod.Status.Reason = "Evicted"
+	s.setState(t, pod, corev1.PodFailed, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}})
+}
+
 // Task is the content of a Job's Secret.
 func (s *Server) Task(t testing.TB, namespace, name string) protocol.Job {
 	secret := &corev1.Secret{}

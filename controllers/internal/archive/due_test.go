@@ -130,6 +130,11 @@ func TestAVerificationRunsOnRequestAndOncePerSlot(t *testing.T) {
 		}
 	}
 	f := healthy()
+	f.add("b", api.BackupCompleted, noon)
+	f.cluster.Spec.Backup.Verification = &api.BackupVerification{Schedule: hourly, Enabled: new(false)}
+	if due, wait, err := verificationDue(f, f.step(0)); due || wait != 0 || err != nil {
+		t.Errorf("turned off: due %t after %s (%v)", due, wait, err)
+	}
 	f.cluster.Spec.Backup.Verification = &api.BackupVerification{Schedule: "0 3 * * *"}
 	_, _, err := verificationDue(f, f.step(0))
 	NewWithT(t).Expect(err).To(MatchError(ContainSubstring("spec.backup.verification.schedule")))

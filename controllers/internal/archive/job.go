@@ -28,7 +28,13 @@ func (p *pass) start(ctx context.Context, name string, job protocol.Job) error {
 		}
 	}
 	job.Destination = p.destination(store)
-	return p.Jobs.Start(ctx, jobs.Spec{Name: name, Owner: c, Cluster: asPrimary(c), Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job})
+	source := jobs.Source{Instance: c.Status.CurrentPrimary}
+	if primary := p.primary(); primary != nil {
+		source.Volumes = primary.Volumes
+	}
+	return p.Jobs.Start(ctx, jobs.Spec{
+		Name: name, Owner: c, Cluster: asPrimary(c), Source: source, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job,
+	})
 }
 
 // asPrimary is the Cluster with the primary's image and options. A Job must not depend on a change that a rollout has

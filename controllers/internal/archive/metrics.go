@@ -126,7 +126,7 @@ func gauges(f *facts, s *api.ClusterStatus) map[*prometheus.Desc]float64 {
 	if t := s.Backup.LastSuccessful; t != nil {
 		values[lastSuccess] = float64(t.Unix())
 	}
-	if t := s.Backup.LastVerified; t != nil {
+	if t := s.Backup.LastVerified; t != nil && !turnedOff(f.cluster) {
 		values[lastVerified] = float64(t.Unix())
 	}
 	if n := verification(s).RecoverySeconds; n > 0 {

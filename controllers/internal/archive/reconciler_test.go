@@ -42,6 +42,12 @@ func TestOnAnAPIServer(t *testing.T) {
 		{"an idle Cluster causes no writes and a busy one few", archives, writesLittle},
 		{"during a promotion only a current disowned set is written", archives, duringPromotion},
 		{"a recovery gets its request, and the archive its parent", func(c *api.Cluster) { recovers(c, api.RecoveryConfiguration{Source: "typo"}) }, recovery},
+		{"a recovery from a Backup uses the present credentials and all keys", func(c *api.Cluster) {
+			c.Spec.Backup = nil
+			recovers(c, api.RecoveryConfiguration{Backup: &corev1.LocalObjectReference{Name: "nightly"}})
+		}, recoveryAfterRotation},
+		{"an evicted verification starts again on a volume that fits", archives, verificationEvicted},
+		{"a verification that is turned off leaves no alert", archives, verificationTurnedOff},
 		{"a volume store is served", func(c *api.Cluster) { c.Spec.Backup.Store = volume }, volumeStore},
 		{"a recovery reads a volume through a read-only server", func(c *api.Cluster) {
 			c.Spec.Backup = nil

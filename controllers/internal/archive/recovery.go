@@ -13,7 +13,7 @@ import (
 
 const fieldRecovery = "spec.bootstrap.recovery"
 
-// request is a recovery whose store is not resolved yet. field is where the user configured that store.
+// request is a recovery whose store is not resolved yet. field is where the user configured that store, if anywhere.
 type request struct {
 	protocol.Recovery
 	source api.Store
@@ -36,7 +36,7 @@ func recoveryRequest(c *api.Cluster, named *api.Backup) (request, error) {
 			return request{}, err
 		}
 		q.Cluster, q.ArchiveID, q.BackupID = named.Spec.Cluster.Name, named.Status.ArchiveID, named.Status.BackupID
-		q.source, q.field = named.Status.Store, "Backup "+named.Name+": status"
+		q.source = named.Status.Store
 		return q, nil
 	}
 	i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == r.Source })

@@ -117,7 +117,11 @@ func (p *pass) recoveryFile(ctx context.Context) file {
 		}
 	}
 	q, err := recoveryRequest(c, named)
-	if err == nil {
+	switch {
+	case err != nil:
+	case named != nil:
+		q.Store, err = p.reachBackup(ctx, named)
+	default:
 		q.Store, err = p.reach(ctx, q.field, q.source, f.server)
 	}
 	if f.err = err; err == nil {

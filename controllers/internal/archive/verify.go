@@ -36,8 +36,7 @@ func (p *pass) verify(ctx context.Context) error {
 	switch {
 	case due:
 		request := p.cluster.Annotations[api.AnnotationVerifyBackup]
-		name := jobs.Name(p.cluster.Name, "verify-"+digest(p.cluster.UID, last.JobName, p.now.Unix()))
-		p.next.Backup.Verification = &api.VerificationStatus{Request: request, JobName: name, StartedAt: seconds(p.now)}
+		p.next.Backup.Verification = &api.VerificationStatus{Request: request, JobName: p.verifyJobName(last.JobName), StartedAt: seconds(p.now)}
 		if before == nil {
 			p.set(p.next, api.ConditionBackupVerified, condition(metav1.ConditionUnknown, api.ReasonVerifying, "the first verification is running"))
 		}
@@ -45,8 +44,21 @@ func (p *pass) verify(ctx context.Context) error {
 		p.set(p.next, api.ConditionBackupVerified, condition(metav1.ConditionFalse, api.ReasonInvalid, invalid.Error()))
 	case invalid == nil && before != nil && before.Reason == api.ReasonInvalid:
 		p.set(p.next, api.ConditionBackupVerified, nil)
+	case turnedOff(p.cluster) && before != nil && before.ObservedGeneration < p.cluster.Generation:
+		// No run will replace this result. That of a later request stays.
+		p.set(p.next, api.ConditionBackupVerified, nil)
 	}
 	return nil
+}
+
+func (p *pass) verifyJobName(previous string) string {
+	return jobs.Name(p.cluster.Name, "verify-"+digest(p.cluster.UID, previous, p.now.Unix()))
+}
+
+// turnedOff reports whether spec.backup.verification.enabled is false.
+func turnedOff(c *api.Cluster) bool {
+	b := c.Spec.Backup
+	return b != nil && b.Verification != nil && !b.Verifies()
 }
 
 // verificationDue reports whether a run is to start now, else the time until the next scheduled one. Missed slots give one run.
@@ -56,7 +68,7 @@ func verificationDue(f *facts, s *api.ClusterStatus) (bool, time.Duration, error
 		return true, 0, nil
 	}
 	v := c.Spec.Backup.Verification
-	if v == nil || v.Schedule == "" {
+	if !c.Spec.Backup.Verifies() || v.Schedule == "" {
 		return false, 0, nil
 	}
 	slots, err := schedule.Parse(v.Schedule, "")
@@ -81,6 +93,11 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 	if err != nil {
 		return err
 	}
+	if !state.Exists {
+		if warning := p.Jobs.ScratchWarning(ctx, p.cluster, p.cluster.Spec.Backup.JobTemplate); warning != "" {
+			p.warn("scratch", api.EventScratchRetained, "%s", warning)
+		}
+	}
 	if needsStart(state) {
 		err := p.start(ctx, run.JobName, protocol.Job{Verify: verifyJob(p.cluster)})
 		if _, misconfigured := errors.AsType[*protocol.Failure](err); misconfigured && !state.Exists {
@@ -91,6 +108,9 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 		}
 	}
 	switch {
+	case state.Interrupted() && run.Retries < jobs.MaxRetries:
+		run.JobName, run.Retries, run.Progress = p.verifyJobName(run.JobName), run.Retries+1, nil
+		p.warn("verify", api.ReasonBackupRetrying, "the verification starts again: %s", state.Result.Failure.Message)
 	case state.Result != nil:
 		recordVerification(p.facts, p.next, state.Result)
 	case state.Waiting != "":

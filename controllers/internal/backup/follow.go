@@ -27,6 +27,9 @@ const (
 
 // follow creates the Job of a running Backup, then records its progress and its result.
 func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
+	if reasonOf(b, api.ConditionCompleted) == api.ReasonBackupRetrying {
+		return r.retry(ctx, b)
+	}
 	c, err := r.cluster(ctx, b)
 	if err != nil {
 		return err
@@ -35,6 +38,8 @@ func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
 	switch {
 	case err != nil:
 		return err
+	case state.Interrupted() && b.Status.Retries < jobs.MaxRetries:
+		return r.announceRetry(ctx, b, state.Result.Failure.Message)
 	case state.Result != nil && state.Result.Failure != nil:
 		return r.fail(ctx, b, string(state.Result.Failure.Cause), state.Result.Failure.Message)
 	case state.Result != nil && state.Result.Backup != nil:
@@ -70,6 +75,9 @@ func (r *reconciler) createJob(ctx context.Context, b *api.Backup, c *api.Cluste
 		err = r.jobs.Start(ctx, spec)
 	}
 	if err == nil {
+		if warning := r.jobs.ScratchWarning(ctx, c, spec.Template); warning != "" {
+			r.event(ctx, b, corev1.EventTypeWarning, api.EventScratchRetained, warning)
+		}
 		return r.commit(ctx, b, b.Status.DeepCopy(), incomplete(api.ReasonBackupJobPending, fmt.Sprintf("Job %s was created", spec.Name)))
 	}
 	reason, final := refusal(err)

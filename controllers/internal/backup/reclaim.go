@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -114,25 +115,46 @@ func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, 
 	if err != nil {
 		return jobs.Spec{}, err
 	}
-	store, field, task := b.Status.Store, "status", &protocol.DeleteJob{BackupID: b.Status.BackupID}
-	if c != nil && stores.SameLocation(store, c.BackupStore()) {
+	task := &protocol.DeleteJob{BackupID: b.Status.BackupID}
+	spec := jobs.Spec{Name: jobName(b, "delete"), Owner: b, Cluster: c, Template: template(b, c)}
+	if c == nil {
+		if spec.Former = jobs.DecodeSettings(b.Status.JobSettings); spec.Former != nil {
+			spec.Template = jobs.Merge(spec.Former.Template, b.Spec.JobTemplate)
+		}
+	}
+	var resolved protocol.Store
+	if c != nil && stores.SameLocation(b.Status.Store, c.BackupStore()) {
 		// The Cluster has the current credentials and keys.
-		store, field = c.BackupStore(), "Cluster "+c.Name+": spec.backup"
-		task.Live = c.DeletionTimestamp == nil
+		field := "Cluster " + c.Name + ": spec.backup"
+		spec.Store, task.Live = c.BackupStore(), c.DeletionTimestamp == nil
 		if task.Retention, err = c.Spec.Backup.RetentionPolicy.Duration(); err != nil {
 			return jobs.Spec{}, fmt.Errorf("%s.retentionPolicy: %w", field, err)
 		}
+		resolved, err = stores.Resolve(ctx, r.live, b.Namespace, field, spec.Store)
+	} else {
+		spec.Store, resolved, err = r.reopen(ctx, b, spec.Former)
 	}
-	resolved, err := stores.Resolve(ctx, r.live, b.Namespace, field, store)
+	spec.Job = protocol.Job{Delete: task, Destination: protocol.Destination{
+		Store: resolved, Cluster: b.Spec.Cluster.Name, Namespace: b.Namespace, ArchiveID: b.Status.ArchiveID,
+	}}
+	return spec, err
+}
+
+// reopen resolves a store that the Backup's Cluster no longer uses. It tries the credentials that the Cluster had last,
+// those of the backup, and those of a successor with the same name. former may be nil.
+func (r *reconciler) reopen(ctx context.Context, b *api.Backup, former *jobs.Settings) (api.Store, protocol.Store, error) {
+	successor := &api.Cluster{}
+	if err := r.client.Get(ctx, clusterKey(b), successor); client.IgnoreNotFound(err) != nil {
+		return api.Store{}, protocol.Store{}, fmt.Errorf("reading Cluster %s: %w", b.Spec.Cluster.Name, err)
+	}
+	candidates := []api.Store{cmp.Or(former, &jobs.Settings{}).Store, b.Status.Store, successor.BackupStore()}
+	access, err := stores.Reopen(ctx, r.live, b, candidates, "recreate it with the present credentials")
 	if err != nil {
-		return jobs.Spec{}, err
+		return api.Store{}, protocol.Store{}, err
 	}
-	return jobs.Spec{
-		Name: jobName(b, "delete"), Owner: b, Cluster: c, Store: store, Template: template(b, c),
-		Job: protocol.Job{Delete: task, Destination: protocol.Destination{
-			Store: resolved, Cluster: b.Spec.Cluster.Name, Namespace: b.Namespace, ArchiveID: b.Status.ArchiveID,
-		}},
-	}, nil
+	resolved, err := stores.Resolve(ctx, r.live, b.Namespace, "Backup "+b.Name, access.Store)
+	resolved.EncryptionKey = access.Keys
+	return access.Store, resolved, err
 }
 
 // retryDelete reports a failed delete Job, and removes it after a pause so that a new one starts.

@@ -96,7 +96,10 @@ func (r *reconciler) step(ctx context.Context, b *api.Backup) (time.Duration, er
 	}
 	switch {
 	case b.Status.Phase.Finished():
-		return 0, r.release(ctx, b)
+		if err := r.release(ctx, b); err != nil {
+			return 0, err
+		}
+		return 0, r.refreshSettings(ctx, b)
 	case b.Status.Phase == api.BackupRunning:
 		return r.poll, r.follow(ctx, b)
 	}

@@ -32,13 +32,18 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a foreign object is not adopted":                   {nil, foreign},
 		"a deleted Job or Cluster fails the backup":         {nil, canceled},
 
-		"deleting a pending Backup needs no Job":              {beingRecovered, deletePending},
-		"deleting a running Backup stops its Job first":       {nil, deleteRunning},
-		"deleting a failed Backup removes its parts":          {onVolume, deleteFailed},
-		"a failed deletion is retried and Retain releases it": {nil, deleteDenied},
-		"a Backup is deleted after its Cluster":               {nil, deleteWithoutCluster},
-		"a Backup is deleted from its own store":              {nil, deleteFromOwnStore},
-		"a terminating namespace releases the finalizer":      {nil, deleteNamespace},
+		"an evicted backup starts again, but not for ever":      {nil, evicted},
+		"an evicted backup ends with its Cluster":               {nil, evictedWithoutCluster},
+		"the scratch volume fits the donor and is not retained": {retainedScratch, scratchVolume},
+
+		"a delete Job keeps the settings of a deleted Cluster": {withIdentity, deleteWithFormerSettings},
+		"deleting a pending Backup needs no Job":               {beingRecovered, deletePending},
+		"deleting a running Backup stops its Job first":        {nil, deleteRunning},
+		"deleting a failed Backup removes its parts":           {onVolume, deleteFailed},
+		"a failed deletion is retried and Retain releases it":  {nil, deleteDenied},
+		"a Backup is deleted after its Cluster":                {nil, deleteWithoutCluster},
+		"a Backup is deleted from its own store":               {nil, deleteFromOwnStore},
+		"a terminating namespace releases the finalizer":       {nil, deleteNamespace},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -39,6 +39,9 @@ func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, e
 	if err != nil {
 		return 0, err
 	}
+	if s.cluster == nil && b.Status.Retries > 0 {
+		return 0, r.fail(ctx, b, api.ReasonBackupCanceled, fmt.Sprintf("Cluster %s was deleted", b.Spec.Cluster.Name))
+	}
 	d := decide(s)
 	if d.donor != "" {
 		if d, err = r.begin(ctx, s, d.donor); err != nil || d.donor != "" {
@@ -86,11 +89,15 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 	planned := b.DeepCopy()
 	next := &planned.Status
 	next.Phase, next.InstanceName, next.Method = api.BackupRunning, donor, api.BackupMethodClone
-	next.BackupID, next.ArchiveID, next.JobName = string(b.UID), string(c.UID), jobName(b, "backup")
+	next.BackupID, next.ArchiveID, next.JobName = string(b.UID), string(c.UID), backupJobName(b)
 	next.Store = storeOf(b, c)
 	next.DestinationPath = stores.URL(next.Store, c.Name, next.ArchiveID, "base", next.BackupID)
 	next.BeginGTID = s.reports[donor].MySQL.Executed.String()
 	next.StartedAt = new(metav1.NewTime(s.now))
+	var err error
+	if next.JobSettings, err = jobs.EncodeSettings(c); err != nil {
+		return decision{}, err
+	}
 	// A missing Secret can still be created, so it leaves the Backup pending.
 	if _, err := r.jobSpec(ctx, planned, c); err != nil {
 		if f, ok := errors.AsType[*protocol.Failure](err); ok {
@@ -160,11 +167,13 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 	if c.UsesGroup() && b.Status.StartedAt != nil {
 		chosenAt = b.Status.StartedAt.UTC()
 	}
+	report, _, _ := r.instances.Report(clusterKey(b), donor.Instance)
 	return jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Store: b.Status.Store, Template: template(b, c),
+		Source: jobs.Source{Instance: donor.Instance, Volumes: report.Volumes},
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
-			Checksums: c.Spec.Backup != nil && c.Spec.Backup.Verification != nil,
+			Checksums: c.Spec.Backup.Verifies(),
 			Timeline:  protocol.TimelineOf(&c.Status).Entries(), DonorChosenAt: chosenAt,
 		}},
 	}, nil

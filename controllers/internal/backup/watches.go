@@ -28,6 +28,9 @@ const (
 	indexRunning = "backup.running"
 )
 
+// indexReclaimed has the Backups with reclaimPolicy Delete, by Cluster name.
+const indexReclaimed = "backup.reclaimed"
+
 func isRunning(b *api.Backup) bool { return b.Status.Phase == api.BackupRunning }
 
 func indexes() map[string]client.IndexerFunc {
@@ -40,9 +43,10 @@ func indexes() map[string]client.IndexerFunc {
 		}
 	}
 	return map[string]client.IndexerFunc{
-		IndexCluster: by(func(*api.Backup) bool { return true }),
-		indexPending: by(func(b *api.Backup) bool { return !isRunning(b) && !b.Status.Phase.Finished() }),
-		indexRunning: by(isRunning),
+		IndexCluster:   by(func(*api.Backup) bool { return true }),
+		indexPending:   by(func(b *api.Backup) bool { return !isRunning(b) && !b.Status.Phase.Finished() }),
+		indexRunning:   by(isRunning),
+		indexReclaimed: by(needsSettings),
 	}
 }
 
@@ -57,6 +61,7 @@ func (r *reconciler) register(ctx context.Context, mgr ctrl.Manager, concurrency
 		For(&api.Backup{}).
 		Owns(&batchv1.Job{}).
 		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(r.queuedBehind), builder.WithPredicates(stoppedRunning())).
+		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.followersOf), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WithOptions(scope.ControllerOptions(concurrency)).
 		Complete(namespaces.Quiet(mgr.GetClient(), r))
 	if err != nil {

@@ -53,6 +53,10 @@ type Spec struct {
 	Owner client.Object
 	// Cluster has its defaults filled in. It may be nil for a delete Job.
 	Cluster *api.Cluster
+	// Former takes the place of a Cluster that no longer exists. It may be nil.
+	Former *Settings
+	// Source sizes the scratch volume of a backup or verify Job.
+	Source Source
 	// Store tells which claim to mount, if any.
 	Store    api.Store
 	Template *api.JobTemplate
@@ -131,12 +135,17 @@ type builder struct {
 	cluster       *api.Cluster
 	template      *api.JobTemplate
 	operatorImage string
+	// dataSize is the least default size of the scratch volume, in bytes.
+	dataSize int64
 }
 
 func newBuilder(s Spec, operatorImage string) builder {
 	b := builder{Spec: s, cluster: s.Cluster, template: Merge(s.Template, nil), operatorImage: operatorImage}
 	if b.cluster == nil {
-		b.cluster = &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: s.Job.Destination.Cluster}}
+		b.cluster = &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: s.Owner.GetNamespace(), Name: s.Job.Destination.Cluster}}
+		if s.Former != nil {
+			s.Former.applyTo(&b.cluster.Spec)
+		}
 	}
 	if b.template.Resources == nil {
 		b.template.Resources = &corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m")}}
@@ -181,12 +190,4 @@ func (b builder) metadata() metav1.ObjectMeta {
 	labels[api.LabelBackupCluster] = b.cluster.Name
 	labels[LabelTask] = task(b.Job)
 	return metav1.ObjectMeta{Labels: labels, Annotations: annotations}
-}
-
-// serviceAccount has no API permissions. It exists for cloud identities, which serviceAccountTemplate attaches.
-func serviceAccount(c *api.Cluster) *corev1.ServiceAccount {
-	account := objects.ServiceAccount(c, "")
-	account.Name = c.BackupServiceAccountName()
-	account.AutomountServiceAccountToken = new(false)
-	return account
 }

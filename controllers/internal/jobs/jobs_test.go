@@ -146,3 +146,53 @@ func TestAPodIsKeptUntilItsFinalPhaseIsSet(t *testing.T) {
 		}
 	}
 }
+
+func TestAutoscalersLeaveARunningJobAlone(t *testing.T) {
+	const karpenter, autoscaler = "karpenter.sh/do-not-disrupt", "cluster-autoscaler.kubernetes.io/safe-to-evict"
+	c := &api.Cluster{}
+	c.Spec.InheritedMetadata = &api.EmbeddedMetadata{Annotations: map[string]string{autoscaler: "true"}}
+	spec := Spec{Owner: c, Cluster: c, Job: protocol.Job{Verify: &protocol.VerifyJob{}}}
+	if got := newBuilder(spec, "operator").pod().Annotations; got[karpenter] != "true" || got[autoscaler] != "false" {
+		t.Errorf("by default: %v", got)
+	}
+	spec.Template = &api.JobTemplate{Annotations: map[string]string{karpenter: "false"}}
+	if got := newBuilder(spec, "operator").pod().Annotations; got[karpenter] != "false" || got[autoscaler] != "false" {
+		t.Errorf("with jobTemplate.annotations: %v", got)
+	}
+}
+
+func TestOnlyAPodThatWasStoppedFromOutsideIsInterrupted(t *testing.T) {
+	const stopped, denied = `{"failure":{"cause":"Failed"}}`, `{"failure":{"cause":"StoreAccessDenied"}}`
+	evicted := func(_ *batchv1.Job, pod *corev1.Pod) {
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}
+	}
+	for name, tc := range map[string]struct {
+		message string
+		change  func(*batchv1.Job, *corev1.Pod)
+		want    bool
+	}{
+		"failed":                  {stopped, func(*batchv1.Job, *corev1.Pod) {}, false},
+		"evicted":                 {stopped, evicted, true},
+		"evicted and killed":      {"", evicted, true},
+		"evicted after success":   {`{"backup":{}}`, evicted, false},
+		"evicted after a failure": {denied, evicted, false},
+		"deleted":                 {stopped, func(_ *batchv1.Job, pod *corev1.Pod) { pod.DeletionTimestamp = &metav1.Time{} }, true},
+		"node shutdown":           {stopped, func(_ *batchv1.Job, pod *corev1.Pod) { pod.Status.Reason = "Terminated" }, true},
+		"deleted with its Job": {stopped, func(job *batchv1.Job, pod *corev1.Pod) {
+			job.DeletionTimestamp, pod.DeletionTimestamp = &metav1.Time{}, &metav1.Time{}
+		}, false},
+		"deleted at the deadline": {stopped, func(job *batchv1.Job, pod *corev1.Pod) {
+			pod.DeletionTimestamp = &metav1.Time{}
+			job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailureTarget, Status: corev1.ConditionTrue, Reason: batchv1.JobReasonDeadlineExceeded}}
+		}, false},
+	} {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{LabelTask: taskBackup}}}
+		pod := corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
+			Name: Container, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: tc.message}},
+		}}}}
+		tc.change(job, &pod)
+		if got := (State{Result: resultOf(job, []corev1.Pod{pod})}).Interrupted(); got != tc.want {
+			t.Errorf("%s: interrupted is %t", name, got)
+		}
+	}
+}

@@ -32,6 +32,14 @@ type State struct {
 	Result *protocol.JobResult
 }
 
+// MaxRetries is how often a backup or a verification starts again after an interruption.
+const MaxRetries = 5
+
+// Interrupted reports whether the Job's Pod was evicted or deleted, so that another attempt may succeed.
+func (s State) Interrupted() bool {
+	return s.Result != nil && s.Result.Failure != nil && s.Result.Failure.Cause == protocol.CauseInterrupted
+}
+
 // Observe reads the Job and its Pod from the API server. Pods are not watched: call it again while there is no result.
 func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, error) {
 	job, err := r.job(ctx, namespace, name)
@@ -64,6 +72,10 @@ func resultOf(job *batchv1.Job, pods []corev1.Pod) *protocol.JobResult {
 	}
 	if len(pods) > 0 {
 		result = podResult(kind, &pods[0])
+		// A task that is stopped knows no cause. To delete the Job itself is to cancel it.
+		if why := disruption(&pods[0]); why != "" && job.DeletionTimestamp == nil && unexplained(result) {
+			result = interrupted("Pod %s was %s", pods[0].Name, why)
+		}
 	}
 	switch {
 	case end == nil, result != nil && result.Failure == nil:
@@ -73,7 +85,33 @@ func resultOf(job *batchv1.Job, pods []corev1.Pod) *protocol.JobResult {
 	case result != nil || len(pods) > 0 && pods[0].Status.Phase == corev1.PodRunning:
 		return result
 	}
-	return failure("the Pod of Job %s was deleted before its result was read, for example by a node drain", job.Name)
+	return interrupted("the Pod of Job %s was deleted before its result was read, for example by a node drain", job.Name)
+}
+
+// disruption says how a Pod was stopped from outside; empty if it was not.
+func disruption(pod *corev1.Pod) string {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
+			return "evicted: " + strings.TrimSpace(c.Reason+" "+c.Message)
+		}
+	}
+	switch {
+	case pod.Status.Phase == corev1.PodFailed && pod.Status.Reason != "":
+		return "stopped by its node: " + strings.TrimSpace(pod.Status.Reason+" "+pod.Status.Message)
+	case pod.DeletionTimestamp != nil:
+		return "deleted"
+	}
+	return ""
+}
+
+func unexplained(r *protocol.JobResult) bool {
+	return r != nil && r.Failure != nil && r.Failure.Cause == protocol.CauseOther
+}
+
+func interrupted(format string, args ...any) *protocol.JobResult {
+	r := failure(format, args...)
+	r.Failure.Cause = protocol.CauseInterrupted
+	return r
 }
 
 // finished is the condition that ends the Job, or nil.

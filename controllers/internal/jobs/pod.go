@@ -1,17 +1,21 @@
 package jobs
 
 import (
-	"cmp"
 	"path"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
 )
+
+// doNotDisrupt keeps Karpenter and the Cluster Autoscaler from removing the node of a running Job.
+var doNotDisrupt = map[string]string{
+	"karpenter.sh/do-not-disrupt":                    "true",
+	"cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+}
 
 func (b builder) pod() corev1.PodTemplateSpec {
 	c, t := b.cluster, b.template
@@ -27,7 +31,12 @@ func (b builder) pod() corev1.PodTemplateSpec {
 		PriorityClassName:            t.PriorityClassName,
 		Containers:                   []corev1.Container{b.container()},
 	}}
-	if b.Cluster != nil {
+	for key, value := range doNotDisrupt {
+		if _, overridden := t.Annotations[key]; !overridden {
+			pod.Annotations[key] = value
+		}
+	}
+	if b.Cluster != nil || b.Former != nil {
 		pod.Spec.ServiceAccountName = c.BackupServiceAccountName()
 	}
 	// Without an fsGroup the Secret's files belong to root, and only the mode for others lets the container read them.
@@ -102,27 +111,6 @@ func (b builder) addServer(pod *corev1.PodSpec) {
 	mount(pod, "scratch", protocol.JobScratchDir, corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{
 		VolumeClaimTemplate: b.scratch(),
 	}})
-}
-
-// scratch takes only size and class from spec.storage: a pvcTemplate's volume name, selector or data source is meant
-// for an instance.
-func (b builder) scratch() *corev1.PersistentVolumeClaimTemplate {
-	storage := b.cluster.Spec.Storage
-	wanted := cmp.Or(b.template.Scratch, &api.ScratchVolume{})
-	class := cmp.Or(wanted.StorageClass, storage.StorageClass)
-	if class == nil && storage.PVCTemplate != nil {
-		class = storage.PVCTemplate.StorageClassName
-	}
-	return &corev1.PersistentVolumeClaimTemplate{
-		ObjectMeta: metav1.ObjectMeta{Labels: b.metadata().Labels},
-		Spec: corev1.PersistentVolumeClaimSpec{
-			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			StorageClassName: class,
-			Resources: corev1.VolumeResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceStorage: *cmp.Or(wanted.Size, &storage.Size)},
-			},
-		},
-	}
 }
 
 func mount(pod *corev1.PodSpec, name, at string, source corev1.VolumeSource) {

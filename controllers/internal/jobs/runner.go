@@ -40,16 +40,23 @@ func (r *Runner) Start(ctx context.Context, s Spec) error {
 	if s.Cluster == nil && needsServer(s.Job) {
 		return fmt.Errorf("starting Job %s: a %s Job needs a Cluster", s.Name, task(s.Job))
 	}
-	if s.Cluster != nil {
-		if _, err := apply.Apply(ctx, r.Client, Manager, s.Cluster, serviceAccount(s.Cluster)); err != nil {
-			return err
-		}
-	}
 	content, err := json.Marshal(s.Job)
 	if err != nil {
 		return fmt.Errorf("encoding the task of Job %s: %w", s.Name, err)
 	}
 	b := newBuilder(s, r.OperatorImage)
+	switch {
+	case s.Cluster != nil:
+		err = r.applyAccount(ctx, s.Cluster)
+	case s.Former != nil:
+		err = r.restoreAccount(ctx, b.cluster, s.Owner)
+	}
+	if err == nil && needsServer(s.Job) {
+		b.dataSize, err = r.dataSize(ctx, s.Owner.GetNamespace(), s.Source)
+	}
+	if err != nil {
+		return err
+	}
 	job := b.job()
 	if err := r.checkSecretName(ctx, job, s.Owner); err != nil {
 		return err

@@ -1,6 +1,8 @@
 package scope
 
 import (
+	"unique"
+
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -12,6 +14,7 @@ func trimBackup(o any) (any, error) {
 	if b, ok := o.(*api.Backup); ok {
 		b.ManagedFields = nil
 		delete(b.Annotations, corev1.LastAppliedConfigAnnotation)
+		b.Status.JobSettings = unique.Make(b.Status.JobSettings).Value() // the Backups of a Cluster share one copy
 		if b.Status.Phase.Finished() {
 			b.Spec.JobTemplate = nil
 		}
