@@ -28,7 +28,8 @@ func TestMoreTablesThanTheSoftLimitOfOpenFilesAreCopied(t *testing.T) {
 	for i := range tables {
 		statements = append(statements, fmt.Sprintf("CREATE TABLE many.t%d (id int PRIMARY KEY) SELECT 1 AS id", i))
 	}
-	s.session(t, statements...)
+	// mariadb-backup keeps a tablespace open only once its first page is on disk.
+	s.session(t, append(statements, "SET GLOBAL innodb_log_checkpoint_now = ON")...)
 
 	t.Run("to a backup", func(t *testing.T) {
 		s.backup(t, "many")
