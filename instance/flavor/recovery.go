@@ -10,8 +10,8 @@ const RecoveryChannel = "recovery"
 
 // Recovery describes the server that takes, restores or verifies a backup, and what archiving reads from a primary.
 type Recovery struct {
-	// Isolate and Small are added to the options that all flavors share. Isolate makes the server accept whatever the
-	// source did; Small fits it into a Job.
+	// Isolate and Small are added to the options that all flavors share. Isolate lifts the limits of a Cluster's
+	// server, to which Replay adds; Small fits it into a Job.
 	Isolate, Small []string
 	// Account creates the temporary account. StatementTimeout is the session variable that limits a statement's time.
 	Account          func(account, password string) string
@@ -59,7 +59,7 @@ var mysqlRecovery = Recovery{
 	Isolate: []string{
 		"--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF", "--super-read-only=OFF", "--offline-mode=OFF",
 		"--loose-group-replication=OFF", "--sql-require-primary-key=OFF",
-		"--event-scheduler=DISABLED", "--rpl-stop-replica-timeout=3600", "--disabled-storage-engines=", "--replica-max-allowed-packet=1G",
+		"--event-scheduler=DISABLED", "--rpl-stop-replica-timeout=3600", "--replica-max-allowed-packet=1G",
 		// The password policy of the data must not reject the temporary account or the passwords in the Secrets.
 		"--password-history=0", "--password-reuse-interval=0", "--loose-validate-password.policy=LOW",
 		"--loose-validate-password.length=0", "--loose-validate-password.number-count=0",
@@ -102,7 +102,7 @@ var mysqlRecovery = Recovery{
 var mariadbRecovery = Recovery{
 	Isolate: []string{
 		"--log-slave-updates=OFF", "--max-user-connections=0", "--transaction-read-only=OFF", "--max-statement-time=0",
-		"--enforce-storage-engine=", "--innodb-force-primary-key=OFF", "--slave-max-allowed-packet=1G", "--strict-password-validation=OFF",
+		"--innodb-force-primary-key=OFF", "--slave-max-allowed-packet=1G", "--strict-password-validation=OFF",
 		"--skip-ssl", "--require-secure-transport=OFF",
 		// With DISABLED, the applier fails on CREATE EVENT.
 		"--event-scheduler=OFF",

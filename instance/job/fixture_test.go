@@ -302,6 +302,9 @@ func newTargetWith(t testing.TB, request protocol.Recovery, o mysqltest.Options)
 	g.accounts.Group = o.Group != nil
 	g.accounts.Root, g.accounts.Replication.Password = `new 'root' \`, "new replication"
 	in := mycnf.Input{Server: mysqltest.Flavor(t), Parameters: o.Parameters}
+	if o.Group != nil {
+		in.Mode = mycnf.GroupReplication
+	}
 	g.plan = provision.Plan{
 		Dialect: mysqltest.Dialect(t), ClusterUID: "uid", Instance: g.Name, Layout: g.Layout, Reaper: g.Reaper, Supervisor: g.Supervisor, Server: g.SQL,
 		Log: mysqltest.Log(t, "provision"), FirstBackoff: 10 * time.Millisecond,

@@ -39,7 +39,8 @@ func TestTheArchiveOfAGroupIsRecoveredInEitherMode(t *testing.T) {
 	// MySQL 8.0 logs the new view as a transaction, which is replayed too.
 	check(t, member.Leave(t.Context()))
 	bootstrap(t, s.Server, mysqltest.Accounts.Replication)
-	s.session(t, insert("'after the backup'"), "SET sql_require_primary_key = OFF", "CREATE TABLE shop.keyless (id int)")
+	s.session(t, insert("'after the backup'"), "SET sql_require_primary_key = OFF", "CREATE TABLE shop.keyless (id int)",
+		"CREATE TABLE shop.unique_key (id int NOT NULL UNIQUE)")
 	want := s.point(t, "the end")
 	s.archive(t)
 
@@ -47,6 +48,7 @@ func TestTheArchiveOfAGroupIsRecoveredInEitherMode(t *testing.T) {
 		g := newTarget(t, s.request(latest), nil)
 		db, outcome := g.recover(t, 0)
 		requirePoint(t, db, outcome, want)
+		requireWarning(t, outcome, nil, []string{"shop."})
 		if got := value(t, db, "SELECT COUNT(*) FROM performance_schema.replication_connection_configuration"); got != "0" {
 			t.Errorf("%s channels are left", got)
 		}
@@ -57,9 +59,12 @@ func TestTheArchiveOfAGroupIsRecoveredInEitherMode(t *testing.T) {
 		g := newTargetWith(t, s.request(latest), o)
 		db, outcome := g.recover(t, 0)
 		requirePoint(t, db, outcome, want)
+		requireWarning(t, outcome, []string{"shop.keyless"}, []string{"shop.unique_key", "shop.ledger", "shop.total"})
 		member := bootstrap(t, g.Server, g.accounts.Replication)
-		_, err := db.Exec(insert("'in the new group'"))
-		check(t, err)
+		for _, q := range []string{insert("'in the new group'"), "ALTER TABLE shop.keyless ADD PRIMARY KEY (id)", "INSERT INTO shop.keyless VALUES (1)"} {
+			_, err := db.Exec(q)
+			check(t, err)
+		}
 		m, err := member.Read(t.Context())
 		check(t, err)
 		if own := m.Held().BySource(o.Group.Name); own.IsEmpty() || !m.Held().Equal(want.gtids.Union(own)) {

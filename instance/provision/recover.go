@@ -136,20 +136,26 @@ func (m *maker) restore(ctx context.Context, request protocol.Recovery) (protoco
 		return protocol.Recovered{}, err
 	}
 	defer s.Kill()
-	if err := m.replay(ctx, r, s); err != nil {
+	warning, err := m.replay(ctx, r, s, request.Target)
+	if err != nil {
 		return protocol.Recovered{}, err
 	}
-	return protocol.Recovered{ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End), EndTime: r.Plan.EndTime}, nil
+	return protocol.Recovered{
+		ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End), EndTime: r.Plan.EndTime, Warning: warning,
+	}, nil
 }
 
-func (m *maker) replay(ctx context.Context, r restore.Restore, s *isolated.Server) error {
+func (m *maker) replay(ctx context.Context, r restore.Restore, s *restore.Server, target protocol.Target) (warning string, err error) {
 	if err := r.Replay(ctx, s, r.Plan.End); err != nil {
-		return err
+		return "", err
 	}
-	if err := m.takeOver(ctx, s); err != nil {
-		return err
+	if err := m.takeOver(ctx, s.Server); err != nil {
+		return "", err
 	}
-	return r.Finish(ctx, s)
+	if warning, err = m.review(ctx, s, target); err != nil {
+		return "", err
+	}
+	return warning, r.Finish(ctx, s)
 }
 
 // planRecovery finds everything that can refuse a recovery before any data is downloaded.

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -85,7 +84,17 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *iso
 	if err := describe(ctx, s); err != nil {
 		return err
 	}
+	if err := b.checkKeyring(ctx, s); err != nil {
+		return err
+	}
+	if err := b.warnOfEngines(ctx, s); err != nil {
+		return err
+	}
 	if b.manifest.GTIDs, err = s.Executed(ctx); err != nil {
+		return err
+	}
+	// This server has the Cluster's parameters.
+	if b.manifest.Settings, err = restore.ReadSettings(ctx, s, b.work.Dialect.Replay()); err != nil {
 		return err
 	}
 	// A replica's copy has its channel, with the source's address and password.
@@ -104,7 +113,7 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *iso
 	return s.Shutdown(ctx)
 }
 
-// describe reads the donor's binary log file and the tables that lost their rows.
+// describe reads the donor's binary log file.
 func (b *taker) describe(ctx context.Context, s *isolated.Server) error {
 	status, err := s.Rows(ctx, "SELECT BINLOG_FILE FROM performance_schema.clone_status")
 	if err != nil {
@@ -115,16 +124,21 @@ func (b *taker) describe(ctx context.Context, s *isolated.Server) error {
 		b.result.EndBinlog = path.Base(status[0]["BINLOG_FILE"])
 		b.result.BeginBinlog = b.result.EndBinlog
 	}
-	tables, err := s.Rows(ctx, restore.UserTables+" AND ENGINE <> 'InnoDB' ORDER BY 1, 2")
+	return nil
+}
+
+// warnOfEngines names the tables that lost their rows.
+func (b *taker) warnOfEngines(ctx context.Context, s *isolated.Server) error {
+	tables, err := s.Rows(ctx, restore.UserTables+" AND "+b.work.Dialect.Replay().NotCopied+" ORDER BY 1, 2")
 	if err != nil || len(tables) == 0 {
 		return err
 	}
-	var names []string
-	for _, t := range tables[:min(len(tables), 5)] {
-		names = append(names, fmt.Sprintf("%s.%s (%s)", t["db"], t["name"], t["engine"]))
+	names := make([]string, len(tables))
+	for i, t := range tables {
+		names[i] = fmt.Sprintf("%s.%s (%s)", t["db"], t["name"], t["engine"])
 	}
-	b.result.Warning = fmt.Sprintf("the backup has no rows of tables that are not InnoDB (%d in all): %s; convert them with ALTER TABLE ... ENGINE = InnoDB",
-		len(tables), strings.Join(names, ", "))
+	b.result.Warning = fmt.Sprintf("the backup has no rows of tables that are not InnoDB: %s; convert them with ALTER TABLE ... ENGINE = InnoDB, "+
+		"then take a backup", restore.Names(names))
 	return nil
 }
 

@@ -54,6 +54,7 @@ type Server struct {
 	// SQL has the statements of the server's flavor.
 	SQL *flavor.Recovery
 
+	host    Host
 	dialect *flavor.Dialect
 	account string
 	process *mysqld.Process
@@ -76,7 +77,7 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configuring the connection: %w", err)
 	}
-	s := &Server{SQL: d.Recovery(), dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
+	s := &Server{SQL: d.Recovery(), host: h, dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
 	script, err := file.InMemory(s.SQL.Account(s.account, config.Passwd) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
 	if err != nil {
 		return nil, err
@@ -211,6 +212,18 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		return fmt.Errorf("shutting down mysqld: %w", err)
 	}
 	return nil
+}
+
+// Restart shuts the server down cleanly and starts it with other additional options. Session and DB are replaced.
+func (s *Server) Restart(ctx context.Context, options ...string) error {
+	if err := s.Shutdown(ctx); err != nil {
+		return err
+	}
+	next, err := s.host.Start(ctx, options...)
+	if err == nil {
+		*s = *next
+	}
+	return err
 }
 
 // Kill stops the server at once, if it still runs. Its data is then worthless.

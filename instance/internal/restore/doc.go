@@ -6,6 +6,8 @@
 // Invariants:
 //
 //   - The result has exactly the planned transactions, heartbeat writes aside, or there is an error.
+//   - Statements are applied under the source's settings, and none that the source accepted is refused for a setting.
+//   - Rows are skipped only for a table that Server.Incomplete lists.
 //   - The store is only read.
 //   - Memory and extra disk space do not depend on the size of the archive, except that a relay log file holds whole
 //     transactions.

@@ -10,7 +10,6 @@ import (
 	"io"
 	"iter"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -30,6 +29,9 @@ const batchSize = 128 << 20
 type batch struct {
 	path   string
 	source string
+	// description is the source file's format description event.
+	description []byte
+	content     content
 	// gtids are named as in the archive, logged as the server knows them.
 	gtids, logged gtid.Set
 	// size is that of the transactions, end that of the file.
@@ -40,9 +42,26 @@ type batch struct {
 	first, last time.Time
 }
 
+// content is what a batch is known to hold.
+type content int
+
+const (
+	mixed content = iota
+	noDDL
+	oneDDL
+)
+
+// asChunk describes the batch's transactions for a batcher.
+func (b batch) asChunk() archive.Chunk {
+	return archive.Chunk{GTIDs: b.gtids, Source: b.source, Description: b.description}
+}
+
 // batcher writes archived transactions into batches.
 type batcher struct {
-	dir string
+	// prefix begins the paths of the files.
+	prefix string
+	// splitAtDDL gives each DDL statement a batch of its own.
+	splitAtDDL bool
 	// left is what no emitted batch holds.
 	left gtid.Set
 	emit func(context.Context, batch) error
@@ -93,7 +112,7 @@ func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) err
 		case !b.left.Contains(one) || b.current.gtids.Contains(one):
 			continue
 		}
-		if err := b.prepare(ctx, c, t); err != nil {
+		if err := b.prepare(ctx, c, t, b.classify(scanner)); err != nil {
 			return err
 		}
 		size, err := scanner.WriteTo(b.out)
@@ -106,10 +125,21 @@ func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) err
 	}
 }
 
+func (b *batcher) classify(s *binlog.Scanner) content {
+	switch {
+	case !b.splitAtDDL:
+		return mixed
+	case s.IsDDL():
+		return oneDDL
+	}
+	return noDDL
+}
+
 // prepare opens a batch that the transaction fits into.
-func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transaction) error {
+func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transaction, kind content) error {
 	restarted := t.SequenceNumber != 0 && t.SequenceNumber <= b.current.sequence
-	if b.file != nil && b.current.source == c.Source && b.current.size < batchSize && !restarted {
+	joins := kind != oneDDL && kind == b.current.content
+	if b.file != nil && joins && b.current.source == c.Source && b.current.size < batchSize && !restarted {
 		return nil
 	}
 	if err := b.flush(ctx); err != nil {
@@ -120,7 +150,10 @@ func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transac
 		return err
 	}
 	b.count++
-	b.current = batch{path: filepath.Join(b.dir, fmt.Sprintf("batch.%d", b.count)), source: c.Source, first: t.Commit, end: int64(len(header))}
+	b.current = batch{
+		path: fmt.Sprintf("%s.%d", b.prefix, b.count), source: c.Source, description: slices.Clone(c.Description), content: kind,
+		first: t.Commit, end: int64(len(header)),
+	}
 	if b.file, err = os.OpenFile(b.current.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
 		return err
 	}

@@ -65,18 +65,18 @@ func checkSize(base archive.Manifest, size int64, err error) error {
 }
 
 // Start starts the server on the unpacked data and checks that it has the base backup's transactions.
-func (r Restore) Start(ctx context.Context) (*isolated.Server, error) {
+func (r Restore) Start(ctx context.Context) (*Server, error) {
 	if err := os.MkdirAll(r.relayDir(), 0o750); err != nil {
 		return nil, fmt.Errorf("creating the relay log directory: %w", err)
 	}
 	relay := filepath.Join(r.relayDir(), relayName)
 	workers := min(max(2*runtime.GOMAXPROCS(0), 4), 16)
 	options := []string{"--relay-log=" + relay, "--relay-log-index=" + relay + ".index", "--sync-relay-log=0"}
-	s, err := r.Host.Start(ctx, append(options, r.Host.Dialect.Recovery().Applier(workers)...)...)
+	s, err := startServer(ctx, r.Host, r.Plan.Base.Settings, append(options, r.Host.Dialect.Recovery().Applier(workers)...))
 	if err != nil {
 		return nil, fmt.Errorf("backup %s: %w", r.Plan.Base.ID, err)
 	}
-	if err := requireExecuted(ctx, s, r.Plan.Base.GTIDs, protocol.CauseObjectDamaged); err != nil {
+	if err := requireExecuted(ctx, s.Server, r.Plan.Base.GTIDs, protocol.CauseObjectDamaged); err != nil {
 		s.Kill()
 		return nil, fmt.Errorf("backup %s does not match its manifest: %w", r.Plan.Base.ID, err)
 	}
@@ -84,7 +84,7 @@ func (r Restore) Start(ctx context.Context) (*isolated.Server, error) {
 }
 
 // Finish shuts the server down cleanly and removes what only replay needed. It does not sync.
-func (r Restore) Finish(ctx context.Context, s *isolated.Server) error {
+func (r Restore) Finish(ctx context.Context, s *Server) error {
 	position, err := s.Executed(ctx)
 	if err != nil {
 		return err

@@ -127,7 +127,7 @@ func (v *verification) run(ctx context.Context, queries []string) error {
 }
 
 // compare does nothing for a backup from before verification was configured.
-func (v *verification) compare(ctx context.Context, s *isolated.Server) error {
+func (v *verification) compare(ctx context.Context, s *Server) error {
 	base := v.newest
 	if base.Checksums == nil {
 		return nil
@@ -145,9 +145,14 @@ func (v *verification) compare(ctx context.Context, s *isolated.Server) error {
 	if err := json.Unmarshal(text, &recorded); err != nil {
 		return protocol.Failf(protocol.CauseObjectDamaged, "reading the checksums of backup %s: %v", base.ID, err)
 	}
-	restored, err := ReadChecksums(ctx, s)
+	restored, err := ReadChecksums(ctx, s.Server)
 	if err != nil {
 		return err
+	}
+	// Such a table has a checksum if it was converted to InnoDB since the previous base, which warned of it.
+	for _, t := range s.incomplete {
+		delete(restored, t.quoted())
+		delete(recorded, t.quoted())
 	}
 	if err := restored.compare(recorded); err != nil {
 		return fmt.Errorf("comparing the recovery from backup %s with backup %s: %w", v.Plan.Base.ID, base.ID, err)

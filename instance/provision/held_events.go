@@ -1,0 +1,77 @@
+package provision
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/restore"
+)
+
+const (
+	// heldEvents has the statements that enable the events again. A plain ALTER EVENT would change their definers.
+	heldEvents       = flavor.HeartbeatDatabase + ".held_events"
+	createHeldEvents = "CREATE TABLE " + heldEvents + " (id int NOT NULL PRIMARY KEY, event_schema varchar(64) NOT NULL," +
+		" event_name varchar(64) NOT NULL, resume text NOT NULL) ENGINE=InnoDB CHARACTER SET utf8mb4"
+	listEvents = "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS AS status, DEFINER AS definer," +
+		" CHARACTER_SET_CLIENT AS client, COLLATION_CONNECTION AS collation_name FROM information_schema.EVENTS ORDER BY 1, 2"
+	resetNames = "SET NAMES utf8mb4"
+)
+
+// holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The
+// status is part of the data, so it also holds on replicas, and after a restart or a failover.
+func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (warning string, err error) {
+	events, err := activeEvents(ctx, s, d)
+	if err != nil || len(events) == 0 {
+		return "", err
+	}
+	if err := s.Exec(ctx, flavor.CreateHeartbeatDatabase, "DROP TABLE IF EXISTS "+heldEvents, createHeldEvents); err != nil {
+		return "", err
+	}
+	names := make([]string, len(events))
+	for i, e := range events {
+		names[i] = e["db"] + "." + e["name"]
+		enable, session := d.Events.Enable(e["db"], e["name"], e["definer"]), d.Events.Session(e["client"], e["collation_name"])
+		// An altered event takes on the session's character sets.
+		var disable string
+		err := s.Session.QueryRowContext(ctx, d.Events.InCharacterSet(strings.TrimSuffix(enable, "ENABLE")+"DISABLE", e["client"])).Scan(&disable)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", names[i], err)
+		}
+		resume := enable + ";"
+		if !strings.ContainsFunc(enable, func(r rune) bool { return r > unicode.MaxASCII }) {
+			resume = session + "; " + resume + " " + resetNames + ";"
+		}
+		record := fmt.Sprintf("INSERT INTO %s VALUES (%d, %s, %s, %s)", heldEvents, i+1, flavor.Quote(e["db"]), flavor.Quote(e["name"]), flavor.Quote(resume))
+		if err := s.Exec(ctx, session, disable, resetNames, record); err != nil {
+			return "", fmt.Errorf("%s: %w", names[i], err)
+		}
+	}
+	return fmt.Sprintf("Recovery disabled scheduled events, because one may repeat what you are undoing: %s. "+
+		"To resume them, run the statements that SELECT resume FROM %s returns.", restore.Names(names), heldEvents), nil
+}
+
+// activeEvents are the enabled events, and the replicated ones that the source's primary had not recorded as disabled.
+func activeEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) ([]map[string]string, error) {
+	events, err := s.Rows(ctx, listEvents)
+	if err != nil || len(events) == 0 {
+		return nil, err
+	}
+	record, err := s.Rows(ctx, d.Events.ReadRecord)
+	if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+		return nil, err
+	}
+	var disabled [][2]string
+	if len(record) > 0 && json.Unmarshal([]byte(record[0]["events"]), &disabled) != nil {
+		disabled = nil // Every replicated event is then held.
+	}
+	return slices.DeleteFunc(events, func(e map[string]string) bool {
+		replicated := flavor.EventReplicated(e["status"]) && !slices.Contains(disabled, [2]string{e["db"], e["name"]})
+		return !flavor.EventEnabled(e["status"]) && !replicated
+	}), nil
+}
