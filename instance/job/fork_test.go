@@ -173,7 +173,9 @@ func TestAForkedMariaDBArchive(t *testing.T) {
 	}
 
 	find := func(match string) []protocol.Match {
-		answer, err := search.Find(t.Context(), a.repo, protocol.FindQuery{Match: match, Limit: 10})
+		own, err := search.Open(t.Context(), a.destination)
+		check(t, err)
+		answer, err := search.Find(t.Context(), own, protocol.FindQuery{Match: match, Limit: 10})
 		check(t, err)
 		return answer.Matches
 	}
