@@ -25,7 +25,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// managed is the archiver.Manager of a real MariaDB primary with at most one peer.
+// managed is the archiver.Manager of a real primary with at most one peer.
 type managed struct {
 	primary, peer *source
 	dialect       *flavor.Dialect
@@ -47,7 +47,10 @@ func (m *managed) read(ctx context.Context, s *source) (archiver.Server, error) 
 
 func (m *managed) View(ctx context.Context) (archiver.View, error) {
 	server, err := m.read(ctx, m.primary)
-	generation := m.timeline[len(m.timeline)-1].Generation
+	generation := int64(1)
+	if n := len(m.timeline); n > 0 {
+		generation = m.timeline[n-1].Generation
+	}
 	return archiver.View{Generation: generation, Server: &server, RPO: time.Millisecond, Revision: "1", Peers: []string{"peer"}}, err
 }
 

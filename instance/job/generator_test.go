@@ -47,7 +47,7 @@ func (g *generator) statements(n int) []string {
 	list := g.sessionSettings()
 	if n < tableNames {
 		name := fmt.Sprintf("t%d", n)
-		return append(list, "SET sql_mode = ''", g.create(name), g.insert(name), g.insert(name))
+		return slices.Concat(list, []string{"SET sql_mode = ''"}, g.create(name), []string{g.insert(name)})
 	}
 	for range 1 + g.IntN(2) {
 		list = append(list, g.ddl()...)
@@ -86,7 +86,8 @@ func (g *generator) column() string {
 		"varchar(40) AS (n / 7) STORED", "int AS (n + 1) VIRTUAL", "datetime(3) DEFAULT '2020-02-02'")
 }
 
-func (g *generator) create(name string) string {
+// create falls back on a plain table, so that later statements have one.
+func (g *generator) create(name string) []string {
 	parts := []string{"id int NOT NULL", "n int NOT NULL DEFAULT 0", "s varchar(60)"}
 	for range g.IntN(3) {
 		parts = append(parts, g.column())
@@ -99,14 +100,17 @@ func (g *generator) create(name string) string {
 	if !g.mysql {
 		options = append(options, "ENGINE=Aria")
 	}
-	return "CREATE TABLE " + name + " (" + strings.Join(parts, ", ") + ") " + g.oneOf(options...)
+	return []string{
+		"CREATE TABLE " + name + " (" + strings.Join(parts, ", ") + ") " + g.oneOf(options...),
+		"CREATE TABLE IF NOT EXISTS " + name + " (id int PRIMARY KEY, n int NOT NULL, s varchar(60))", g.insert(name),
+	}
 }
 
 func (g *generator) ddl() []string {
 	t, other := g.table(), g.table()
 	switch g.IntN(13) {
 	case 0, 1:
-		return []string{"DROP TABLE " + t, g.create(t), g.insert(t)}
+		return append([]string{"DROP TABLE " + t}, g.create(t)...)
 	case 2, 3:
 		return []string{"ALTER TABLE " + t + " ADD " + g.column()}
 	case 4:
