@@ -184,9 +184,10 @@ older-roots = $(if $(mariadb),$(if $(filter 11.8,$(MARIADB_VERSION)),$(LAB) mari
 test-mariadb: ## make test-mysql on MariaDB 11.8 and 10.11
 	@for v in 11.8 10.11; do $(MAKE) test-mysql FLAVOR=mariadb MARIADB_VERSION=$$v; done
 
-test-mysql: ## Tests against a real mysqld and MinIO (FLAVOR=mariadb; MYSQL_VERSION=8.0, 8.4 or an exact version; that, MinIO and the upgrade test need micromamba)
+test-mysql: ## Tests against a real mysqld and S3 server (FLAVOR=mariadb; MYSQL_VERSION=8.0, 8.4 or an exact version; that and the upgrade test need micromamba)
 	@root=$$($(server-root)); toolkit=$$($(LAB) percona-toolkit); \
-	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} || echo "the tests against MinIO are skipped"; \
+	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh)}; \
+	[ -x "$$minio" ] || { echo "the S3 server $$minio is missing; unset CNMSQL_MINIO to install one" >&2; exit 1; }; \
 	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
 	CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
 

@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,18 +19,52 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// MinIOVariable is the environment variable that names the minio binary.
+// MinIOVariable is the environment variable that names the S3 server's binary, as e2e/s3/server.sh prints it.
 const MinIOVariable = "CNMSQL_MINIO"
 
+//nolint:forbidigo // test support, like mysqltest
+func program(t testing.TB) string {
+	t.Helper()
+	binary := os.Getenv(MinIOVariable)
+	switch {
+	case binary != "":
+	case os.Getenv(mysqltest.RootVariable) != "":
+		t.Fatalf("the real-server tests need an S3 server: set %s=$(e2e/s3/server.sh)", MinIOVariable)
+	default:
+		t.Skipf("no real S3 server: %s is not set", MinIOVariable)
+	}
+	return binary
+}
+
+// IsMinIO reports whether the server is MinIO, and not versitygw, which replaces it on machines without micromamba.
+func IsMinIO(t testing.TB) bool {
+	t.Helper()
+	return filepath.Base(program(t)) != "versitygw"
+}
+
+func command(t testing.TB, dir, address string, c *protocol.S3) (args, env []string) {
+	t.Helper()
+	data := filepath.Join(dir, "data")
+	if IsMinIO(t) {
+		return []string{program(t), "server", "--quiet", "--address", address, "--certs-dir", dir, data}, []string{
+			"HOME=" + dir, "MINIO_ROOT_USER=" + c.AccessKeyID, "MINIO_ROOT_PASSWORD=" + c.SecretAccessKey,
+			"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CI_CD=on",
+		}
+	}
+	meta, versions := filepath.Join(dir, "meta"), filepath.Join(dir, "versions")
+	check(t, errors.Join(os.Mkdir(meta, 0o700), os.Mkdir(versions, 0o700)))
+	return []string{
+		program(t), "--quiet", "--port", address, "--cert", filepath.Join(dir, "public.crt"), "--key", filepath.Join(dir, "private.key"),
+		"posix", "--sidecar", meta, "--versioning-dir", versions, data,
+	}, []string{"ROOT_ACCESS_KEY=" + c.AccessKeyID, "ROOT_SECRET_KEY=" + c.SecretAccessKey}
+}
+
 // MinIO starts a real server on loopback for this test, with TLS from a private CA, the empty bucket "my.bucket" and no
-// region. The test is skipped without MinIOVariable. The server runs under mysqltest.Reaper, so the test process must
-// not use os/exec.
+// region. Without MinIOVariable the test fails if it has a real mysqld, and is skipped otherwise. The server runs under
+// mysqltest.Reaper, so the test process must not use os/exec.
 func MinIO(t testing.TB) protocol.Store {
 	t.Helper()
-	binary := os.Getenv(MinIOVariable) //nolint:forbidigo // test support, like mysqltest
-	if binary == "" {
-		t.Skipf("no real S3 server: %s does not name a minio binary", MinIOVariable)
-	}
+	program(t)
 	dir, address := t.TempDir(), freeAddress(t)
 	id := pkitest.New(t, "minio-ca").Issue(t, pkitest.Leaf{CommonName: "minio", IPs: []net.IP{net.IPv4(127, 0, 0, 1)}})
 	c := protocol.Store{S3: &protocol.S3{
@@ -40,12 +75,9 @@ func MinIO(t testing.TB) protocol.Store {
 	check(t, os.WriteFile(filepath.Join(dir, "private.key"), id.Key, 0o600))
 	var mu sync.Mutex
 	var output strings.Builder
+	args, env := command(t, dir, address, c.S3)
 	p, err := mysqltest.Reaper().Start(mysqld.Command{
-		Args: []string{binary, "server", "--quiet", "--address", address, "--certs-dir", dir, filepath.Join(dir, "data")},
-		Env: []string{
-			"HOME=" + dir, "MINIO_ROOT_USER=" + c.S3.AccessKeyID, "MINIO_ROOT_PASSWORD=" + c.S3.SecretAccessKey,
-			"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CI_CD=on",
-		},
+		Args: args, Env: env,
 		Output: func(line string) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -59,7 +91,7 @@ func MinIO(t testing.TB) protocol.Store {
 		mu.Lock()
 		defer mu.Unlock()
 		if t.Failed() {
-			t.Logf("the output of minio:\n%s", &output)
+			t.Logf("the output of the S3 server:\n%s", &output)
 		}
 	})
 	awaitBucket(t, c)
