@@ -8,10 +8,8 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"iter"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -214,75 +212,6 @@ func removeIfEmpty(root *os.Root, dir string) bool {
 		}
 	}
 	return root.Remove(dir) == nil
-}
-
-func (d directory) List(ctx context.Context, prefix string, depth Depth) iter.Seq2[Object, error] {
-	return listing(prefix, func(emit func(Object) bool) error {
-		root, err := d.open(ctx)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = root.Close() }()
-		_, err = walk(root, prefix, depth, func(o Object) bool { return ctx.Err() == nil && emit(o) })
-		if err != nil {
-			return fileFailure("listing", "/"+prefix, err)
-		}
-		return ctx.Err()
-	})
-}
-
-// walk reports whether emit stopped it. As in a bucket, a directory exists only while it holds an object.
-func walk(root *os.Root, prefix string, depth Depth, emit func(Object) bool) (stopped bool, err error) {
-	objects, err := entries(root, prefix)
-	if err != nil {
-		return false, err
-	}
-	for _, o := range objects {
-		switch {
-		case !strings.HasSuffix(o.Key, "/"):
-			stopped = !emit(o)
-		case depth == Recursive:
-			stopped, err = walk(root, o.Key, depth, emit)
-		default:
-			var used bool
-			used, err = walk(root, o.Key, Recursive, func(Object) bool { return false })
-			stopped = used && !emit(o)
-		}
-		if stopped || err != nil {
-			break
-		}
-	}
-	return stopped, err
-}
-
-// entries are the files and directories directly under a prefix, in the order of their keys.
-func entries(root *os.Root, prefix string) ([]Object, error) {
-	found, err := fs.ReadDir(root.FS(), path.Clean(prefix))
-	if absent(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	var objects []Object
-	for _, e := range found {
-		key := prefix + e.Name()
-		if CheckKey(key) != nil || key == "lost+found" {
-			continue
-		}
-		info, err := e.Info()
-		switch {
-		case absent(err):
-		case err != nil:
-			return nil, err
-		case info.IsDir():
-			objects = append(objects, Object{Key: key + "/"})
-		case info.Mode().IsRegular():
-			objects = append(objects, Object{Key: key, Size: info.Size(), Modified: info.ModTime()})
-		}
-	}
-	slices.SortFunc(objects, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
-	return objects, nil
 }
 
 func absent(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }

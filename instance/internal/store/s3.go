@@ -27,15 +27,30 @@ type s3 struct {
 	// bucket is the bucket's URL, without a slash at the end.
 	bucket      string
 	virtualHost bool
+	// bucketTwice is set if the endpoint seems to name the bucket already.
+	bucketTwice bool
 	credentials *credentials.Credentials
 	// unconditional and listV1 are set once the server has shown that it lacks the newer feature.
 	unconditional, listV1 atomic.Bool
+	// creates is set once an object was stored, and cleared when a new one is denied.
+	creates atomic.Bool
 }
 
 func (s *s3) Put(ctx context.Context, key string, data []byte, o PutOptions) error {
 	if err := CheckKey(key); err != nil {
 		return err
 	}
+	err := s.put(ctx, key, data, o)
+	if r := refusalOf(err); r.forbidden() || r.Cause == protocol.CauseStoreLocked {
+		return s.explainPut(ctx, key, data, o, r)
+	}
+	if err == nil {
+		s.creates.Store(true)
+	}
+	return err
+}
+
+func (s *s3) put(ctx context.Context, key string, data []byte, o PutOptions) error {
 	q := s3Request{method: http.MethodPut, key: key, header: s.putHeader(data, o), data: data}
 	if !o.Immutable || s.unconditional.Load() {
 		return s.call(ctx, q)
@@ -102,11 +117,10 @@ func (s *s3) Get(ctx context.Context, key string, r Range) (io.ReadCloser, error
 	} else if r.Offset > 0 {
 		q.header.Set("Range", fmt.Sprintf("bytes=%d-", r.Offset))
 	}
-	var resp *http.Response
-	err := s.retry(ctx, func() (err error) {
-		resp, err = s.attempt(ctx, q)
-		return err
-	})
+	resp, err := s.request(ctx, q)
+	if refusalOf(err).forbidden() {
+		resp, err = s.explainGet(ctx, q, err)
+	}
 	if refusalOf(err).status == http.StatusRequestedRangeNotSatisfiable {
 		return http.NoBody, nil
 	}
@@ -127,19 +141,29 @@ func (s *s3) Delete(ctx context.Context, key string) error {
 		return err
 	}
 	err := s.call(ctx, s3Request{method: http.MethodDelete, key: key})
+	if refusalOf(err).forbidden() {
+		err = s.explainDelete(ctx, key, err)
+	}
 	if protocol.CauseOf(err) == protocol.CauseObjectMissing {
 		return nil
 	}
 	return err
 }
 
-// call makes a request whose response has no content.
-func (s *s3) call(ctx context.Context, q s3Request) error {
-	return s.retry(ctx, func() error {
-		resp, err := s.attempt(ctx, q)
-		if err == nil {
-			drain(resp)
-		}
+// request makes a request with retries. The caller closes the response's body.
+func (s *s3) request(ctx context.Context, q s3Request) (resp *http.Response, err error) {
+	err = s.retry(ctx, func() (err error) {
+		resp, err = s.attempt(ctx, q)
 		return err
 	})
+	return resp, err
+}
+
+// call makes a request whose response has no content.
+func (s *s3) call(ctx context.Context, q s3Request) error {
+	resp, err := s.request(ctx, q)
+	if err == nil {
+		drain(resp)
+	}
+	return err
 }

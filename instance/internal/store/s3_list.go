@@ -110,16 +110,7 @@ func (s *s3) page(ctx context.Context, prefix string, depth Depth, at cursor) (*
 }
 
 func (s *s3) fetchPage(ctx context.Context, query url.Values) (*page, error) {
-	var text []byte
-	err := s.retry(ctx, func() error {
-		resp, err := s.attempt(ctx, s3Request{method: http.MethodGet, query: query})
-		if err != nil {
-			return err
-		}
-		defer drain(resp)
-		text, err = io.ReadAll(io.LimitReader(resp.Body, maxPage))
-		return err
-	})
+	text, err := s.fetch(ctx, query)
 	if err != nil {
 		return nil, err
 	}
@@ -129,4 +120,18 @@ func (s *s3) fetchPage(ctx context.Context, query url.Values) (*page, error) {
 			"%s did not return an S3 listing; check that endpoint is the S3 API and not a web console, and check forcePathStyle", s.name)
 	}
 	return p, nil
+}
+
+// fetch returns the response to a GET of the bucket.
+func (s *s3) fetch(ctx context.Context, query url.Values) (text []byte, err error) {
+	err = s.retry(ctx, func() error {
+		resp, err := s.attempt(ctx, s3Request{method: http.MethodGet, query: query})
+		if err != nil {
+			return err
+		}
+		defer drain(resp)
+		text, err = io.ReadAll(io.LimitReader(resp.Body, maxPage))
+		return err
+	})
+	return text, err
 }

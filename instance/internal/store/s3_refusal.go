@@ -11,6 +11,11 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
+const (
+	bucketTwiceRemedy = "endpoint seems to contain the bucket's name: remove it from endpoint"
+	lockRemedy        = "remove the bucket's retention rule, or use Object Lock with versioning, which allows both"
+)
+
 // refusal is an error response of an S3 server.
 type refusal struct {
 	protocol.Failure
@@ -33,6 +38,20 @@ func (r *refusal) unsupported() bool {
 	return r.status == http.StatusNotImplemented || r.status == http.StatusBadRequest && r.Cause == protocol.CauseStoreMisconfigured
 }
 
+// badCredentials reports whether the server does not accept the credentials at all.
+func (r *refusal) badCredentials() bool {
+	switch r.code {
+	case "InvalidAccessKeyId", "XAdminUserNotFound", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired":
+		return true
+	}
+	return false
+}
+
+// forbidden reports a 403 that gives no reason. Servers also send it for an absent object and for a locked one.
+func (r *refusal) forbidden() bool {
+	return r.status == http.StatusForbidden && r.Cause == protocol.CauseStoreAccessDenied && !r.badCredentials() && r.code != "RequestTimeTooSkewed"
+}
+
 // refusal uses the error's code and not its text, in which some servers put request IDs and times.
 func (s *s3) refusal(q s3Request, resp *http.Response) *refusal {
 	var body struct{ Code, Region string }
@@ -47,6 +66,9 @@ func (s *s3) refusal(q s3Request, resp *http.Response) *refusal {
 		region != s.config.Region && regionPattern.MatchString(region) {
 		remedy = fmt.Sprintf("set region to %.64s", region)
 	}
+	if s.bucketTwice && r.status == http.StatusNotFound {
+		remedy = bucketTwiceRemedy + ", or " + remedy
+	}
 	action := q.method + " " + q.key
 	if q.key == "" {
 		action = "listing /" + q.query.Get("prefix")
@@ -58,11 +80,14 @@ func (s *s3) refusal(q s3Request, resp *http.Response) *refusal {
 
 func (r *refusal) classify() (cause protocol.Cause, remedy string) {
 	const retry = "check the server's health"
+	if r.badCredentials() {
+		return protocol.CauseStoreAccessDenied, "check the credentials"
+	}
 	switch r.code {
 	case "NoSuchBucket":
 		return protocol.CauseBucketNotFound, "create the bucket or correct its name"
-	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired":
-		return protocol.CauseStoreAccessDenied, "check the credentials"
+	case "ObjectLocked", "ObjectLockedByBucketPolicy", "RetentionPolicyNotMet", "ObjectUnderActiveHold", "FileImmutable", "RetentionRuleViolation":
+		return protocol.CauseStoreLocked, "the bucket does not let objects be overwritten or deleted; " + lockRemedy
 	case "RequestTimeTooSkewed":
 		return protocol.CauseStoreAccessDenied, "synchronize the clocks of the node and the server"
 	case "InvalidObjectState":
@@ -77,8 +102,13 @@ func (r *refusal) classify() (cause protocol.Cause, remedy string) {
 		return protocol.CauseStoreAccessDenied, "the credentials need s3:ListBucket and s3:GetObject, and for backups s3:PutObject and s3:DeleteObject"
 	case r.status == http.StatusInsufficientStorage:
 		return protocol.CauseStoreFull, "add space or shorten retentionPolicy"
-	case r.status == http.StatusRequestTimeout, r.status == http.StatusTooManyRequests, r.status >= 500 && r.status != http.StatusNotImplemented:
+	case temporary(r.status):
 		return protocol.CauseStoreUnreachable, retry
 	}
 	return protocol.CauseStoreMisconfigured, "check endpoint, region, forcePathStyle, serverSideEncryption and storageClass"
+}
+
+// temporary reports whether a request that got this status may succeed later.
+func temporary(status int) bool {
+	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented
 }

@@ -46,6 +46,7 @@ func newS3(c protocol.S3) (*s3, error) {
 	} else {
 		s.bucket = u.Scheme + "://" + u.Host + s3utils.EncodePath(u.Path) + "/" + c.Bucket
 	}
+	s.bucketTwice = namesBucket(u, c.Bucket)
 	if c.AccessKeyID != "" {
 		s.credentials = credentials.NewStaticV4(c.AccessKeyID, c.SecretAccessKey, c.SessionToken)
 	} else {
@@ -91,18 +92,18 @@ func endpointOf(c protocol.S3) (*url.URL, error) {
 	return &url.URL{Scheme: u.Scheme, Host: host, Path: strings.TrimRight(u.Path, "/")}, nil
 }
 
-// roleCredentials come from the Pod's web identity, the container credentials or the node's role. The store's private
-// CA and insecureSkipVerify do not apply to those services. Only tests set endpoint.
-func roleCredentials(region, endpoint string) *credentials.Credentials {
-	config, _ := s3TLS(protocol.S3{}) // only a CA can be invalid
-	t := newTransport("", config).http
-	t.Proxy = func(r *http.Request) (*url.URL, error) {
-		if r.URL.Scheme == "http" { // a link-local metadata service
-			return nil, nil
-		}
-		return http.ProxyFromEnvironment(r)
+// namesBucket reports whether an endpoint looks like the bucket's own URL. That is only a hint: a server at
+// backups.example.com may well have a bucket named backups.
+func namesBucket(endpoint *url.URL, bucket string) bool {
+	return strings.HasPrefix(strings.ToLower(endpoint.Host), strings.ToLower(bucket)+".") || strings.HasSuffix(endpoint.Path, "/"+bucket)
+}
+
+// withEndpointHint explains a failure to connect to <bucket>.<bucket>.<host>.
+func (s *s3) withEndpointHint(err error) error {
+	if f, ok := errors.AsType[*protocol.Failure](err); ok && s.bucketTwice && s.virtualHost {
+		return protocol.Failf(f.Cause, "%s; %s", f.Message, bucketTwiceRemedy)
 	}
-	return credentials.New(&credentials.IAM{Client: &http.Client{Transport: t, Timeout: dialTimeout}, Region: region, Endpoint: endpoint})
+	return err
 }
 
 // s3Request is a request for an object or, without a key, for the bucket.
@@ -113,15 +114,24 @@ type s3Request struct {
 	data        []byte
 }
 
-// attempt sends a request once. A response that is not a success becomes a refusal.
+// attempt sends a request, and once more with new credentials if the role's session has expired.
 func (s *s3) attempt(ctx context.Context, q s3Request) (*http.Response, error) {
+	resp, err := s.exchange(ctx, q)
+	if s.config.AccessKeyID == "" && refusalOf(err).badCredentials() {
+		return s.exchange(ctx, q)
+	}
+	return resp, err
+}
+
+// exchange sends a request once. A response that is not a success becomes a refusal.
+func (s *s3) exchange(ctx context.Context, q s3Request) (*http.Response, error) {
 	req, err := s.sign(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	resp, err := s.send(req, q.data)
 	if err != nil {
-		return nil, err
+		return nil, s.withEndpointHint(err)
 	}
 	if resp.StatusCode/100 == 2 {
 		return resp, nil
@@ -166,15 +176,4 @@ func (s *s3) sign(ctx context.Context, q s3Request) (*http.Request, error) {
 	}
 	req.Header.Set("X-Amz-Content-Sha256", payload)
 	return signer.SignV4(*req, key.AccessKeyID, key.SecretAccessKey, key.SessionToken, s.config.Region), nil
-}
-
-func roleFailure(err error) error {
-	cause, problem := protocol.CauseStoreAccessDenied, networkProblem(err)
-	if _, ok := errors.AsType[*url.Error](err); ok {
-		cause = protocol.CauseStoreUnreachable
-	}
-	if sts, ok := errors.AsType[credentials.ErrorResponse](err); ok {
-		problem = "STS returned " + sts.STSError.Code
-	}
-	return protocol.Failf(cause, "inheritFromIAMRole: cannot get credentials: %s; check the role of the Pod's ServiceAccount", problem)
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -129,4 +130,26 @@ func TestAFullVolumeHasItsOwnCauseAndAStableMessage(t *testing.T) {
 	if wantCause(t, err, protocol.CauseStoreFull); strings.Contains(err.Error(), "random") {
 		t.Error(err)
 	}
+}
+
+func TestAListingExaminesOnlyTheFilesThatItNeeds(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.MkdirAll(filepath.Join(dir, "binlog", "1-1"), 0o700))
+	for i := range 1000 {
+		must(t, os.WriteFile(filepath.Join(dir, "binlog", "1-1", strconv.Itoa(i)), nil, 0o600))
+	}
+	for _, tc := range []struct {
+		prefix      string
+		depth       store.Depth
+		limit, want int
+	}{
+		{"", store.Shallow, 100, 3},
+		{"binlog/", store.Shallow, 100, 2},
+		{"binlog/", store.Recursive, 10, 11}, // a long listing yields its first key at once
+	} {
+		if got, err := store.CountStats(dir, tc.prefix, tc.depth, tc.limit); err != nil || got != tc.want {
+			t.Errorf("%+v: examined %d files, %v", tc, got, err)
+		}
+	}
+	wantKeys(t, store.NewDirectory(dir), "binlog/1-1/7/", store.Shallow)
 }
