@@ -164,6 +164,13 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 	if r.Repository, r.Plan, err = repository.Resolve(ctx, request); err != nil {
 		return r, err
 	}
+	r.Repository.FollowCredentials(request.Store, func(ctx context.Context) (protocol.Store, error) {
+		now, err := m.p.Recovery.Request(ctx)
+		if err == nil && !sameData(request, now) {
+			err = errRequestChanged
+		}
+		return now.Store, err
+	})
 	server, err := m.p.Recovery.Server(ctx)
 	if err != nil {
 		return r, err
@@ -186,7 +193,13 @@ func (m *maker) recoveryProgress(p protocol.Progress) {
 	if slices.Index(order, p.Step) > slices.Index(order, m.failedStep) {
 		m.lastError, m.cause = "", ""
 	}
-	m.progress(protocol.Provision{Step: p.Step, Percent: p.Percent, Recovery: &p})
+	now := protocol.Provision{Step: p.Step, Percent: p.Percent, Recovery: &p}
+	if p.Outage != "" {
+		now.Attempts, now.LastError, now.Cause = m.attempts, p.Outage, protocol.CauseStoreUnreachable
+		m.p.Progress(&now)
+		return
+	}
+	m.progress(now)
 }
 
 func (m *maker) forgetFailure() {

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -83,12 +84,12 @@ func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, e
 		case !more:
 			return b.flush(ctx)
 		case err != nil:
-			return err
+			return b.interrupted(ctx, err)
 		}
 		body := &bodyReader{events: e, next: next}
 		if err := b.copy(ctx, e.Chunk, body); err != nil {
 			if body.err != nil {
-				return body.err
+				return b.interrupted(ctx, body.err)
 			}
 			return fmt.Errorf("chunk %s: %w", archive.ChunkKey(e.Chunk.Writer, e.Chunk.Number), err)
 		}
@@ -172,6 +173,23 @@ func (b *batcher) flush(ctx context.Context) error {
 	full := b.current
 	b.file, b.current, b.left = nil, batch{}, b.left.Minus(full.gtids)
 	return b.emit(ctx, full)
+}
+
+// interrupted returns why a chunk could not be read. After an outage it first emits the batch's whole transactions, so
+// that a replay advances over an unreliable connection.
+func (b *batcher) interrupted(ctx context.Context, cause error) error {
+	if protocol.CauseOf(cause) != protocol.CauseStoreUnreachable || b.current.gtids.IsEmpty() {
+		return cause
+	}
+	var err error
+	if b.out.Buffered() > 0 { // An empty writer may hold the reader's error.
+		err = b.out.Flush()
+	}
+	if err = errors.Join(err, b.file.Truncate(b.current.end)); err != nil {
+		return fmt.Errorf("writing a relay log: %w", err)
+	}
+	b.out.Reset(b.file)
+	return cmp.Or(b.flush(ctx), cause)
 }
 
 func (b *batcher) discard() {

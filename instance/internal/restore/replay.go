@@ -33,7 +33,7 @@ func (r Restore) Replay(ctx context.Context, s *Server, end gtid.Set) error {
 
 func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 	group, ctx := errgroup.WithContext(ctx)
-	batches := make(chan batch)
+	batches, meter := make(chan batch), r.Progress.Start(protocol.StepReplaying, 0)
 	group.Go(func() error {
 		defer close(batches)
 		b := batcher{prefix: filepath.Join(r.relayDir(), "batch"), left: want, emit: func(ctx context.Context, next batch) error {
@@ -44,10 +44,14 @@ func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 				return context.Cause(ctx)
 			}
 		}}
-		return transfer.Retry(ctx, func() error { return b.run(ctx, r.Repository.Chunks(ctx, r.Plan.Spans, b.left)) })
+		return meter.Resume(ctx, func() (bool, error) {
+			before := b.left
+			err := b.run(ctx, r.Repository.Chunks(ctx, r.Plan.Spans, before))
+			return !b.left.Equal(before), err
+		})
 	})
 	group.Go(func() error {
-		a := applier{server: s, dir: r.relayDir(), meter: r.Progress.Start(protocol.StepReplaying, 0), total: want.Count()}
+		a := applier{server: s, dir: r.relayDir(), meter: meter, total: want.Count()}
 		for next := range batches {
 			if err := a.apply(ctx, next); err != nil {
 				return err

@@ -41,9 +41,9 @@ func (r Restore) Unpack(ctx context.Context) error {
 
 func parts(repo *repository.Repository, base archive.Manifest, meter *transfer.Meter) pack.Get {
 	return func(ctx context.Context, buffer []byte, n int) (data []byte, err error) {
-		err = transfer.Retry(ctx, func() (err error) {
+		err = meter.Resume(ctx, func() (progressed bool, err error) {
 			data, err = repo.Part(ctx, buffer, base.ID, n, base.Parts[n])
-			return err
+			return false, err
 		})
 		if err == nil {
 			meter.Add(base.Parts[n].Size)

@@ -36,16 +36,21 @@ func (r Report) Start(step string, total int64) *Meter {
 // Add counts further bytes.
 func (m *Meter) Add(n int64) { m.Update(func(p *protocol.Progress) { p.Bytes += n }) }
 
-// Update changes the counts. Percent and SecondsLeft follow from them.
+// Update changes the counts. Percent and SecondsLeft follow from them, and progress ends a reported outage.
 func (m *Meter) Update(change func(*protocol.Progress)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change(&m.now)
-	p := m.now
-	finished := p.TotalBytes > 0 && p.Bytes >= p.TotalBytes
-	if !finished && time.Since(m.reported) < reportInterval {
-		return
+	finished := m.now.TotalBytes > 0 && m.now.Bytes >= m.now.TotalBytes
+	if finished || m.now.Outage != "" || time.Since(m.reported) >= reportInterval {
+		m.now.Outage = ""
+		m.send()
 	}
+}
+
+// send reports the present counts. m.mu is held.
+func (m *Meter) send() {
+	p := m.now
 	if p.Bytes > 0 && p.TotalBytes > 0 {
 		done := min(float64(p.Bytes)/float64(p.TotalBytes), 1)
 		p.Percent = int32(100 * done)
@@ -53,21 +58,6 @@ func (m *Meter) Update(change func(*protocol.Progress)) {
 	}
 	m.reported = time.Now()
 	m.report(p)
-}
-
-// outage is how long Retry waits for a store to come back.
-const outage = 2 * time.Minute
-
-// Retry repeats a request while the store is unreachable, so that a short outage does not cost a whole transfer.
-func Retry(ctx context.Context, request func() error) error {
-	var waited time.Duration
-	for pause := 250 * time.Millisecond; ; pause = min(2*pause, 15*time.Second) {
-		err := request()
-		if protocol.CauseOf(err) != protocol.CauseStoreUnreachable || waited >= outage || Sleep(ctx, pause) != nil {
-			return err
-		}
-		waited += pause
-	}
 }
 
 // Sleep waits, or returns why the context ended.

@@ -35,6 +35,40 @@ func TestOnlyAShortOutageIsRetried(t *testing.T) {
 	}
 }
 
+func TestProgressResetsTheBudgetOfALongTransfer(t *testing.T) {
+	for progresses, want := range map[bool]protocol.Cause{true: "", false: protocol.CauseStoreUnreachable} {
+		synctest.Test(t, func(t *testing.T) {
+			var last protocol.Progress
+			m, attempts := Report(func(p protocol.Progress) { last = p }).Start(protocol.StepReplaying, 0), 0
+			err := m.Resume(t.Context(), func() (bool, error) {
+				if attempts++; attempts > 1000 {
+					return false, nil
+				}
+				return progresses, protocol.Failf(protocol.CauseStoreUnreachable, "interrupted")
+			})
+			if protocol.CauseOf(err) != want || last.Outage != "" {
+				t.Errorf("with progress %t: %v after %d attempts, %+v", progresses, err, attempts, last)
+			}
+		})
+	}
+}
+
+func TestALongOutageIsReportedAndOutlasted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var outages []string
+		m, started := Report(func(p protocol.Progress) { outages = append(outages, p.Outage) }).Start(protocol.StepRestoring, 0), time.Now()
+		err := m.Resume(t.Context(), func() (bool, error) {
+			if time.Since(started) < 30*time.Minute {
+				return false, protocol.Failf(protocol.CauseStoreUnreachable, "down")
+			}
+			return true, nil
+		})
+		if err != nil || !slices.Equal(outages, []string{"", "down", ""}) {
+			t.Errorf("%v, %q", err, outages)
+		}
+	})
+}
+
 func TestProgressIsThrottledAndEstimatesTheTimeLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got [][2]int64
