@@ -25,8 +25,14 @@ func Take(ctx context.Context, repo *repository.Repository, scratch isolated.Scr
 	if err := repo.Init(ctx); err != nil {
 		return protocol.BackupResult{}, err
 	}
+	if err := repo.CheckListed(ctx); err != nil {
+		return protocol.BackupResult{}, err
+	}
 	switch m, err := repo.Manifest(ctx, job.ID); {
 	case err == nil:
+		if err := repo.ReadBack(ctx, m); err != nil {
+			return protocol.BackupResult{}, err
+		}
 		sum, err := repository.ManifestSHA256(m)
 		return protocol.BackupResult{SHA256: sum, GTIDs: m.GTIDs, ConsistentAt: m.ConsistentAt, Size: m.Size}, err
 	case protocol.CauseOf(err) != protocol.CauseObjectMissing:
@@ -207,7 +213,7 @@ func (b *taker) commit(ctx context.Context) error {
 	}
 	b.result.GTIDs, b.result.ConsistentAt, b.result.Size = m.GTIDs, m.ConsistentAt, m.Size
 	return transfer.Retry(ctx, func() (err error) {
-		b.result.SHA256, err = b.repo.PutManifest(ctx, *m)
+		b.result.SHA256, err = b.repo.Complete(ctx, *m)
 		return err
 	})
 }

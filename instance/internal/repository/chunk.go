@@ -63,6 +63,10 @@ func (r *Repository) PutChunk(ctx context.Context, s Sealed) error {
 func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) error {
 	x.Format = archive.Format
 	_, err := put(ctx, r, archive.IndexKey(x.Writer), x, store.PutOptions{Immutable: first})
+	if err == nil && first {
+		// Fencing and recovery find the index by listing.
+		err = store.CheckListed(ctx, r.store, r.key(archive.IndexKey(x.Writer)))
+	}
 	return err
 }
 
