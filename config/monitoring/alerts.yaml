@@ -383,6 +383,15 @@ spec:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} cannot be recovered from its store"
         description: "For two hours {{ $labels.namespace }}/{{ $labels.cluster }} has had no base backup, or none that reaches the end of its archive."
         runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlnotrecoverable
+    - alert: CnmsqlStoreInaccessible
+      expr: |-
+        max by (namespace, cluster) (cnmsql_backup_store_inaccessible) == 1
+      for: 30m
+      labels: {severity: warning}
+      annotations:
+        summary: "an instance of {{ $labels.namespace }}/{{ $labels.cluster }} cannot use the backup store"
+        description: "An instance of {{ $labels.namespace }}/{{ $labels.cluster }} cannot list, read or write the backup store. As the primary it could not archive."
+        runbook_url: https://cnmsql.co/operator/docs/troubleshooting.md#cnmsqlstoreinaccessible
     - alert: CnmsqlBackupFailed
       expr: |-
         max by (namespace, cluster) (cnmsql_backup_last_failure_timestamp_seconds) > 0

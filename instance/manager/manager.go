@@ -29,6 +29,7 @@ import (
 	"cnmsql.co/operator/instance/internal/rotation"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/internal/settings"
+	"cnmsql.co/operator/instance/internal/storecheck"
 	"cnmsql.co/operator/instance/internal/upgrade"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -67,6 +68,7 @@ type manager struct {
 	archiving *archiving.Source
 	archiver  *archiving.Process
 	purger    *archiving.Purger
+	access    *storecheck.Checker
 	copies    *copies
 	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
 	recovered atomic.Pointer[protocol.Recovered]
@@ -120,6 +122,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.declared = m.newApplier()
 	m.queries = m.newQueries()
+	m.access = storecheck.New(c.Paths.Store, cluster, func() { m.reporter.Wake() }, log.WithName("store"))
 	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
@@ -164,7 +167,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: reader, Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: m.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
-		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report,
+		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
 }
@@ -226,7 +229,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.reloader.Run)
+			m.runRotation, m.configurer.reloader.Run, m.access.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {

@@ -25,6 +25,7 @@ var conditions = []struct {
 	{api.ConditionArchiveForked, metav1.ConditionFalse},
 	{api.ConditionRecoverable, metav1.ConditionTrue},
 	{api.ConditionBackupVerified, metav1.ConditionTrue},
+	{api.ConditionStoreAccessible, metav1.ConditionTrue},
 }
 
 // commit writes the status if it is due, and then emits the events for what it changed.
@@ -92,6 +93,8 @@ func (p *pass) announce(before, after *api.ClusterStatus) {
 		}
 		switch {
 		case !changed, was == nil && is.Reason == api.ReasonArchiveLinear:
+		case is.Reason == api.ReasonOldVersionsKept:
+			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)
 		case is.Status == c.healthy, is.Reason == api.ReasonNoBaseBackup && after.Backup.LastSuccessful == nil:
 			p.emit(corev1.EventTypeNormal, is.Reason, "%s", is.Message)
 		default:

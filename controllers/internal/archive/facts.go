@@ -21,6 +21,8 @@ type facts struct {
 	reports map[string]*protocol.Report
 	// backups name this Cluster. They are shared with the cache: copy one before changing it.
 	backups []api.Backup
+	// identities are those of the instances' Pods, by name, while a store is reached with an IAM role.
+	identities map[string]identity
 	// storeProblem is why spec.backup's store is not usable, sourceProblem why a recovery's source is not.
 	storeProblem, sourceProblem *problem
 }
@@ -45,6 +47,9 @@ func (r *Reconciler) observe(ctx context.Context, c *api.Cluster) (*facts, error
 		if report, age, ok := r.Instances.Report(client.ObjectKeyFromObject(c), instance); ok && age <= protocol.SilentAfter {
 			f.reports[instance] = &report
 		}
+	}
+	if err := r.observeIdentities(ctx, f); err != nil {
+		return nil, err
 	}
 	if !c.BackupStore().IsSet() {
 		return f, nil

@@ -23,6 +23,7 @@ var (
 	pendingFiles       = describe("cnmsql_archive_pending_files", "Closed binary log files of the primary with unarchived transactions.")
 	archiveForked      = describe("cnmsql_archive_forked", "1 while the condition ArchiveForked is True.")
 	backupRecoverable  = describe("cnmsql_backup_recoverable", "1 while the condition Recoverable is True.")
+	storeInaccessible  = describe("cnmsql_backup_store_inaccessible", "1 while the condition StoreAccessible is False.")
 	lastSuccess        = describe("cnmsql_backup_last_success_timestamp_seconds", "When the newest backup completed, in Unix time.")
 	lastFailure        = describe("cnmsql_backup_last_failure_timestamp_seconds", "When the newest failed Backup stopped, in Unix time.")
 	lastVerified       = describe("cnmsql_backup_last_verified_timestamp_seconds", "When a verification last passed, in Unix time.")
@@ -52,7 +53,7 @@ type collector struct {
 
 func (*collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		lagSeconds, rpoTarget, failing, pendingFiles, archiveForked, backupRecoverable,
+		lagSeconds, rpoTarget, failing, pendingFiles, archiveForked, backupRecoverable, storeInaccessible,
 		lastSuccess, lastFailure, lastVerified, verificationFailed, recoverySeconds,
 	} {
 		out <- d
@@ -117,6 +118,7 @@ func gauges(f *facts, s *api.ClusterStatus) map[*prometheus.Desc]float64 {
 		}
 	}
 	flag(backupRecoverable, api.ConditionRecoverable, metav1.ConditionTrue)
+	flag(storeInaccessible, api.ConditionStoreAccessible, metav1.ConditionFalse)
 	flag(verificationFailed, api.ConditionBackupVerified, metav1.ConditionFalse)
 	if a := s.ContinuousArchiving; a != nil {
 		values[rpoTarget], values[pendingFiles] = float64(f.cluster.Archiving().TargetRPOSeconds), float64(a.PendingFiles)

@@ -119,10 +119,10 @@ func recovered(f *facts, next *api.ClusterStatus) *metav1.Condition {
 	if !f.recovering() {
 		return nil
 	}
-	provision := &protocol.Provision{}
+	provision, first := &protocol.Provision{}, ""
 	for _, instance := range f.cluster.Status.InstanceNames {
 		if report := f.reports[instance]; report != nil && report.Provision != nil {
-			provision = report.Provision
+			provision, first = report.Provision, instance
 			break
 		}
 	}
@@ -131,7 +131,7 @@ func recovered(f *facts, next *api.ClusterStatus) *metav1.Condition {
 	case f.sourceProblem != nil && !copying: // a running recovery has the settings it needs
 		return condition(metav1.ConditionFalse, f.sourceProblem.reason, f.sourceProblem.message)
 	case provision.Cause != "":
-		return condition(metav1.ConditionFalse, string(provision.Cause), provision.LastError)
+		return f.storeFailure(first, protocol.Failure{Cause: provision.Cause, Message: provision.LastError})
 	}
 	return condition(metav1.ConditionFalse, api.ReasonProvisioning, "the recovery is in progress; status.phaseReason shows its step")
 }

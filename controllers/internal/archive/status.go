@@ -25,6 +25,7 @@ const (
 // summarize computes the status except for the results of Jobs.
 func summarize(f *facts, next *api.ClusterStatus) {
 	f.set(next, api.ConditionRecovered, recovered(f, next))
+	f.set(next, api.ConditionStoreAccessible, storeAccessible(f))
 	if !f.cluster.Archiving().Enabled {
 		if next.ContinuousArchiving != nil {
 			f.set(next, api.ConditionRecoverable, nil)
@@ -122,7 +123,7 @@ func archiving(f *facts, before *metav1.Condition) *metav1.Condition {
 	case f.storeProblem != nil && report.State == nil:
 		return condition(metav1.ConditionUnknown, api.ReasonProvisioning, f.storeProblem.message)
 	case report.Failure != nil:
-		return condition(metav1.ConditionFalse, string(report.Failure.Cause), report.Failure.Message)
+		return f.storeFailure(f.cluster.Status.CurrentPrimary, *report.Failure)
 	case report.State != nil:
 		return condition(metav1.ConditionTrue, api.ReasonArchiving, "the primary archives its binary log")
 	case primary != nil && primary.MySQL != nil && primary.Archive == nil: // a manager that runs a server has read the spec

@@ -76,6 +76,8 @@ type Options struct {
 	Certificates func() *protocol.Certificates
 	// Backup returns Report.Archive and Report.Recovered; nil for neither.
 	Backup func() (*protocol.Archive, *protocol.Recovered)
+	// StoreAccess returns Report.StoreAccess; nil for none.
+	StoreAccess func() *protocol.StoreAccess
 	// Accounts returns Report.Accounts; nil for none.
 	Accounts func() *protocol.Accounts
 	// Passwords returns Report.Passwords; nil for none.
@@ -326,6 +328,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.Backup != nil {
 		out.Archive, out.Recovered = r.o.Backup()
+	}
+	if r.o.StoreAccess != nil {
+		out.StoreAccess = r.o.StoreAccess()
 	}
 	if r.o.Accounts != nil {
 		out.Accounts = r.o.Accounts()

@@ -1,0 +1,83 @@
+package archive
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// storeAccessible is the condition StoreAccessible; nil while no instance could have checked a store.
+func storeAccessible(f *facts) *metav1.Condition {
+	if !f.cluster.BackupStore().IsSet() {
+		return nil
+	}
+	before := meta.FindStatusCondition(f.cluster.Status.Conditions, api.ConditionStoreAccessible)
+	if f.storeProblem.blocks() {
+		return nil // The instances have earlier settings, and another condition reports the problem.
+	}
+	if failure := f.accessFailure(); failure != nil {
+		return failure
+	}
+	var passed, pending, outdated []string
+	var oldVersions string
+	for _, instance := range f.cluster.Status.InstanceNames {
+		switch report := f.reports[instance]; {
+		case report == nil:
+		case !report.Can(protocol.CapabilityStoreCheck):
+			outdated = append(outdated, instance)
+		case report.StoreAccess == nil:
+			pending = append(pending, instance)
+		default:
+			passed, oldVersions = append(passed, instance), max(oldVersions, report.StoreAccess.OldVersions)
+		}
+	}
+	switch {
+	case len(passed)+len(pending) == 0 && (before == nil || len(outdated) > 0):
+		return nil
+	case f.cluster.Hibernated():
+		return condition(metav1.ConditionUnknown, api.ReasonHibernated, "the Cluster is hibernated")
+	case oldVersions != "":
+		return condition(metav1.ConditionTrue, api.ReasonOldVersionsKept, oldVersions)
+	case len(outdated) > 0:
+		return condition(metav1.ConditionUnknown, api.ReasonStoreNotChecked, fmt.Sprintf(
+			"the instance manager of %s is too old to check the store; it does after its next restart", strings.Join(outdated, ", ")))
+	case len(passed) > 0 && len(pending) == 0:
+		return condition(metav1.ConditionTrue, api.ReasonStoreChecked, "every running instance can use the backup store")
+	case before != nil && before.ObservedGeneration == f.cluster.Generation:
+		return before // A restart causes no write.
+	}
+	return condition(metav1.ConditionUnknown, api.ReasonStoreNotChecked, "waiting for the instances to check the backup store")
+}
+
+// accessFailure describes the first instance that cannot use the store, and names the others; nil if there is none.
+func (f *facts) accessFailure() *metav1.Condition {
+	failures := map[string]*metav1.Condition{}
+	for _, instance := range f.cluster.Status.InstanceNames {
+		var access *protocol.StoreAccess
+		if report := f.reports[instance]; report != nil {
+			access = report.StoreAccess
+		}
+		switch id := f.identities[instance]; {
+		case f.recovering(): // The identities are for the source's store.
+			if access != nil && access.Failure != nil {
+				failures[instance] = condition(metav1.ConditionFalse, string(access.Failure.Cause), access.Failure.Message)
+			}
+		case access != nil && access.Failure != nil:
+			failures[instance] = f.storeFailure(instance, *access.Failure)
+		case id.outdated() && (id.role != "" || access == nil): // Without any role, a Pod may pass with its node's.
+			failures[instance] = f.restartForRole(instance)
+		}
+	}
+	failing := slices.DeleteFunc(slices.Clone(f.cluster.Status.InstanceNames), func(name string) bool { return failures[name] == nil })
+	if len(failing) == 0 {
+		return nil
+	}
+	first := failures[failing[0]]
+	return condition(metav1.ConditionFalse, first.Reason, strings.Join(failing, ", ")+": "+first.Message)
+}
