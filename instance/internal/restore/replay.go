@@ -9,7 +9,6 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/branch"
-	"cnmsql.co/operator/instance/internal/transfer"
 	"cnmsql.co/operator/instance/protocol"
 )
 
