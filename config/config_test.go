@@ -92,6 +92,8 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 		"/configmaps":                                              "get",                            // files of custom queries
 		"monitoring.coreos.com/podmonitors":                        "create delete get patch",
 		"/nodes":                                                   "list watch",
+		"/persistentvolumes":                                       "list",
+		"/resourcequotas":                                          "list",
 		"/pods":                                                    "create delete get list patch watch",
 		"/persistentvolumeclaims":                                  "create delete get list patch watch", // delete for a re-clone; patch to expand and retain
 		"/secrets":                                                 "create get list patch watch",

@@ -127,6 +127,9 @@ const (
 	binlog      = `{spec: {binlogStorage: {size: 1Gi}}}`
 )
 
+// raised asks for larger volumes than the Cluster has.
+const raised = `{spec: {storage: {size: 200Gi}, binlogStorage: {size: 50Gi}}, status: {reachedStorage: {size: 20Gi, binlogSize: 5Gi}}}`
+
 // Without a webhook: what would lose data, or make a server something else than its data says.
 func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
 	c := loadCRD(t)
@@ -145,6 +148,8 @@ func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
 		{"another class by the template", []string{established}, []string{established, `{spec: {storage: {pvcTemplate: {storageClassName: fast}}}}`}, "spec.storage.storageClass", "storageClass is immutable"},
 		{"a binlog volume of another class by the template", []string{established, binlog}, []string{established, binlog, `{spec: {binlogStorage: {pvcTemplate: {storageClassName: fast}}}}`}, "spec.binlogStorage.storageClass", "storageClass is immutable"},
 		{"a smaller volume", []string{established}, []string{established, `{spec: {storage: {size: 1023Mi}}}`}, "spec.storage.size", "size can only grow"},
+		{"less than the volumes have reached", []string{established, raised}, []string{established, raised, `{spec: {storage: {size: 19Gi}}}`}, "spec.storage.size", "status.reachedStorage.size"},
+		{"less than the binlog volumes have reached", []string{established, raised}, []string{established, raised, `{spec: {binlogStorage: {size: 1Gi}}}`}, "spec.binlogStorage.size", "status.reachedStorage.binlogSize"},
 		{"another flavor", []string{`{spec: {flavor: mysql}}`}, []string{`{spec: {flavor: mariadb}}`}, "spec", "flavor is immutable"},
 		{"another flavor than the default", nil, []string{`{spec: {flavor: mariadb}}`}, "spec", "flavor is immutable"},
 		{"the default flavor instead of another", []string{`{spec: {flavor: mariadb}}`}, nil, "spec", "flavor is immutable"},
@@ -179,6 +184,7 @@ func TestTheCRDTakesChangesThatAreGood(t *testing.T) {
 	}{
 		{"nothing changed", []string{established, binlog}, []string{established, binlog}},
 		{"larger volumes", []string{established, binlog}, []string{established, `{spec: {storage: {size: 2Gi}, binlogStorage: {size: 3Gi}}}`}},
+		{"sizes that the volumes did not reach are reverted", []string{established, raised}, []string{established, raised, `{spec: {storage: {size: 20Gi}, binlogStorage: {size: 6Gi}}}`}},
 		{"more instances and another image", []string{established}, []string{established, `{spec: {instances: 5, imageName: "mysql:8.4"}}`}},
 		{"defaults written out", []string{established}, []string{established, defaults}},
 		{"written-out defaults removed", []string{established, defaults}, []string{established}},

@@ -255,7 +255,7 @@ func TestAnOperatorForSomeNamespacesHasNothingInOthers(t *testing.T) {
 				}
 				for _, r := range rule.Resources {
 					if !slices.Contains([]string{
-						"nodes", "storageclasses", "validatingadmissionpolicies", "validatingadmissionpolicybindings", "clusterimagecatalogs",
+						"nodes", "persistentvolumes", "storageclasses", "validatingadmissionpolicies", "validatingadmissionpolicybindings", "clusterimagecatalogs",
 					}, r) {
 						t.Errorf("it may read %s of other namespaces", r)
 					}

@@ -26,6 +26,8 @@ package controllers
 //
 // A patch of a Database or DatabaseUser sets its finalizer. Image catalogs are only read.
 //
+// ResourceQuotas and PersistentVolumes are read to check a Pod's replacement (controllers/internal/preflight).
+//
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases;databaseusers,verbs=list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases/status;databaseusers/status,verbs=patch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=imagecatalogs;clusterimagecatalogs,verbs=list;watch
@@ -46,6 +48,8 @@ package controllers
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 // +kubebuilder:rbac:groups=storage.k8s.io,resources=storageclasses,verbs=list
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=list;watch
+// +kubebuilder:rbac:groups="",resources=resourcequotas,verbs=list
+// +kubebuilder:rbac:groups="",resources=persistentvolumes,verbs=list
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingadmissionpolicies;validatingadmissionpolicybindings,verbs=list
 // +kubebuilder:rbac:groups=policy,resources=poddisruptionbudgets,verbs=create;delete;list;patch;watch
 // +kubebuilder:rbac:groups=cert-manager.io,resources=certificates,verbs=create;delete;list;patch;watch

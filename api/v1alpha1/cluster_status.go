@@ -236,6 +236,9 @@ type ClusterStatus struct {
 	// GrownStorage is how far the volumes have grown beyond the sizes in the spec.
 	// +optional
 	GrownStorage *GrownStorage `json:"grownStorage,omitempty"`
+	// ReachedStorage is how much of the sizes in the spec all volumes provide. The spec can return to these sizes.
+	// +optional
+	ReachedStorage *ReachedStorage `json:"reachedStorage,omitempty"`
 	// ManagedRolesStatus is the state of spec.managed.roles.
 	// +optional
 	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`

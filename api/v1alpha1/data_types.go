@@ -8,8 +8,8 @@ import (
 // StorageConfiguration is a volume of each instance. The validation rules on Cluster define what is immutable once
 // there is data.
 type StorageConfiguration struct {
-	// Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
-	// PVCs, if their storage class allows it.
+	// Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
+	// the Cluster has data, it can be lowered only as far as status.reachedStorage.
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).isGreaterThan(quantity('0'))",message="size must be above zero"
 	Size resource.Quantity `json:"size"`
 

@@ -39,6 +39,11 @@ const DefaultMinReadySeconds = int32(30)
 const (
 	// AnnotationRevision on a Pod is the revision that its instance runs.
 	AnnotationRevision = "mysql.cnmsql.co/revision"
+	// AnnotationImage on a Pod is the server image that the operator asked for. An admission webhook may have replaced
+	// it in the Pod's spec.
+	AnnotationImage = "mysql.cnmsql.co/image"
+	// AnnotationSkipSchedulingCheck on the Cluster, if "true", lets a Pod be replaced although no node fits the new one.
+	AnnotationSkipSchedulingCheck = "mysql.cnmsql.co/skip-scheduling-check"
 	// AnnotationReload on the Cluster applies changed dynamic parameters without a restart whenever its value changes.
 	// It is needed only with primaryUpdateStrategy manual.
 	AnnotationReload = "mysql.cnmsql.co/reload"
@@ -109,6 +114,9 @@ type RolloutStatus struct {
 	// Step is the instance that is being updated or, in a halted rollout, returned to the stable revision.
 	// +optional
 	Step *RolloutStep `json:"step,omitempty"`
+	// PodMissingSince is since when a listed instance has had no Pod. The rollout halts if that lasts.
+	// +optional
+	PodMissingSince *metav1.Time `json:"podMissingSince,omitempty"`
 	// Reason is a code for why the rollout is waiting, blocked or halted.
 	// +optional
 	Reason string `json:"reason,omitempty"`

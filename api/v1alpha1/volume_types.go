@@ -63,6 +63,25 @@ type GrownStorage struct {
 	BinlogSize *resource.Quantity `json:"binlogSize,omitempty"`
 }
 
+// ReachedStorage is the lowest that the sizes in the spec can be set to. It stays below a size that some volume has not
+// reached, so that a refused or failed expansion can be reverted.
+type ReachedStorage struct {
+	// Size is that of the data volumes.
+	// +optional
+	Size *resource.Quantity `json:"size,omitempty"`
+	// BinlogSize is that of the binary log volumes.
+	// +optional
+	BinlogSize *resource.Quantity `json:"binlogSize,omitempty"`
+}
+
+// Sizes returns the sizes of the data and the binary log volumes; nil for one that is unknown. r may be nil.
+func (r *ReachedStorage) Sizes() (data, binlog *resource.Quantity) {
+	if r == nil {
+		return nil, nil
+	}
+	return r.Size, r.BinlogSize
+}
+
 // AdoptionStatus is what the adopted volumes recorded about their earlier Cluster.
 type AdoptionStatus struct {
 	// Primary is the last primary of that Cluster; empty if the volumes do not record it.

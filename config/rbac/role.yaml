@@ -33,6 +33,13 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - persistentvolumes
+  - resourcequotas
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
   - secrets
   verbs:
   - create

@@ -64,6 +64,7 @@ var Fields = map[string]string{
 	"catalog":                    `{image: "evil:1", series: "8.4"}`,
 	"resizingPVC":                `[c1-1]`,
 	"grownStorage":               `{size: 1Ti}`,
+	"reachedStorage":             `{size: 1Mi}`,
 	"adoptedFrom":                `other`,
 	"adoption":                   `{primary: c1-2}`,
 	"managedRolesStatus":         `{byStatus: {reconciled: [reports]}}`,

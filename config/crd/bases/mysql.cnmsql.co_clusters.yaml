@@ -1694,8 +1694,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
-                      PVCs, if their storage class allows it.
+                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
+                      the Cluster has data, it can be lowered only as far as status.reachedStorage.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -4823,8 +4823,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. It cannot shrink once the Cluster has data. A larger size expands the existing
-                      PVCs, if their storage class allows it.
+                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
+                      the Cluster has data, it can be lowered only as far as status.reachedStorage.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -7002,6 +7002,25 @@ spec:
                 x-kubernetes-list-map-keys:
                 - instance
                 x-kubernetes-list-type: map
+              reachedStorage:
+                description: ReachedStorage is how much of the sizes in the spec all
+                  volumes provide. The spec can return to these sizes.
+                properties:
+                  binlogSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: BinlogSize is that of the binary log volumes.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  size:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: Size is that of the data volumes.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                type: object
               readyInstances:
                 default: 0
                 description: ReadyInstances is the number of Ready instances.
@@ -7135,6 +7154,11 @@ spec:
                       that the state refers to.
                     format: int64
                     type: integer
+                  podMissingSince:
+                    description: PodMissingSince is since when a listed instance has
+                      had no Pod. The rollout halts if that lasts.
+                    format: date-time
+                    type: string
                   reason:
                     description: Reason is a code for why the rollout is waiting,
                       blocked or halted.
@@ -7402,10 +7426,12 @@ spec:
             : has(oldSelf.spec.storage.pvcTemplate) && has(oldSelf.spec.storage.pvcTemplate.storageClassName)
             ? oldSelf.spec.storage.pvcTemplate.storageClassName : ''default class'')'
         - fieldPath: .spec.storage.size
-          message: 'size can only grow once the Cluster has data, because volumes
-            cannot shrink: revert the change'
+          message: 'size can only grow once the volumes have reached it, because they
+            cannot shrink: revert the change, or use at least status.reachedStorage.size'
           rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size)))
+            >= 0 || has(oldSelf.status.reachedStorage) && has(oldSelf.status.reachedStorage.size)
+            && quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.size)))
             >= 0
         - fieldPath: .spec.binlogStorage.storageClass
           message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
@@ -7420,11 +7446,13 @@ spec:
             ? oldSelf.spec.binlogStorage.pvcTemplate.storageClassName : ''default
             class'')'
         - fieldPath: .spec.binlogStorage.size
-          message: 'size can only grow once the Cluster has data, because volumes
-            cannot shrink: revert the change'
+          message: 'size can only grow once the volumes have reached it, because they
+            cannot shrink: revert the change, or use at least status.reachedStorage.binlogSize'
           rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
             || !has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage) ||
             quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.spec.binlogStorage.size)))
+            >= 0 || has(oldSelf.status.reachedStorage) && has(oldSelf.status.reachedStorage.binlogSize)
+            && quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.binlogSize)))
             >= 0
         - fieldPath: .status.currentPrimaryGeneration
           message: currentPrimaryGeneration must increase by 1, and only with a promotion

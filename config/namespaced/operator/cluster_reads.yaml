@@ -1,6 +1,6 @@
 # Optional read access to cluster-scoped resources: nodes, to switch over before a drain; storage classes, to explain
-# why a PVC is not bound; admission policies, to warn when those that restrict instances are missing; and
-# ClusterImageCatalogs.
+# why a PVC is not bound; persistent volumes, to check that a changed Pod can be scheduled; admission policies, to warn
+# when those that restrict instances are missing; and ClusterImageCatalogs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -9,6 +9,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [list]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [list]
