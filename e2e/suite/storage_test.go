@@ -85,6 +85,8 @@ func storageGrowthIsRefused(t *testing.T, e *framework.Environment, key client.O
 	g.Expect(storagePods(t, e, key)).To(Equal(pods), "an instance was restarted")
 	g.Expect(tryPatch(t, e, key, `{"spec":{"storage":{"size":"2Gi"}}}`)).To(MatchError(ContainSubstring("spec.storage.size")))
 	g.Expect(tryPatch(t, e, key, `{"spec":{"storage":{"maxSize":"2Gi"}}}`)).To(MatchError(ContainSubstring("spec.storage.maxSize")))
+	must(t, tryPatch(t, e, key, `{"spec":{"binlogStorage":{"size":"1Gi"}}}`))
+	storageAwaitReason(t, e, key, api.ConditionVolumesReady, api.ReasonReconciled)
 }
 
 // Each subtest deletes the Cluster under writes, and a new Cluster must have every acknowledged one.

@@ -126,6 +126,11 @@ func TestResizeWaitsForTheCapacityOfEveryVolume(t *testing.T) {
 		t.Errorf("size %s", &got)
 	}
 	w.update("c1", func(c *api.Cluster) {
+		c.Status.ReachedStorage = &api.ReachedStorage{Size: new(resource.MustParse("2Gi"))}
+	})
+	w.expect("resize 1Gi", ExitFailed, "cannot shrink")
+	w.expect("resize 2Gi --wait", 0, "2 of 2 volumes have 2Gi")
+	w.update("c1", func(c *api.Cluster) {
 		c.Status.Conditions = []metav1.Condition{{Type: api.ConditionVolumesReady, Reason: api.ReasonResizeRefused, Message: "no expansion"}}
 	})
 	w.expect("resize 3Gi --wait", ExitFailed, "no expansion")

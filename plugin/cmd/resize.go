@@ -21,7 +21,7 @@ func resizeCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "resize [CLUSTER] SIZE",
 		Short:             "Expand the volumes of all instances",
-		Long:              "Set spec.storage.size. The StorageClass must allow volume expansion, and a volume can never shrink again. " + namesCluster,
+		Long:              "Set spec.storage.size. The StorageClass must allow volume expansion, and a volume never shrinks. A size that not all volumes have reached can be lowered again. " + namesCluster,
 		Example:           "  kubectl cnmsql resize demo 200Gi --wait",
 		Args:              arguments(1, 2),
 		ValidArgsFunction: completeCluster(o),
@@ -29,7 +29,7 @@ func resizeCommand(o Options) *cobra.Command {
 			if err := z.submit(cmd.Context(), o, args); err != nil || !w.wait {
 				return err
 			}
-			return w.until(cmd.Context(), o.Out, "not possible, because volumes cannot shrink", z.look)
+			return w.until(cmd.Context(), o.Out, "resize to the earlier size, unless all volumes have grown", z.look)
 		},
 	}
 	w.flags(cmd, "all volumes have the size", 15*time.Minute)
@@ -61,13 +61,18 @@ func (z *resize) submit(ctx context.Context, o Options, args []string) (err erro
 
 func (z *resize) apply(c *api.Cluster) error {
 	storage := &c.Spec.Storage
+	least, binlog := c.Status.ReachedStorage.Sizes()
 	if z.binlog {
+		least = binlog
 		if storage = c.Spec.BinlogStorage; storage == nil {
 			return fmt.Errorf("%s has no spec.binlogStorage: its binary logs are on the data volume, so omit --binlog", c.Name)
 		}
 	}
-	if z.size.Cmp(storage.Size) < 0 {
-		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink", &z.size, &storage.Size)
+	if least == nil || least.Cmp(storage.Size) > 0 {
+		least = &storage.Size
+	}
+	if z.size.Cmp(*least) < 0 {
+		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink", &z.size, least)
 	}
 	storage.Size = z.size
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -100,17 +101,22 @@ func storageChange(before, after *api.Cluster) field.ErrorList {
 	if !before.Established() {
 		return nil
 	}
-	errs := volumeChange(spec.Child("storage"), &before.Spec.Storage, &after.Spec.Storage)
+	data, binlog := before.Status.ReachedStorage.Sizes()
+	errs := volumeChange(spec.Child("storage"), &before.Spec.Storage, &after.Spec.Storage, data)
 	if before.Spec.BinlogStorage != nil && after.Spec.BinlogStorage != nil {
-		errs = append(errs, volumeChange(spec.Child("binlogStorage"), before.Spec.BinlogStorage, after.Spec.BinlogStorage)...)
+		errs = append(errs, volumeChange(spec.Child("binlogStorage"), before.Spec.BinlogStorage, after.Spec.BinlogStorage, binlog)...)
 	}
 	return errs
 }
 
-func volumeChange(path *field.Path, before, after *api.StorageConfiguration) field.ErrorList {
+func volumeChange(path *field.Path, before, after *api.StorageConfiguration, reached *resource.Quantity) field.ErrorList {
 	var errs field.ErrorList
-	if after.Size.Cmp(before.Size) < 0 {
-		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s: revert the change", before.Size.String(), after.Size.String())))
+	least := &before.Size
+	if reached != nil && reached.Cmp(*least) < 0 {
+		least = reached
+	}
+	if after.Size.Cmp(*least) < 0 {
+		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s: revert the change, or use at least %[1]s", least, &after.Size)))
 	}
 	if was, is := classOf(before), classOf(after); text(was) != text(is) || (was == nil) != (is == nil) {
 		where := path.Child("storageClass")

@@ -20,11 +20,12 @@ type Fields struct {
 	// Conditions need Type, Status, Reason and Message. ObservedGeneration and LastTransitionTime are filled.
 	Conditions []metav1.Condition
 
-	PrimaryLease *api.PrimaryLeaseStatus
-	SemiSync     *api.SemiSyncStatus
-	Certificates *api.CertificatesStatus
-	ResizingPVC  []string
-	GrownStorage *api.GrownStorage
+	PrimaryLease   *api.PrimaryLeaseStatus
+	SemiSync       *api.SemiSyncStatus
+	Certificates   *api.CertificatesStatus
+	ResizingPVC    []string
+	GrownStorage   *api.GrownStorage
+	ReachedStorage *api.ReachedStorage
 
 	// Unchanged lets the write succeed only if the Cluster is still as it was read; else it is a conflict. For what would be
 	// wrong if it came late, from an operator that stood still.
@@ -33,7 +34,7 @@ type Fields struct {
 
 // Owns names the optional fields of Fields that a reconciler answers for.
 type Owns struct {
-	// Volumes covers ResizingPVC and GrownStorage.
+	// Volumes covers ResizingPVC, GrownStorage and ReachedStorage.
 	Volumes                              bool
 	PrimaryLease, SemiSync, Certificates bool
 }
@@ -67,7 +68,7 @@ func Apply(ctx context.Context, c client.Client, manager string, cluster *api.Cl
 		return false, nil
 	}
 	content := &api.ClusterStatus{Conditions: conditions, PrimaryLease: f.PrimaryLease, SemiSync: f.SemiSync, Certificates: f.Certificates}
-	content.ResizingPVC, content.GrownStorage = f.ResizingPVC, f.GrownStorage
+	content.ResizingPVC, content.GrownStorage, content.ReachedStorage = f.ResizingPVC, f.GrownStorage, f.ReachedStorage
 	raw, err := runtime.DefaultUnstructuredConverter.ToUnstructured(content)
 	if err != nil {
 		return false, fmt.Errorf("converting the status of Cluster %s/%s: %w", cluster.Namespace, cluster.Name, err)
@@ -110,7 +111,7 @@ func same(cluster *api.Cluster, owns Owns, f Fields, conditions []metav1.Conditi
 		}
 	}
 	s := &cluster.Status
-	if owns.Volumes && !equality.Semantic.DeepEqual([]any{s.ResizingPVC, s.GrownStorage}, []any{f.ResizingPVC, f.GrownStorage}) {
+	if owns.Volumes && !equality.Semantic.DeepEqual([]any{s.ResizingPVC, s.GrownStorage, s.ReachedStorage}, []any{f.ResizingPVC, f.GrownStorage, f.ReachedStorage}) {
 		return false
 	}
 	return (!owns.PrimaryLease || equality.Semantic.DeepEqual(s.PrimaryLease, f.PrimaryLease)) &&

@@ -123,7 +123,11 @@ func (r *reconciler) expand(ctx context.Context, f *facts, p *plan, e expansion)
 	}
 	delete(f.refusals, e.before.UID)
 	p.resizing = append(p.resizing, name)
-	r.events.Eventf(f.cluster, e.before, corev1.EventTypeNormal, api.EventVolumeExpanding, "Expand", "expanding PVC %s from %s to %s %s", name, from, to, e.why)
+	doing := "expanding"
+	if e.after.Spec.Resources.Requests.Storage().Cmp(*e.before.Spec.Resources.Requests.Storage()) < 0 {
+		doing = "lowering the request of"
+	}
+	r.events.Eventf(f.cluster, e.before, corev1.EventTypeNormal, api.EventVolumeExpanding, "Expand", "%s PVC %s from %s to %s %s", doing, name, from, to, e.why)
 	return nil
 }
 
@@ -135,7 +139,7 @@ func (r *reconciler) commit(ctx context.Context, f *facts, p *plan, now metav1.C
 		p.recheckIn(wait)
 		return nil
 	}
-	fields := status.Fields{Conditions: []metav1.Condition{now}, ResizingPVC: p.resizing, GrownStorage: p.grown}
+	fields := status.Fields{Conditions: []metav1.Condition{now}, ResizingPVC: p.resizing, GrownStorage: p.grown, ReachedStorage: p.reached}
 	written, err := status.Apply(ctx, r.client, Manager, c, status.Owns{Volumes: true}, fields)
 	if !written {
 		return client.IgnoreNotFound(err)

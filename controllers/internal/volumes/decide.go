@@ -47,6 +47,7 @@ type plan struct {
 
 	resizing []string
 	grown    *api.GrownStorage
+	reached  *api.ReachedStorage
 	// The problems and waits that VolumesReady reports.
 	refused, failed, full, adopting []string
 	// recheck is when to decide again; zero for never.
@@ -86,7 +87,7 @@ func (p *plan) condition(failed error) metav1.Condition {
 	case len(p.refused) > 0:
 		out.Reason = api.ReasonResizeRefused
 		out.Message = strings.Join(p.refused, "; ") + "; the storage class must have allowVolumeExpansion and the namespace enough " +
-			"quota; otherwise replace the volumes one at a time with kubectl cnmsql reinit"
+			"quota; if the size is a mistake, set it back; if the class cannot expand, replace the volumes one at a time with kubectl cnmsql reinit"
 	case len(p.failed) > 0:
 		out.Reason, out.Message = api.ReasonResizeFailed, strings.Join(p.failed, "; ")
 	case len(p.resizing) > 0:

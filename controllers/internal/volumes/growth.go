@@ -54,10 +54,17 @@ func (p *plan) grow(f *facts) {
 	data := group{field: "spec.storage", spec: &c.Spec.Storage, reported: protocol.VolumeData}
 	data.members = members(f, func(instance string) string { return instance })
 	grown.Size = p.growGroup(f, data, before.Size)
+	var reached api.ReachedStorage
+	dataReached, binlogsReached := c.Status.ReachedStorage.Sizes()
+	reached.Size = data.reached(dataReached, grown.Size)
 	if c.Spec.BinlogStorage != nil {
 		binlogs := group{field: "spec.binlogStorage", spec: c.Spec.BinlogStorage, reported: protocol.VolumeBinlog}
 		binlogs.members = members(f, api.BinlogPVCName)
 		grown.BinlogSize = p.growGroup(f, binlogs, before.BinlogSize)
+		reached.BinlogSize = binlogs.reached(binlogsReached, grown.BinlogSize)
+	}
+	if reached != (api.ReachedStorage{}) {
+		p.reached = &reached
 	}
 	if grown != (api.GrownStorage{}) {
 		p.grown = &grown
@@ -82,8 +89,9 @@ func members(f *facts, name func(instance string) string) []member {
 	return list
 }
 
-// growGroup expands a group's PVCs, and returns the size that automatic growth has reached; nil if the spec asks for as
-// much. Only a completed expansion counts, so that new PVCs never request a size that the storage cannot provide.
+// growGroup expands a group's PVCs, and returns the size that automatic growth has reached; nil once the volumes have
+// as large a size from the spec. Only a completed expansion counts, so that new PVCs never request a size that the
+// storage cannot provide.
 func (p *plan) growGroup(f *facts, g group, grown *resource.Quantity) *resource.Quantity {
 	reached, why := g.spec.Size, "to match "+g.field+".size"
 	if grown != nil {
@@ -106,10 +114,39 @@ func (p *plan) growGroup(f *facts, g group, grown *resource.Quantity) *resource.
 	for _, m := range g.members {
 		p.resize(f, g, m, size, why)
 	}
-	if reached.Cmp(g.spec.Size) <= 0 {
-		return nil
+	if reached.Cmp(g.spec.Size) > 0 {
+		return &reached
 	}
-	return &reached
+	if least := g.smallest(); least != nil && least.Cmp(g.spec.Size) < 0 {
+		// The size in the spec may still be reverted.
+		return grown
+	}
+	return nil
+}
+
+// smallest is the size that all volumes of the group request and provide; nil if none is bound.
+func (g group) smallest() (least *resource.Quantity) {
+	for _, m := range g.members {
+		if size := smaller(m.request(), m.capacity()); !size.IsZero() && (least == nil || size.Cmp(*least) < 0) {
+			least = &size
+		}
+	}
+	return least
+}
+
+// reached is the lowest that the group's size can be set to. Automatic growth does not raise it, because new PVCs
+// request the grown size anyway.
+func (g group) reached(before, grown *resource.Quantity) *resource.Quantity {
+	least := g.smallest()
+	switch {
+	case least == nil:
+		return before
+	case least.Cmp(g.spec.Size) >= 0:
+		return new(g.spec.Size)
+	case before != nil && grown != nil && least.Cmp(*grown) <= 0:
+		return new(smaller(*before, *least))
+	}
+	return least
 }
 
 // nextSize returns the size that the group's full volumes need, and one that needs it; zero if none is full.

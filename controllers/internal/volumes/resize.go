@@ -45,8 +45,22 @@ func (p *plan) resize(f *facts, g group, m member, size resource.Quantity, why s
 		p.expansions = append(p.expansions, expansion{m.claim, after, why})
 		return
 	}
+	if lower, ok := g.retreat(m, size); ok && !p.stillRefused(f, m) {
+		after.Spec.Resources.Requests[corev1.ResourceStorage] = lower
+		p.expansions = append(p.expansions, expansion{m.claim, after, "because the larger request has failed"})
+		return
+	}
 	markOffline(f, g, m.instance, after)
 	p.change(m.claim, after)
+}
+
+// retreat returns a smaller request for a PVC whose expansion fails and is no longer wanted. Kubernetes accepts one only
+// above the capacity. Within maxSize, automatic growth would raise it again.
+func (g group) retreat(m member, size resource.Quantity) (lower resource.Quantity, ok bool) {
+	capacity, request := m.capacity(), m.request()
+	lower = larger(size, *resource.NewQuantity(capacity.Value()+mebibyte, resource.BinarySI))
+	automatic := g.spec.MaxSize != nil && request.Cmp(*g.spec.MaxSize) <= 0
+	return lower, (claims.Infeasible(m.claim) || claims.Failing(m.claim)) && !automatic && lower.Cmp(request) < 0
 }
 
 // stillRefused reports a rejected expansion until it is time to try it again.

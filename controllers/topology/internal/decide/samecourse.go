@@ -19,6 +19,6 @@ func own(s *api.ClusterStatus) api.ClusterStatus {
 	o := *s
 	o.Conditions, o.PrimaryLease, o.SemiSync, o.Certificates = nil, nil, nil, nil
 	o.Rollout = nil
-	o.ResizingPVC, o.GrownStorage = nil, nil
+	o.ResizingPVC, o.GrownStorage, o.ReachedStorage = nil, nil, nil
 	return o
 }

@@ -1,0 +1,27 @@
+package validate
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func TestASizeCanBeLoweredToWhatTheVolumesHaveReached(t *testing.T) {
+	before := &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c1-1"}}
+	before.Spec.Storage.Size, before.Spec.BinlogStorage = resource.MustParse("200Gi"), &api.StorageConfiguration{Size: resource.MustParse("50Gi")}
+	before.Status.ReachedStorage = &api.ReachedStorage{Size: new(resource.MustParse("20Gi")), BinlogSize: new(resource.MustParse("5Gi"))}
+	for _, tc := range []struct{ data, binlog, refused string }{
+		{"20Gi", "5Gi", ""}, {"30Gi", "6Gi", ""}, {"19Gi", "5Gi", "spec.storage.size"}, {"20Gi", "4Gi", "spec.binlogStorage.size"},
+	} {
+		after, refused := before.DeepCopy(), ""
+		after.Spec.Storage.Size, after.Spec.BinlogStorage.Size = resource.MustParse(tc.data), resource.MustParse(tc.binlog)
+		for _, err := range storageChange(before, after) {
+			refused += err.Field
+		}
+		if refused != tc.refused {
+			t.Errorf("%+v: refused %q", tc, refused)
+		}
+	}
+}
