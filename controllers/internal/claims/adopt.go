@@ -55,7 +55,7 @@ func Judge(c *api.Cluster, all []*corev1.PersistentVolumeClaim, provisions map[s
 		a.Primary, a.Latest, a.Earlier = record.Primary, record.Latest, record.Earlier[:min(len(record.Earlier), maxEarlier)]
 	}
 	addMembers(a, volumes)
-	if problem := cmp.Or(unusable(a), specMismatch(c, record, uid), binlogMismatch(c, a.Instances, volumes)); problem != "" {
+	if problem := cmp.Or(unusable(c, a, volumes), specMismatch(c, record, uid), binlogMismatch(c, a.Instances, volumes)); problem != "" {
 		return &snapshot.Adoption{Problem: problem}
 	}
 	return a
@@ -127,12 +127,25 @@ func addMembers(a *snapshot.Adoption, volumes []volume) {
 	}
 }
 
-func unusable(a *snapshot.Adoption) string {
+// blank reports whether the earlier Cluster had no primary and never got a volume for this PVC.
+func (v volume) blank() bool {
+	s := &v.Spec
+	return v.uid != "" && v.record == nil && v.Status.Phase == corev1.ClaimPending && s.VolumeName == "" && s.DataSource == nil && s.DataSourceRef == nil
+}
+
+func unusable(c *api.Cluster, a *snapshot.Adoption, volumes []volume) string {
+	var names []string
+	for _, v := range volumes {
+		names = append(names, "pvc/"+v.Name)
+	}
+	all := strings.Join(names, " ")
 	switch {
+	case len(a.Instances) > 0 && !slices.ContainsFunc(volumes, func(v volume) bool { return v.data() && !v.blank() }):
+		return fmt.Sprintf("they hold no data, because no data volume was ever bound; to start empty, run kubectl delete -n %s %s", c.Namespace, all)
 	case len(a.Instances) == 0:
 		return "none is the data volume of an instance that was in service; restore the missing PVCs, or delete these to start empty"
 	case a.From == "" && len(a.Unread) == 0:
-		return "none holds complete data; delete them and recreate the Cluster to start empty"
+		return fmt.Sprintf("none holds complete data; to start empty, run kubectl delete -n %s mysql/%s %s, then create the Cluster again", c.Namespace, c.Name, all)
 	}
 	return ""
 }

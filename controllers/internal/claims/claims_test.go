@@ -167,6 +167,11 @@ func TestWhatIsRefused(t *testing.T) {
 			w.claims, w.old.Status.InstanceNames = nil, []string{"c1-2"}
 			w.leave(w.old, "c1-3")
 		}, "none is the data volume"},
+		{"a PVC that was never bound", func(w *world) {
+			w.claims, w.old.Status = nil, api.ClusterStatus{}
+			w.leave(w.old, "c1-1")
+			w.claims[0].Status.Phase = corev1.ClaimPending
+		}, "kubectl delete -n shop pvc/c1-1"},
 		{"only empty volumes", func(w *world) {
 			w.claims = w.claims[:1]
 			w.unmark("")

@@ -125,6 +125,22 @@ func TestTheElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
 	}
 }
 
+func TestAnAdoptionWithoutAnyDataNamesThePVCsToDelete(t *testing.T) {
+	for mode, w := range map[string]*world{"async": sound(), "group": grouped(3).world} {
+		t.Run(mode, func(t *testing.T) {
+			adopted(w).Cluster.Status.Adoption.Primary = ""
+			for n := range w.Instances {
+				w.unfinishedClone(n + 1)
+			}
+			d := Decide(w.Snapshot)
+			if d.Status.Phase != api.PhaseBlocked || d.Status.PrimaryTransition != nil {
+				t.Errorf("status %+v", d.Status)
+			}
+			says(t, d, "kubectl delete -n shop mysql/c1 pvc/c1-1 pvc/c1-2 pvc/c1-3,")
+		})
+	}
+}
+
 func TestAnInstanceStaysStoppedForAnOfflineExpansion(t *testing.T) {
 	for _, tc := range []struct {
 		name    string

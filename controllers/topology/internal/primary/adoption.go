@@ -55,6 +55,9 @@ func awaitAdoptedVolumes(p *plan.Plan) bool {
 			"see the condition %s, and delete PVCs of another Cluster that were added meanwhile", strings.Join(foreign, ", "), api.ConditionVolumesReady)
 		return true
 	}
+	if RefuseEmptyVolumes(p) {
+		return true
+	}
 	if _, accepted := p.Cluster.Annotations[api.AnnotationAcceptLoss]; accepted || !Inherit(p) {
 		return false
 	}
@@ -65,6 +68,31 @@ func awaitAdoptedVolumes(p *plan.Plan) bool {
 		}
 	}
 	return false
+}
+
+// RefuseEmptyVolumes blocks an adoption in which no volume holds complete data, and reports whether it did. The volumes
+// are not initialized instead: a restore that has failed looks the same as an initdb that never finished.
+func RefuseEmptyVolumes(p *plan.Plan) bool {
+	s := p.Status
+	if !s.Adopting() || s.AdoptedFrom == "" || slices.ContainsFunc(s.InstanceNames, func(name string) bool { return !WithoutData(p.Instance(name)) }) {
+		return false
+	}
+	var claims []string
+	for _, name := range s.InstanceNames {
+		for _, v := range p.Instance(name).Volumes {
+			claims = append(claims, v.Name)
+		}
+	}
+	if len(claims) == 0 {
+		return false
+	}
+	const why = "no adopted volume holds complete data"
+	if text, there := p.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
+		RefuseLoss(p, text, why)
+	}
+	RefuseBootstrap(p, "%s, as when the earlier Cluster was deleted before it was initialized; to start with an empty server, "+
+		"run kubectl delete -n %s mysql/%s pvc/%s, then create the Cluster again", why, p.Cluster.Namespace, p.Cluster.Name, strings.Join(claims, " pvc/"))
+	return true
 }
 
 func awaitInstance(p *plan.Plan, name, to string) {

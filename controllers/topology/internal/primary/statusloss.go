@@ -147,6 +147,8 @@ func notComparable(p *plan.Plan, name string) string {
 	switch i := p.Instance(name); {
 	case p.Fenced(name) && !i.Running():
 		return name + " is fenced; unfence it first with kubectl cnmsql fence off"
+	case WithoutData(i):
+		return "the volume of " + name + " holds no complete data"
 	case !i.Running() || !i.Joined():
 		return name + " is unreachable"
 	case i.Report.MySQL.Writable():

@@ -39,6 +39,7 @@ func StatusLost(p *plan.Plan) bool {
 	switch {
 	case p.Status.CurrentPrimary != "" || p.Pending() != nil:
 		return false
+	case primary.RefuseEmptyVolumes(p):
 	case inherit(p):
 		if !GroupDown(p) {
 			reportNoView(p)
