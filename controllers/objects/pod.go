@@ -55,6 +55,7 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	}
 	pod.Annotations[api.AnnotationTemplateHash] = hash(&pod.Spec)
 	pod.Annotations[api.AnnotationRevision] = c.Revision()
+	pod.Annotations[api.AnnotationImage] = c.Spec.ImageName
 	pod.Annotations[api.AnnotationRoleGeneration] = "0"
 	if len(spec.Containers)+len(spec.InitContainers) > 2 {
 		pod.Annotations[annotationDefaultContainer] = ContainerMySQL

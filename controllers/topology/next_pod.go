@@ -2,48 +2,117 @@ package topology
 
 import (
 	"context"
-	"strings"
+	"fmt"
+	"slices"
+	"sync"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/preflight"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/facts"
 )
 
-// nextPodHolds is for how long an answer of the API server counts: an order may wait for minutes, with a pass every moment.
+// nextPodHolds is how long the result of a check is reused. A request may wait for minutes, with frequent passes.
 const nextPodHolds = 5 * time.Second
 
-// nextPod is what the API server said of a Pod to come.
-type nextPod struct {
-	instance string
-	// generation is of the specification by which it would be made.
-	generation int64
-	at         time.Time
-	refused    string
+// nextPods is the last check of the replacements of a Cluster's instances.
+type nextPods struct {
+	// inputs identifies what was checked.
+	inputs string
+	at     time.Time
+	// refused is why a replacement would fail, by instance.
+	refused map[string]string
 }
 
-// nextPodRefused asks the API server whether it would take an instance's Pod as the specification makes it now, beside the present
-// one; empty when it would. For that it asks other people's webhooks, which may take long. What a quota says counts for nothing,
-// since the present Pod is still in it, and so does a policy that cannot be tried.
-func (r *Reconciler) nextPodRefused(ctx context.Context, c *api.Cluster, instance string) string {
-	key, now := client.ObjectKeyFromObject(c), r.Now()
-	if last, _ := r.nextPods.get(key); last.instance == instance && last.generation == c.Generation && now.Sub(last.at) < nextPodHolds {
+// replacementsRefused checks the replacement of every instance that is to be restarted or re-cloned. The checks run
+// side by side under one timeout: they call other people's webhooks, and a failover may be waiting for this pass.
+func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) map[string]string {
+	c, names := f.Cluster, f.AllReplaced()
+	if len(names) == 0 {
+		return nil
+	}
+	key := client.ObjectKeyFromObject(c)
+	inputs := []any{c.Generation, names, c.Annotations[api.AnnotationReinit]}
+	for _, name := range c.Status.InstanceNames {
+		if pod := f.Pods()[name]; pod != nil {
+			inputs = append(inputs, pod.UID, c.ForInstance(name).Revision())
+		}
+	}
+	result := nextPods{inputs: fmt.Sprintln(inputs...), refused: map[string]string{}}
+	if last, _ := r.nextPods.get(key); last.inputs == result.inputs && r.Now().Sub(last.at) < nextPodHolds {
 		return last.refused
 	}
-	answer := nextPod{instance: instance, generation: c.Generation}
 	call, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
-	err := r.Client.Create(call, objects.Pod(c, instance, r.Objects), client.DryRunAll, client.FieldOwner(Manager))
-	answer.at = r.Now()
-	if err != nil && call.Err() != nil && ctx.Err() == nil {
-		answer.refused = "the dry run of its Pod timed out: check the admission webhooks for Pods"
-	} else if err != nil && !apierrors.IsAlreadyExists(err) && !strings.Contains(err.Error(), "exceeded quota") && !strings.Contains(err.Error(), "does not support dry run") {
-		f, _ := refused(core.Action{Kind: core.CreatePod, Instance: instance}, err, now)
-		answer.refused = f.text
+	refusals, errs := make([]*preflight.Refusal, len(names)), make([]error, len(names))
+	var group sync.WaitGroup
+	for n, name := range names {
+		group.Go(func() { refusals[n], errs[n] = r.checkReplacement(call, f, name) })
 	}
-	r.nextPods.put(key, answer)
-	return answer.refused
+	group.Wait()
+	result.at = r.Now()
+	for n, name := range names {
+		switch {
+		case errs[n] != nil && call.Err() != nil:
+			result.refused[name] = "the dry run of its Pod timed out: check the admission webhooks for Pods"
+		case errs[n] != nil:
+			result.refused[name] = "the check of its replacement failed: " + errs[n].Error()
+		case refusals[n] != nil:
+			result.refused[name] = refusalText(refusals[n], result.at)
+		}
+	}
+	r.nextPods.put(key, result)
+	return result.refused
+}
+
+// checkReplacement returns nil if an instance's Pod and, for a re-clone, its PVCs can be replaced.
+func (r *Reconciler) checkReplacement(ctx context.Context, f *facts.Facts, name string) (*preflight.Refusal, error) {
+	c, check := f.Cluster, preflight.Checker{Client: r.Client, Live: r.Live, Manager: Manager}
+	present, next := f.Pods()[name], objects.Pod(c, name, r.Objects)
+	reinit := slices.Contains(api.ParseReinit(c.Annotations[api.AnnotationReinit]), name)
+	swap := preflight.Replacement{Next: []client.Object{next}}
+	if present != nil {
+		swap.Present = []client.Object{present}
+	}
+	var kept []*corev1.PersistentVolumeClaim
+	for _, claim := range objects.PVCs(c, name) {
+		old := f.Claim(claim.Name)
+		switch {
+		case !reinit && old != nil:
+			kept = append(kept, old)
+		case reinit && old != nil:
+			if refusal, err := check.Provisioned(ctx, old, claim); refusal != nil || err != nil {
+				return refusal, err
+			}
+			swap.Present, swap.Next = append(swap.Present, old), append(swap.Next, claim)
+		case reinit:
+			swap.Next = append(swap.Next, claim)
+		}
+	}
+	refusal, err := check.Admitted(ctx, c.Namespace, swap)
+	if refusal != nil || err != nil || c.RecreateStep(name) != nil && !reinit {
+		// A rollout has made the other checks, and may rely on an autoscaler for the node.
+		return refusal, err
+	}
+	if refusal, err = check.Resolved(ctx, c.ForInstance(name), present); refusal != nil || err != nil {
+		return refusal, err
+	}
+	return check.Scheduled(ctx, c, present, next, kept)
+}
+
+// refusalText adds the remedy to an answer of the API server.
+func refusalText(r *preflight.Refusal, now time.Time) string {
+	a := core.Action{Kind: core.CreateVolumes}
+	if _, pod := r.Object.(*corev1.Pod); pod {
+		a.Kind = core.CreatePod
+	}
+	if f, ok := refused(a, r.Denied, now); ok {
+		return f.text
+	}
+	return r.Message
 }

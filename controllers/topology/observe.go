@@ -87,9 +87,7 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 	for name, pod := range f.Pods() {
 		f.Sights[name] = r.hear(key, pod, asked)
 	}
-	if name := f.Replaced(); name != "" {
-		f.NextPodRefused = r.nextPodRefused(ctx, f.Cluster, name)
-	}
+	f.ReplacementsRefused = r.replacementsRefused(ctx, f)
 	return f.Snapshot(), nil
 }
 

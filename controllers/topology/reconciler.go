@@ -59,7 +59,7 @@ type Reconciler struct {
 	leases      leases
 	credentials remembered[versioned]
 	refusals    refusals
-	nextPods    remembered[nextPod]
+	nextPods    remembered[nextPods]
 	// written are the versions of the Clusters that the last writes made.
 	written remembered[string]
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
@@ -41,6 +42,9 @@ type Server struct {
 	Stale int
 	// Live reads as an APIReader does: everything.
 	Live client.Reader
+
+	// dryRuns guards Tried, since they run side by side.
+	dryRuns sync.Mutex
 
 	t      testing.TB
 	hidden []string
@@ -110,6 +114,8 @@ func (s *Server) get(ctx context.Context, c client.WithWatch, key client.ObjectK
 
 func (s *Server) create(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 	if len((&client.CreateOptions{}).ApplyOptions(opts).DryRun) > 0 {
+		s.dryRuns.Lock()
+		defer s.dryRuns.Unlock()
 		s.Tried++
 		return s.DryRun
 	}

@@ -37,9 +37,16 @@ func (p *pass) check(pending []*Instance) bool {
 	if p.r.Checked {
 		return true
 	}
-	p.d.DryRun = slices.ContainsFunc(pending, func(i *Instance) bool { return !api.SamePod(i.Revision, p.target) })
+	for _, i := range p.inTurn(pending) {
+		if !api.SamePod(i.Revision, p.target) {
+			p.d.DryRun, p.d.Replaced = true, append(p.d.Replaced, i.Name)
+		}
+	}
 	if p.PodRefused != "" {
 		return p.block(api.ReasonPodRefused, "the API server rejects a Pod with the changed spec: "+p.PodRefused)
+	}
+	if o := p.Obstacle; o != nil {
+		return p.block(o.Reason, o.Message)
 	}
 	p.r.Checked = true
 	p.event(api.EventRolloutStarted, "rolling out revision %s, one instance at a time", p.target)

@@ -37,7 +37,7 @@ func (p *pass) haltOnFailure() bool {
 			return true
 		}
 	}
-	return false
+	return p.haltOnMissingPod()
 }
 
 // failure is how an instance fails with the target; empty if it does not, or not yet.
@@ -93,13 +93,18 @@ func (p *pass) stepFailure(i *Instance, problem string) string {
 // halt stops the rollout and takes the target away from the failed instance. failed is nil if a check failed.
 func (p *pass) halt(reason, problem string, failed *Instance) {
 	upgraded := p.verdict().Upgraded
-	p.r.Step = nil
+	if failed != nil && p.keepsTarget(failed) {
+		upgraded = append(upgraded, failed.Name)
+	}
+	p.r.Step, p.r.PodMissingSince = nil, nil
 	p.unlist(func(name string) bool {
 		i := p.instance(name)
 		return !slices.Contains(upgraded, name) && (i == failed || i.Pod != nil && i.Revision != p.target)
 	})
 	switch {
-	case failed == nil || failed.Revision != p.target:
+	case failed == nil || failed.Pod != nil && failed.Revision != p.target:
+	case failed.Pod == nil && slices.Contains(upgraded, failed.Name):
+		problem += fmt.Sprintf("; %s keeps the new image, because its data may have been upgraded", failed.Name)
 	case slices.Contains(upgraded, failed.Name):
 		problem += fmt.Sprintf("; %s keeps the new image, because its data were upgraded", failed.Name)
 	case p.want(failed.Name) != p.target:

@@ -17,16 +17,21 @@ type Input struct {
 	SpecProblem string
 	// PodRefused is why the API server rejects an instance's Pod with the present spec; see Decision.DryRun.
 	PodRefused string
+	// Obstacle is why such a Pod would not run although it is accepted; nil if nothing is known.
+	Obstacle *Obstacle
 	// Trial is the trial of the present spec's image; nil if there is none yet.
 	Trial *Trial
 	// Backups are needed only while a rollout is open.
 	Backups []api.Backup
 }
 
+// Obstacle has a condition reason, and a message with the cause and the remedy.
+type Obstacle struct{ Reason, Message string }
+
 // Instance is an instance as the topology sees it, with more facts about its Pod.
 type Instance struct {
 	snapshot.Instance
-	// Revision is the Pod's annotation, and Image the image of its server.
+	// Revision is the Pod's annotation, and Image the server image that it was created with.
 	Revision, Image string
 	// Restarts counts the restarts of the server's container.
 	Restarts  int32
@@ -49,9 +54,10 @@ type Decision struct {
 	Annotate []Annotation
 	// Trial is set while a trial Pod should exist.
 	Trial bool
-	// DryRun is set if the decision assumes that the API server accepts an instance's Pod with the present spec. If it
-	// does not, decide again with Input.PodRefused.
-	DryRun bool
+	// DryRun is set if the decision assumes that the instances in Replaced, in that order, can get Pods with the present
+	// spec. If they cannot, decide again with Input.PodRefused or Input.Obstacle.
+	DryRun   bool
+	Replaced []string
 	// Events are emitted if Status was written.
 	Events []Event
 	// Recheck is when to decide again although nothing has changed; zero for never.

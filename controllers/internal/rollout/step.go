@@ -33,8 +33,7 @@ func (p *pass) startNext(pending []*Instance) {
 		p.set(api.RolloutPaused, api.ReasonFenced, "the rollout is paused because %s is fenced, which keeps its Pod: run kubectl cnmsql fence off %s %s", name, p.Cluster.Name, name)
 		return
 	}
-	slices.SortStableFunc(pending, func(a, b *Instance) int { return p.turn(a) - p.turn(b) })
-	i := pending[0]
+	i := p.inTurn(pending)[0]
 	if p.turn(i) > turnDown && !i.failing() {
 		if why := p.whyNotNow(i); why != "" {
 			p.wait(api.ReasonInstancesNotReady, "%s is next; waiting: %s", i.Name, why)
@@ -71,6 +70,11 @@ const (
 	turnPrimary
 	turnFenced
 )
+
+// inTurn returns instances in the order of their updates.
+func (p *pass) inTurn(instances []*Instance) []*Instance {
+	return slices.SortedStableFunc(slices.Values(instances), func(a, b *Instance) int { return p.turn(a) - p.turn(b) })
+}
 
 func (p *pass) turn(i *Instance) int {
 	if !p.unfenced(i) {

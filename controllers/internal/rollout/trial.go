@@ -148,3 +148,14 @@ func trialResult(image string, t *corev1.ContainerStateTerminated) *Trial {
 	}
 	return &Trial{Version: result.Version}
 }
+
+// PlacementPodName is the name of a Cluster's placement Pod.
+func PlacementPodName(c *api.Cluster) string { return c.Name + "-placement" }
+
+// PlacementPod is a trial Pod that needs the same node as an instance's Pod for which there is none. While it is
+// Pending, an autoscaler can add that node, and the instance keeps running.
+func PlacementPod(c *api.Cluster, o objects.Options, like *corev1.Pod, resources corev1.ResourceRequirements) *corev1.Pod {
+	pod, spec := TrialPod(c, o, resources), like.Spec.DeepCopy()
+	pod.Name, pod.Spec.Affinity, pod.Spec.TopologySpreadConstraints = PlacementPodName(c), spec.Affinity, spec.TopologySpreadConstraints
+	return pod
+}

@@ -1,6 +1,7 @@
 ---
 metadata:
   annotations:
+    mysql.cnmsql.co/image: percona/percona-server:8.4
     mysql.cnmsql.co/revision: v1-de0da0e234-44136fa355
     mysql.cnmsql.co/role-generation: "0"
     mysql.cnmsql.co/template-hash: 8b3f421dd4d66e86

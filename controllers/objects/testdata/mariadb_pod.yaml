@@ -1,6 +1,7 @@
 ---
 metadata:
   annotations:
+    mysql.cnmsql.co/image: mariadb:11.8
     mysql.cnmsql.co/revision: v1-73d7803701-44136fa355
     mysql.cnmsql.co/role-generation: "0"
     mysql.cnmsql.co/template-hash: fa95c3af366ea7d6

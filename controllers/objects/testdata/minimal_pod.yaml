@@ -1,6 +1,7 @@
 ---
 metadata:
   annotations:
+    mysql.cnmsql.co/image: mysql:9.7
     mysql.cnmsql.co/revision: v1-1bdefa8f6f-44136fa355
     mysql.cnmsql.co/role-generation: "0"
     mysql.cnmsql.co/template-hash: cec3c945e0d1927e

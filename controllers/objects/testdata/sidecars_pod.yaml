@@ -2,6 +2,7 @@
 metadata:
   annotations:
     kubectl.kubernetes.io/default-container: mysql
+    mysql.cnmsql.co/image: mysql:9.7
     mysql.cnmsql.co/revision: v1-8776aef5eb-44136fa355
     mysql.cnmsql.co/role-generation: "0"
     mysql.cnmsql.co/template-hash: 62b6fddc9a599087

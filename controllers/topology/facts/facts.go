@@ -47,6 +47,8 @@ type Facts struct {
 	Refusals map[string]Refusal
 	// NextPodRefused is why the API server would refuse a new Pod of the instance Replaced; empty when it would not.
 	NextPodRefused string
+	// ReplacementsRefused is why the replacement of each of AllReplaced would fail; empty when it would not.
+	ReplacementsRefused map[string]string
 
 	pods   map[string]*corev1.Pod
 	claims map[string]*corev1.PersistentVolumeClaim
@@ -87,6 +89,9 @@ func Of(read *api.Cluster, pods []corev1.Pod, claims []corev1.PersistentVolumeCl
 
 // Pods are the Cluster's own, by name.
 func (f *Facts) Pods() map[string]*corev1.Pod { return f.pods }
+
+// Claim returns a PVC with the Cluster's label; nil if there is none of that name.
+func (f *Facts) Claim(name string) *corev1.PersistentVolumeClaim { return f.claims[name] }
 
 // Nodes are those that the Pods are on.
 func (f *Facts) Nodes() []string {
@@ -217,13 +222,13 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 	refused := f.Refusals[name]
 	i := snapshot.Instance{
 		Name: name, Ordinal: ordinal, CertificateReady: f.Secrets[api.ServerTLSSecretName(name)] && f.Secrets[f.Cluster.MySQLTLSSecretName(name)],
-		Refused: refused.Text, RefusedReason: refused.Reason,
+		Refused: refused.Text, RefusedReason: refused.Reason, ReplacementRefused: f.ReplacementsRefused[name],
 	}
 	pod := f.pods[name]
 	if pod != nil {
 		i.Pod = podFacts(pod, objects.TemplateHash(f.Cluster, name, f.Objects), w)
 		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName]
-		i.Pod.OtherImage = objects.ServerImage(pod) != f.Cluster.WantedImage()
+		i.Pod.OtherImage = !objects.RunsWantedServer(f.Cluster, pod)
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
 		sight := f.Sights[name]
 		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.
@@ -249,19 +254,27 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 	return i
 }
 
-// Replaced is an instance whose Pod is to be replaced for a restart, a rollout or a re-clone; empty when there is none, and while
-// the primary changes: then nothing is replaced.
+// Replaced is the first of AllReplaced; empty when there is none.
 func (f *Facts) Replaced() string {
+	if all := f.AllReplaced(); len(all) > 0 {
+		return all[0]
+	}
+	return ""
+}
+
+// AllReplaced are the instances whose Pods are to be replaced for a restart, a rollout, an offline expansion or a
+// re-clone. Nothing is replaced while the primary changes.
+func (f *Facts) AllReplaced() []string {
 	c := f.Cluster
+	if c.Status.PendingTransition() != nil {
+		return nil
+	}
 	restart, reinit := api.ParseRestart(c.Annotations[api.AnnotationRestart]), api.ParseReinit(c.Annotations[api.AnnotationReinit])
-	for _, name := range c.Status.InstanceNames {
+	return slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
 		pod := f.pods[name]
 		outdated := pod != nil && restart.Means(name) && pod.Annotations[api.AnnotationRestart] != restart.Value
 		step := c.RecreateStep(name)
 		due := step != nil && pod != nil && step.PodUID == string(pod.UID) && pod.DeletionTimestamp == nil
-		if c.Status.PendingTransition() == nil && (outdated || due || slices.Contains(reinit, name)) {
-			return name
-		}
-	}
-	return ""
+		return !outdated && !due && !slices.Contains(reinit, name) && !f.stopsForResize(name)
+	})
 }

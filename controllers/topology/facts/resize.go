@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -26,4 +27,11 @@ func (f *Facts) offlineResize(i *snapshot.Instance) {
 		}
 		i.Volumes[n].Expanding = claims.OfflineLeft(claim, f.Now) > 0
 	}
+}
+
+// stopsForResize reports whether an instance's Pod is to be deleted for an offline expansion.
+func (f *Facts) stopsForResize(instance string) bool {
+	return slices.ContainsFunc([]string{instance, api.BinlogPVCName(instance)}, func(name string) bool {
+		return f.claims[name] != nil && claims.StopsPod(f.claims[name], f.pods[instance])
+	})
 }

@@ -59,6 +59,9 @@ type Instance struct {
 	// They are empty if nothing is rejected, or the rejection is very recent.
 	Refused       string `json:"refused,omitempty"`
 	RefusedReason string `json:"refusedReason,omitempty"`
+	// ReplacementRefused is why a pending restart or re-clone would leave it without a running Pod or a volume, with the
+	// remedy. It is empty if nothing stands in the way, or nothing is pending.
+	ReplacementRefused string `json:"replacementRefused,omitempty"`
 	// CertificateReady is set if its server certificate exists.
 	CertificateReady bool `json:"certificateReady"`
 	// Report is its manager's last report; nil when the manager is unreachable. Age is how long ago it arrived.

@@ -3,7 +3,6 @@ package reconciler
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -11,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/preflight"
 	"cnmsql.co/operator/controllers/internal/rollout"
-	"cnmsql.co/operator/controllers/objects"
 )
 
 // annotate changes a Pod only if it is still as the decision saw it.
@@ -35,23 +34,31 @@ func (r *reconciler) annotate(ctx context.Context, c *api.Cluster, changes []rol
 	return nil
 }
 
-// createTrial returns the trial's state: starting, or rejected by the API server.
-func (r *reconciler) createTrial(ctx context.Context, c *api.Cluster) (*rollout.Trial, error) {
-	// A cache that is behind would bring back the Pod of a finished trial, and nothing would delete it.
+// confirm checks the stored Cluster before a Pod is created for a check. A cache that is behind would bring back the Pod
+// of a finished check, and nothing would delete it.
+func (r *reconciler) confirm(ctx context.Context, c *api.Cluster, allows func(*api.Cluster) bool) error {
 	live := &api.Cluster{}
 	if err := r.live.Get(ctx, client.ObjectKeyFromObject(c), live); err != nil {
-		return nil, fmt.Errorf("reading the Cluster again: %w", err)
+		return fmt.Errorf("reading the Cluster again: %w", err)
 	}
-	if live.UID != c.UID || live.Generation != c.Generation || !checking(live) {
-		return nil, errStale
+	if live.UID != c.UID || live.Generation != c.Generation || !allows(live) {
+		return errStale
 	}
-	var err error
+	return nil
+}
+
+// createTrial returns the trial's state: starting, or rejected by the API server.
+func (r *reconciler) createTrial(ctx context.Context, c *api.Cluster) (*rollout.Trial, error) {
+	err := r.confirm(ctx, c, checking)
+	if err != nil {
+		return nil, err
+	}
 	for _, resources := range rollout.TrialResources(c) {
 		err = r.client.Create(ctx, rollout.TrialPod(c, r.objects, resources), client.FieldOwner(Manager))
 		if err == nil || apierrors.IsAlreadyExists(err) {
 			return &rollout.Trial{}, nil
 		}
-		if !rejected(err) {
+		if !preflight.Rejected(err) {
 			return nil, fmt.Errorf("creating the trial Pod: %w", err)
 		}
 	}
@@ -63,29 +70,7 @@ func (r *reconciler) deleteTrial(ctx context.Context, pod *corev1.Pod) error {
 		return nil
 	}
 	if err := r.client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("deleting the trial Pod: %w", err)
+		return fmt.Errorf("deleting Pod %s: %w", pod.Name, err)
 	}
 	return nil
-}
-
-// dryRun returns why the API server would reject an instance's Pod with the present spec; empty if it would not.
-func (r *reconciler) dryRun(ctx context.Context, c *api.Cluster) (string, error) {
-	present := *c
-	present.Status.Rollout = nil
-	err := r.client.Create(ctx, objects.Pod(&present, c.Status.CurrentPrimary, r.objects), client.DryRunAll, client.FieldOwner(Manager))
-	switch {
-	case err == nil || apierrors.IsAlreadyExists(err):
-		return "", nil
-	case !rejected(err):
-		return "", fmt.Errorf("trying a Pod with the changed spec: %w", err)
-	case strings.Contains(err.Error(), "exceeded quota") || strings.Contains(err.Error(), "does not support dry run"):
-		// The present Pod still counts towards the quota. The API server has no code for either case.
-		return "", nil
-	}
-	return err.Error(), nil
-}
-
-// rejected reports whether validation or admission denied an object. An unreachable webhook is an internal error.
-func rejected(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsInternalError(err)
 }

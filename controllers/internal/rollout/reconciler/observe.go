@@ -16,15 +16,15 @@ import (
 )
 
 // observe reads only from caches.
-func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (rollout.Input, error) {
+func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (rollout.Input, *facts.Facts, error) {
 	in := rollout.Input{Now: r.now(), Cluster: c}
 	ours := []client.ListOption{client.InNamespace(c.Namespace), client.MatchingLabels(c.Selector())}
 	pods, claims := &corev1.PodList{}, &corev1.PersistentVolumeClaimList{}
 	if err := r.client.List(ctx, pods, ours...); err != nil {
-		return in, fmt.Errorf("listing Pods: %w", err)
+		return in, nil, fmt.Errorf("listing Pods: %w", err)
 	}
 	if err := r.client.List(ctx, claims, ours...); err != nil {
-		return in, fmt.Errorf("listing PVCs: %w", err)
+		return in, nil, fmt.Errorf("listing PVCs: %w", err)
 	}
 	f := facts.Of(c, pods.Items, claims.Items)
 	f.Now, f.Objects, f.Sights = in.Now, r.objects, map[string]facts.Sight{}
@@ -38,7 +38,7 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (rollout.Input
 	for _, seen := range s.Instances {
 		i := rollout.Instance{Instance: seen}
 		if pod := f.Pods()[i.Name]; pod != nil {
-			i.Revision, i.Image = pod.Annotations[api.AnnotationRevision], objects.ServerImage(pod)
+			i.Revision, i.Image = pod.Annotations[api.AnnotationRevision], objects.RequestedImage(c, pod)
 			i.CreatedAt, i.Restarts = pod.CreationTimestamp.Time, restarts(pod)
 		}
 		in.Instances = append(in.Instances, i)
@@ -46,11 +46,11 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (rollout.Input
 	if old := c.Status.Rollout; r.backups && old.Open() && old.State != api.RolloutHalted {
 		backups := &api.BackupList{}
 		if err := r.client.List(ctx, backups, client.InNamespace(c.Namespace)); err != nil {
-			return in, fmt.Errorf("listing Backups: %w", err)
+			return in, nil, fmt.Errorf("listing Backups: %w", err)
 		}
 		in.Backups = backups.Items
 	}
-	return in, nil
+	return in, f, nil
 }
 
 func restarts(pod *corev1.Pod) int32 {

@@ -1,5 +1,5 @@
-// Package reconciler carries out the decisions of package rollout. It owns status.rollout, the trial Pod, and the
-// revision annotation of running Pods.
+// Package reconciler carries out the decisions of package rollout. It owns status.rollout, the trial and placement
+// Pods, and the revision annotation of running Pods.
 package reconciler
 
 import (
@@ -131,7 +131,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 
 // decide also runs the two experiments that a decision can ask for: the trial Pod and the dry run.
 func (r *reconciler) decide(ctx context.Context, c *api.Cluster) (rollout.Decision, error) {
-	in, err := r.observe(ctx, c)
+	in, f, err := r.observe(ctx, c)
 	if err != nil {
 		return rollout.Decision{}, err
 	}
@@ -146,10 +146,10 @@ func (r *reconciler) decide(ctx context.Context, c *api.Cluster) (rollout.Decisi
 		}
 		d = rollout.Decide(in)
 	}
+	if err := r.checkReplacements(ctx, &in, f, d.Replaced); err != nil {
+		return d, err
+	}
 	if d.DryRun {
-		if in.PodRefused, err = r.dryRun(ctx, c); err != nil {
-			return d, err
-		}
 		d = rollout.Decide(in)
 	}
 	if pod != nil && (!d.Trial || in.Trial == nil) {

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,7 +38,7 @@ var ReinitRules = []ReinitRule{
 	{"NoCloneSource", "there is no primary, and none is about to come", "This may be the last copy of the data. Restore a primary, then retry.", true, noSource},
 	{"PrimaryUnhealthy", "the primary is not well", "Continues once the primary is writable and has disk space.", false, sourceUnhealthy},
 	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Cloning does not work across series. Finish the upgrade so that the primary runs the new image, or revert the image.", false, OtherSeries},
-	{"CannotRecreate", "it could not be made anew", "Continues once the spec, credentials and certificates are valid and the API server would accept its Pod.", false, cannotRecreate},
+	{"CannotRecreate", "it could not be made anew", "Continues once the spec, credentials and certificates are valid, the API server and the quotas would accept its Pod and PVCs, and a node fits the Pod.", false, cannotRecreate},
 	{"OtherDisruption", "a Pod is being deleted in this very moment", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
 	{"ReplicaCatchingUp", "another has much to receive", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
 	{"ReplicaAway", "it follows the primary, and another does not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
@@ -155,14 +156,15 @@ func OtherSeries(p *plan.Plan, name string) string {
 }
 
 func cannotRecreate(p *plan.Plan, name string) string {
+	refused := cmp.Or(p.InstanceOrEmpty(name).ReplacementRefused, p.Snapshot.NextPodRefused)
 	switch {
 	case p.Snapshot.SpecProblem != "":
 		return "the spec is invalid: " + p.Snapshot.SpecProblem
 	case configurationRefused(p) != "":
 		return "its Pod could not be recreated: " + configurationRefused(p)
-	case p.Snapshot.NextPodRefused != "":
+	case refused != "":
 		p.Recheck(plan.PollInterval)
-		return "its Pod could not be recreated: " + p.Snapshot.NextPodRefused
+		return "it could not be recreated: " + refused
 	case p.Snapshot.NotReadyYet != "":
 		return "its Pod cannot be recreated yet: waiting for " + p.Snapshot.NotReadyYet
 	case !p.InstanceOrEmpty(name).CertificateReady:
