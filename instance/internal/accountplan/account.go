@@ -146,7 +146,10 @@ func (p planner) options() []Step {
 }
 
 func (p planner) unlock() []Step {
-	if !p.have.Locked || !p.have.Mark.Incomplete && !p.want.Unlock {
+	if p.want.Lock && !p.have.Locked {
+		return step("locked the account", grantsql.Lock(p.want.Name))
+	}
+	if p.want.Lock || !p.have.Locked || !p.have.Mark.Incomplete && !p.want.Unlock {
 		return nil
 	}
 	return step("unlocked the account", grantsql.Unlock(p.want.Name))

@@ -77,9 +77,10 @@ func unmatchableNetwork(host string) string {
 
 // Companions returns the further accounts that a declared one implies. They never replace another owner's account.
 //
-// An account at Localhost gets a copy at each loopback address, because a sidecar cannot use the socket. An account
-// whose host was rewritten is dropped under the declared spelling, which older managers created.
-func (w Want) Companions(declaredHost string) []Want {
+// An account at Localhost gets a copy at each loopback address, because a sidecar cannot use the socket. The copies are
+// locked while a user has locked the original. An account whose host was rewritten is dropped under the declared
+// spelling, which older managers created.
+func (w Want) Companions(declaredHost string, have Have) []Want {
 	var out []Want
 	if host := grants.Host(declaredHost); host != w.Name.Host {
 		out = append(out, Want{Name: grantsql.Name{User: w.Name.User, Host: host}, Absent: true, Owner: w.Owner})
@@ -88,6 +89,7 @@ func (w Want) Companions(declaredHost string) []Want {
 		for _, host := range []string{"127.0.0.1", "::1"} {
 			loopback := w
 			loopback.Name.Host, loopback.Owner, loopback.Adopt, loopback.Inherit = host, loopbackOwner, false, false
+			loopback.Lock, loopback.Unlock = have.Locked && !have.Mark.Incomplete, true
 			out = append(out, loopback)
 		}
 	}

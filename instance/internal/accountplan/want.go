@@ -59,6 +59,8 @@ type Want struct {
 	Grace time.Duration
 	// Unlock also unlocks an account that a user has locked.
 	Unlock bool
+	// Lock locks the account, and takes precedence over Unlock.
+	Lock bool
 }
 
 // Want validates a declaration. The error is a Refusal. The caller sets the fields from Owner on.

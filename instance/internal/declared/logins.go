@@ -13,14 +13,11 @@ import (
 
 // applyWithCompanions applies a declared account and those that it implies.
 func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, server accountplan.Server, want accountplan.Want, host string) ([]string, error) {
-	companions := want.Companions(host)
-	if len(companions) == 0 {
-		return a.applyAccount(ctx, generation, server, want)
-	}
-	exists, err := a.exists(ctx, want.Name)
+	have, err := a.readAccount(ctx, want.Name, "")
 	if err != nil {
 		return nil, err
 	}
+	companions, exists := want.Companions(host, have), have.Exists
 	// An existing account comes first, because it may have another owner. A new one comes last, so that it exists without
 	// its companions only if an older manager created it.
 	order := append(slices.Clone(companions), want)

@@ -66,6 +66,13 @@ func localhostIncludesLoopback(t *testing.T, c *cluster) {
 		t.Error("the rotation did not reach the loopback address")
 	}
 
+	for _, action := range []string{"LOCK", "UNLOCK"} {
+		c.primary.Exec(t, "ALTER USER sidecar@localhost ACCOUNT "+action)
+		if c.converge(t, d); c.primary.logsInByTCP(t, "sidecar", secret+"2") != (action == "UNLOCK") {
+			t.Errorf("%s did not reach the loopback address", action)
+		}
+	}
+
 	// A declaration of the address itself has precedence, but only while it wants the account.
 	explicit := userAt("sidecar", "127.0.0.1")
 	explicit.Owner.Name, explicit.Accounts[0].Absent = "explicit", true
