@@ -32,6 +32,9 @@ type Replay struct {
 	// LocalKeyring lists the keyring if it is a file, and Encrypted the tablespaces that depend on it. They are empty if
 	// taking a copy generates no key.
 	LocalKeyring, Encrypted string
+	// AnyEncrypted returns a row if a tablespace that was opened is encrypted. It is empty if a server without the keys
+	// does not start.
+	AnyEncrypted string
 }
 
 // Replay returns the flavor's table. It is shared and must not be modified.
@@ -107,8 +110,9 @@ var mariadbReplay = Replay{
 		}
 		return source
 	},
-	Allow:     func(string, uint16, string) string { return "" },
-	NotCopied: "ENGINE = 'MEMORY'",
+	Allow:        func(string, uint16, string) string { return "" },
+	NotCopied:    "ENGINE = 'MEMORY'",
+	AnyEncrypted: "SELECT 1 FROM information_schema.INNODB_TABLESPACES_ENCRYPTION WHERE ENCRYPTION_SCHEME > 0 LIMIT 1",
 	Ignore: func(tables [][2]string) []string {
 		names := make([]string, len(tables))
 		for i, t := range tables {

@@ -122,8 +122,13 @@ type source struct {
 
 func newSource(t testing.TB, store protocol.Store, parameters map[string]string) *source {
 	t.Helper()
+	return newSourceWith(t, store, mysqltest.Options{Parameters: parameters})
+}
+
+func newSourceWith(t testing.TB, store protocol.Store, o mysqltest.Options) *source {
+	t.Helper()
 	s := &source{
-		Server:      mysqltest.Start(t, "source", mysqltest.Options{Parameters: parameters}),
+		Server:      mysqltest.Start(t, "source", o),
 		destination: protocol.Destination{Store: store, Cluster: "shop", Namespace: "default", ArchiveID: "archive-1"},
 		chunkSize:   32 << 10,
 	}

@@ -214,3 +214,28 @@ func TestABackupOfTablesThatNeedAKeyringFileFails(t *testing.T) {
 	s.session(t, "ALTER TABLE d.secret ENCRYPTION='N'")
 	s.backup(t, "decrypted")
 }
+
+func TestEncryptedMariaDBTablesRestoreOnlyWithTheirKeyFile(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "file_key_management")
+	mysqltest.Extended(t)
+	keys := filepath.Join(t.TempDir(), "keys")
+	check(t, os.WriteFile(keys, []byte("1;"+strings.Repeat("ab", 32)+"\n"), 0o600))
+	o := mysqltest.Options{Plugins: []string{"file_key_management"}, Parameters: map[string]string{"loose_file_key_management_filename": keys}}
+	s := newSourceWith(t, protocol.Store{Directory: t.TempDir()}, o)
+	s.session(t, "CREATE DATABASE d", "CREATE TABLE d.secret (i int PRIMARY KEY) ENCRYPTED=YES", "INSERT INTO d.secret VALUES (1)")
+	j := s.backupJob(t, "base")
+	j.Backup.Server = protocol.ServerSettings{Parameters: o.Parameters, Plugins: o.Plugins}
+	if r := runJob(t.Context(), t, j); r.Failure != nil {
+		t.Fatalf("the backup failed: %+v", r.Failure)
+	}
+	want, _ := dumpOf(t, s.db)
+	db, _ := newTargetWith(t, s.request(latest), o).recover(t, 0)
+	requireDump(t, db, want)
+
+	if last, complete := newTarget(t, s.request(latest), nil).ensure(t, 0); complete || last.Cause != protocol.CauseKeyringNotCopied {
+		t.Errorf("without the key: complete %t, report %+v", complete, last)
+	}
+	if r := runJob(t.Context(), t, s.backupJob(t, "keyless")); r.Failure == nil || r.Failure.Cause != protocol.CauseKeyringNotCopied {
+		t.Errorf("a backup without the key: %+v, %+v", r.Backup, r.Failure)
+	}
+}

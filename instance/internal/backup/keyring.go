@@ -14,7 +14,7 @@ import (
 func (b *taker) checkKeyring(ctx context.Context, s *isolated.Server) error {
 	f := b.work.Dialect.Replay()
 	if f.LocalKeyring == "" {
-		return nil
+		return restore.CheckKeys(ctx, s, f)
 	}
 	local, err := s.Rows(ctx, f.LocalKeyring)
 	if err != nil {

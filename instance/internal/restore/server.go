@@ -55,6 +55,9 @@ func startServer(ctx context.Context, h isolated.Host, recorded map[string]strin
 		err = s.adopt(ctx, s.usual)
 	}
 	if err == nil {
+		err = CheckKeys(ctx, s.Server, s.rules.flavor)
+	}
+	if err == nil {
 		err = s.noteIncomplete(ctx, s.rules.flavor.NotCopied)
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Table is the schema and the name of a table.
@@ -27,6 +28,24 @@ func Tables(ctx context.Context, s *isolated.Server, condition string) ([]Table,
 		tables[i] = Table{row["db"], row["name"]}
 	}
 	return tables, nil
+}
+
+// CheckKeys fails if the server cannot decrypt its tables.
+func CheckKeys(ctx context.Context, s *isolated.Server, f *flavor.Replay) error {
+	if f.AnyEncrypted == "" {
+		return nil
+	}
+	unreadable, err := Tables(ctx, s, "ENGINE IS NULL OR TABLE_ROWS IS NULL")
+	if err != nil || len(unreadable) == 0 {
+		return err
+	}
+	encrypted, err := s.Rows(ctx, f.AnyEncrypted)
+	if err != nil || len(encrypted) == 0 {
+		return err
+	}
+	return protocol.Failf(protocol.CauseKeyringNotCopied,
+		"the data is encrypted, and the server cannot open %s; a backup holds no keys: declare the source's key management plugin "+
+			"in spec.mysql.plugins, and put its key file in the image", Names(unreadable))
 }
 
 // Names lists the first few items for a message, and counts the rest.
