@@ -41,7 +41,7 @@ var pure = []string{
 	"webhooks/validate/accountspec",
 	"instance/queryfile",
 	"controllers/internal/rollout",
-	"api/schedule", "instance/internal/archive", "instance/internal/binlog",
+	"internal/recoverable", "api/schedule", "instance/internal/archive", "instance/internal/binlog",
 }
 
 // forbiddenInPure are packages through which time, chance or the world outside would come in.

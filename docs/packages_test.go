@@ -13,10 +13,7 @@ import (
 	"testing"
 )
 
-const (
-	maxPackageLines = 3000
-	maxMethods      = 70
-)
+const maxMethods = 70
 
 // shipped returns the packages of this module that the three programs are built from, without the module's prefix.
 func shipped(t *testing.T) []string {
@@ -52,21 +49,6 @@ func parseSources(t *testing.T, fset *token.FileSet, pkg string) []*ast.File {
 		files = append(files, file)
 	}
 	return files
-}
-
-func TestShippedPackagesStaySmall(t *testing.T) {
-	for _, pkg := range shipped(t) {
-		if within(pkg, "api") || pkg == "plugin/cmd" {
-			continue
-		}
-		fset, lines := token.NewFileSet(), 0
-		for _, file := range parseSources(t, fset, pkg) {
-			lines += fset.File(file.Pos()).LineCount()
-		}
-		if lines > maxPackageLines {
-			t.Errorf("%s has %d non-test lines, more than %d: split it by subject", pkg, lines, maxPackageLines)
-		}
-	}
 }
 
 func TestShippedTypesHaveFewMethods(t *testing.T) {

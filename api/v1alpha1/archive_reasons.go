@@ -27,6 +27,8 @@ const (
 	ReasonNoBaseBackup = "NoBaseBackup"
 	// ReasonArchiveGap: transactions are missing from the archive, so recovery past them needs a newer base backup.
 	ReasonArchiveGap = "ArchiveGap"
+	// ReasonHistoryRestarted: the primary's binary log no longer continues the archive, so recovery needs a new base backup.
+	ReasonHistoryRestarted = "HistoryRestarted"
 	// ReasonStoreChecked: every running instance has passed its check of the backup store.
 	ReasonStoreChecked = "StoreChecked"
 	// ReasonStoreNotChecked: an instance has not checked its access to the backup store yet.

@@ -37,6 +37,10 @@ type ContinuousArchivingStatus struct {
 	// log. Recovery cannot cross them without a later base backup.
 	// +optional
 	MissingGTIDs string `json:"missingGTIDs,omitempty"`
+	// HistoryStartedAt is when the archive last started a new history, because the primary's binary log no longer
+	// continued the archived one. That follows a reset of the binary log or a volume restored from a snapshot.
+	// +optional
+	HistoryStartedAt *metav1.Time `json:"historyStartedAt,omitempty"`
 }
 
 // ClusterBackupStatus summarizes the Cluster's backups.
@@ -47,6 +51,10 @@ type ClusterBackupStatus struct {
 	// LastSuccessful is when the newest backup completed.
 	// +optional
 	LastSuccessful *metav1.Time `json:"lastSuccessful,omitempty"`
+	// OldestGTIDPosition is the MariaDB GTID position of the oldest base backup, while archiving is off. The operator
+	// keeps the entries of mariadbTimeline from there on.
+	// +optional
+	OldestGTIDPosition string `json:"oldestGTIDPosition,omitempty"`
 	// LastVerified is when a verification last passed.
 	// +optional
 	LastVerified *metav1.Time `json:"lastVerified,omitempty"`

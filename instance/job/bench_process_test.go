@@ -23,6 +23,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/internal/mysqltest"
@@ -74,7 +75,7 @@ func restoreChild(ctx context.Context, dir string) error {
 		Host:    isolated.Host{Reaper: mysqltest.Reaper(), RunDir: dir, Command: mysqltest.Mysqld(os.Getenv(mysqltest.RootVariable), filepath.Join(dir, "my.cnf"))},
 		DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "binlog"), Progress: func(protocol.Progress) {},
 	}
-	if r.Repository, r.Plan, err = repository.Resolve(ctx, request); err != nil {
+	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, archive.Server{}); err != nil {
 		return err
 	}
 	if err := errors.Join(os.Mkdir(r.DataDir, 0o750), r.Unpack(ctx)); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/archiver"
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/internal/mysqltest"
@@ -191,7 +192,7 @@ func TestAForkedMariaDBArchive(t *testing.T) {
 	requirePoint(t, db, outcome, want)
 	requireNewMariaDBPrimary(t, g, db, outcome.End)
 
-	_, _, err := repository.Resolve(t.Context(), a.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: parse(t, fmt.Sprintf("0-%d-%d", a.Port, fork+1))}))
+	_, _, err := repository.Resolve(t.Context(), a.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: parse(t, fmt.Sprintf("0-%d-%d", a.Port, fork+1))}), archive.Server{})
 	if protocol.CauseOf(err) != protocol.CauseTargetDisowned {
 		t.Errorf("a target on the dead branch: %v", err)
 	}

@@ -37,6 +37,7 @@ func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 			return client.Cluster(ctx)
 		},
 		BinlogDir: func() string { return m.configurer.layout().Binlog },
+		Version:   func() string { return m.reporter.Report().Server.Version },
 		Changed:   func() { m.reporter.Wake() },
 	}
 	m.archiver = &archiving.Process{

@@ -22,8 +22,28 @@ type Archive struct {
 	// Failure is why archiving fails now, FailingSince when that began.
 	Failure      *Failure  `json:"failure,omitempty"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
+	// Check is present on the primary, also without archiving. Older managers do not report it.
+	Check *StoreCheck `json:"check,omitempty"`
 	// PurgedUncovered are transactions that this instance purged from a full volume before they were archived.
 	PurgedUncovered gtid.Set `json:"purgedUncovered,omitzero"`
+}
+
+// StoreCheck tells whether a recovery to the latest point could be planned and read with the Cluster's present store,
+// credentials, key and server version.
+type StoreCheck struct {
+	// Generation is the currentPrimaryGeneration in which the check ran.
+	Generation int64 `json:"generation"`
+	// Done is false until the first check has finished. The other fields are then empty.
+	Done bool `json:"done,omitempty"`
+	// Failure is why such a recovery would fail. NeedsBackup reports that a new base backup is the remedy.
+	Failure     *Failure `json:"failure,omitempty"`
+	NeedsBackup bool     `json:"needsBackup,omitempty"`
+	// BackedUp is the Cluster's status.backup.lastSuccessful before the base backups were listed. NewestBaseAt is the
+	// time of the newest one that was found.
+	BackedUp     time.Time `json:"backedUp,omitzero"`
+	NewestBaseAt time.Time `json:"newestBaseAt,omitzero"`
+	// OldestBase is the MariaDB position of the oldest base backup.
+	OldestBase gtid.Set `json:"oldestBase,omitzero"`
 }
 
 // ArchiveState is the archive as its writer knows it.
@@ -39,6 +59,8 @@ type ArchiveState struct {
 	Missing  gtid.Set `json:"missing,omitzero"`
 	// Oldest is the MariaDB position at which the oldest archived binary log starts.
 	Oldest gtid.Set `json:"oldest,omitzero"`
+	// HistoryStartedAt is when the archive last started a new history; zero if it has only one.
+	HistoryStartedAt time.Time `json:"historyStartedAt,omitzero"`
 	// LastBinlog is the file of the last uploaded chunk, LastUpload when it was stored.
 	LastBinlog string    `json:"lastBinlog,omitempty"`
 	LastUpload time.Time `json:"lastUpload,omitzero"`

@@ -84,7 +84,7 @@ type Report struct {
 	Lease     Lease      `json:"lease"`
 	// Certificates are those in use; absent while there are none, and of a manager that does not tell.
 	Certificates *Certificates `json:"certificates,omitempty"`
-	// Archive is present while archiving is enabled, unless the manager is too old to archive.
+	// Archive is present while the Cluster has a backup store. Older managers report it only with archiving, or never.
 	Archive *Archive `json:"archive,omitempty"`
 	// StoreAccess is absent without a backup store, before the first check, and without CapabilityStoreCheck.
 	StoreAccess *StoreAccess `json:"storeAccess,omitempty"`

@@ -161,7 +161,11 @@ func (m *maker) replay(ctx context.Context, r restore.Restore, s *restore.Server
 // planRecovery finds everything that can refuse a recovery before any data is downloaded.
 func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r restore.Restore, err error) {
 	m.tell(protocol.StepPlanning, 0)
-	if r.Repository, r.Plan, err = repository.Resolve(ctx, request); err != nil {
+	server, err := m.p.Recovery.Server(ctx)
+	if err != nil {
+		return r, err
+	}
+	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, isolated.Describe(server)); err != nil {
 		return r, err
 	}
 	r.Repository.FollowCredentials(request.Store, func(ctx context.Context) (protocol.Store, error) {
@@ -171,10 +175,6 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 		}
 		return now.Store, err
 	})
-	server, err := m.p.Recovery.Server(ctx)
-	if err != nil {
-		return r, err
-	}
 	if err := isolated.Describe(server).Restores(r.Plan.Base.Server); err != nil {
 		return r, err
 	}

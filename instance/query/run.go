@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"time"
@@ -69,13 +70,24 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 		a.Find, err = search.Find(ctx, own, *q.Find)
 		return a, err
 	case q.Catalog != nil:
-		return protocol.Answer{Catalog: search.Catalog(own.Content)}, nil
+		found, err := own.Inspector().Inspect(ctx, own.Content)
+		return protocol.Answer{Catalog: search.Catalog(own.Opening(own.Content.With(found.Findings), archive.Server{}))}, err
 	case named:
-		plan, err = own.Plan(ctx, own.Content, q.Plan.BackupID, q.Plan.Target)
+		plan, err = own.Plan(ctx, own.Opening(own.Content, imageServer(ctx)), q.Plan.BackupID, q.Plan.Target)
 	default:
-		plan, err = search.PlanInLineage(ctx, own, *q.Plan)
+		plan, err = search.PlanInLineage(ctx, own, *q.Plan, imageServer(ctx))
 	}
 	return protocol.Answer{Plan: search.Plan(plan)}, err
+}
+
+// imageServer is the server program of this container, which a recovered Cluster inherits; zero if it cannot be run.
+func imageServer(ctx context.Context) archive.Server {
+	for _, program := range []string{"mariadbd", "mysqld"} {
+		if version, err := exec.CommandContext(ctx, program, "--no-defaults", "--version").Output(); err == nil {
+			return archive.ServerOf(string(version))
+		}
+	}
+	return archive.Server{}
 }
 
 // readQuery rejects unknown fields: ignoring a newer plugin's filter would give a wrong answer.

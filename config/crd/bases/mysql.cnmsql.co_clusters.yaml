@@ -6087,6 +6087,11 @@ spec:
                     description: LastVerified is when a verification last passed.
                     format: date-time
                     type: string
+                  oldestGTIDPosition:
+                    description: |-
+                      OldestGTIDPosition is the MariaDB GTID position of the oldest base backup, while archiving is off. The operator
+                      keeps the entries of mariadbTimeline from there on.
+                    type: string
                   recoverable:
                     description: Recoverable lists the time ranges that targetTime
                       can name, oldest first.
@@ -6265,6 +6270,12 @@ spec:
                     description: Enabled is true while spec.backup.continuousArchiving
                       is enabled.
                     type: boolean
+                  historyStartedAt:
+                    description: |-
+                      HistoryStartedAt is when the archive last started a new history, because the primary's binary log no longer
+                      continued the archived one. That follows a reset of the binary log or a volume restored from a snapshot.
+                    format: date-time
+                    type: string
                   lastArchivedBinlog:
                     description: LastArchivedBinlog is the primary's binary log file
                       that was last uploaded from.

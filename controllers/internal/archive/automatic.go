@@ -20,7 +20,7 @@ import (
 const (
 	// gapGrace is how long a gap must last. After a failover the primary first fetches what it lacks from its peers.
 	gapGrace = time.Minute
-	// seenGrace is how long the archiver gets to see a completed backup. It never does if that was deleted from the store.
+	// seenGrace is how long the archiver gets to list the store after a backup has completed.
 	seenGrace = 10 * time.Minute
 	// The delay after an automatic Backup doubles from firstBackoff to longestBackoff.
 	firstBackoff   = 30 * time.Second
@@ -29,7 +29,7 @@ const (
 	keptFailures = 3
 )
 
-// backUp creates a Backup if no base reaches the end of the archive, and deletes old failed ones.
+// backUp creates a Backup if that makes the Cluster recoverable, and deletes old failed ones.
 func (p *pass) backUp(ctx context.Context) error {
 	for _, b := range surplusFailures(p.automatic()) {
 		if err := p.Client.Delete(ctx, b.DeepCopy(), client.Preconditions{UID: &b.UID}); client.IgnoreNotFound(err) != nil {
@@ -47,24 +47,26 @@ func (p *pass) backUp(ctx context.Context) error {
 		p.warn("automatic backup", api.EventApplyFailed, "cannot create Backup %s: %s", b.Name, err)
 		return fmt.Errorf("creating Backup %s: %w", b.Name, err)
 	}
-	p.emit(corev1.EventTypeNormal, api.EventAutomaticBackup, "created Backup %s because no base backup reaches the end of the archive", b.Name)
+	p.emit(corev1.EventTypeNormal, api.EventAutomaticBackup, "created Backup %s because no readable base backup reaches the end of the archive", b.Name)
 	return nil
 }
 
 // nextBackup is the Backup to create now; else the time after which one is due, or 0.
 func nextBackup(f *facts, s *api.ClusterStatus) (*api.Backup, time.Duration) {
-	report := f.archiver()
+	report, verdict := f.archiver(), f.verdict(s.Backup)
 	state, unrecoverable := report.State, meta.FindStatusCondition(s.Conditions, api.ConditionRecoverable)
-	if state == nil || state.Recoverable || unrecoverable == nil || report.Failure != nil || f.storeProblem != nil ||
+	// Without archiving, the operator only replaces a backup that the user has taken.
+	wanted := state != nil || !f.cluster.Archiving().Enabled && s.Backup.LastSuccessful != nil
+	if !wanted || !verdict.NeedsBackup || unrecoverable == nil || report.Failure != nil || f.storeProblem != nil ||
 		f.cluster.Hibernated() || len(f.unfinished()) > 0 {
 		return nil, 0
 	}
 	var wait time.Duration
 	notBefore := func(t time.Time, delay time.Duration) { wait = max(wait, t.Add(delay).Sub(f.now)) }
-	if state.Bases > 0 {
+	if verdict.Reason == api.ReasonArchiveGap {
 		notBefore(unrecoverable.LastTransitionTime.Time, gapGrace)
 	}
-	if b := f.newest(api.BackupCompleted); b != nil && b.Status.BackupID != state.NewestBase {
+	if b := f.newest(api.BackupCompleted); b != nil && state != nil && b.Status.BackupID != state.NewestBase && !f.sawBackup(b) {
 		notBefore(b.Status.StoppedAt.Time, seenGrace)
 	}
 	attempt, previous := 1, ""
@@ -82,7 +84,11 @@ func nextBackup(f *facts, s *api.ClusterStatus) (*api.Backup, time.Duration) {
 	if wait > 0 {
 		return nil, wait
 	}
-	return automaticBackup(f.cluster, previous, attempt), 0
+	b := automaticBackup(f.cluster, previous, attempt)
+	if verdict.FromPrimary {
+		b.Spec.Target = api.BackupTargetPrimary
+	}
+	return b, 0
 }
 
 // automaticBackup is named after its predecessor, so that a pass on a stale cache collides with the Backup just created.

@@ -47,10 +47,8 @@ func summarize(f *facts, next *api.ClusterStatus) {
 	next.Backup.LastSuccessful = f.lastSuccessful(next.Backup.LastSuccessful)
 	if f.cluster.Archiving().Enabled {
 		summarizeArchive(f, next)
-		return
 	}
-	next.Backup.Recoverable = nil
-	f.set(next, api.ConditionRecoverable, recoverableWithoutArchive(f, next.Backup))
+	summarizeRecoverable(f, next)
 }
 
 // lastSuccessful outlasts the Backup that it came from, but not a change of store.
@@ -68,20 +66,10 @@ func (f *facts) lastSuccessful(stored *metav1.Time) *metav1.Time {
 	return last
 }
 
-func recoverableWithoutArchive(f *facts, s *api.ClusterBackupStatus) *metav1.Condition {
-	switch {
-	case f.storeProblem.blocks():
-		return condition(metav1.ConditionFalse, f.storeProblem.reason, f.storeProblem.message)
-	case s.LastSuccessful == nil:
-		return condition(metav1.ConditionFalse, api.ReasonNoBaseBackup, "no backup has completed; create a Backup or a ScheduledBackup")
-	}
-	return condition(metav1.ConditionTrue, api.ReasonBaseBackupExists, "a backup has completed; point-in-time recovery needs continuousArchiving")
-}
-
 func summarizeArchive(f *facts, next *api.ClusterStatus) {
 	if next.ContinuousArchiving == nil {
 		next.ContinuousArchiving = &api.ContinuousArchivingStatus{}
-		f.set(next, api.ConditionRecoverable, condition(metav1.ConditionUnknown, api.ReasonArchiverStarting, "the primary has not read the archive yet"))
+		f.set(next, api.ConditionRecoverable, nil)
 	}
 	s, report := next.ContinuousArchiving, f.archiver()
 	s.Enabled = true
@@ -106,10 +94,10 @@ func summarizeArchive(f *facts, next *api.ClusterStatus) {
 	if !state.LastUpload.IsZero() {
 		s.LastArchivedBinlog, s.LastArchivedTime = state.LastBinlog, seconds(state.LastUpload)
 	}
-	rpo := time.Duration(f.cluster.Archiving().TargetRPOSeconds) * time.Second
-	next.Backup.Recoverable = windows(state, report.Failure == nil && lag(report, f.now) <= rpo+uploadGrace)
+	if !state.HistoryStartedAt.IsZero() {
+		s.HistoryStartedAt = seconds(state.HistoryStartedAt)
+	}
 	f.set(next, api.ConditionArchiveForked, forked(state))
-	f.set(next, api.ConditionRecoverable, recoverable(state))
 }
 
 // archiving is the condition ContinuousArchiving.
@@ -155,20 +143,6 @@ func forked(s *protocol.ArchiveState) *metav1.Condition {
 			"the archive holds transactions that a failover left behind; recovery skips them: "+s.Disowned.String())
 	}
 	return condition(metav1.ConditionFalse, api.ReasonArchiveLinear, "the archive holds one history")
-}
-
-func recoverable(s *protocol.ArchiveState) *metav1.Condition {
-	switch {
-	case s.Recoverable:
-		return condition(metav1.ConditionTrue, api.ReasonBaseBackupExists, "a base backup reaches the end of the archive")
-	case s.Bases == 0:
-		return condition(metav1.ConditionFalse, api.ReasonNoBaseBackup, "the archive has no usable base backup; the operator creates one")
-	}
-	message := "no base backup reaches the end of the archive; the operator creates one"
-	if !s.Missing.IsEmpty() {
-		message += ". Missing: " + s.Missing.String()
-	}
-	return condition(metav1.ConditionFalse, api.ReasonArchiveGap, message)
 }
 
 // windows rounds inwards to whole seconds, so that every time shown is a valid target.

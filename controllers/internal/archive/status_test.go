@@ -23,7 +23,7 @@ func TestConditionsFollowThePrimarysReport(t *testing.T) {
 		{"healthy", func(*facts) {}, ok, linear, available},
 		{"the store refuses", func(f *facts) { f.primary().Archive.Failure = denied }, "False/StoreAccessDenied", linear, available},
 		{"the takeover fails", func(f *facts) { f.primary().Archive = &protocol.Archive{Failure: denied} }, "False/StoreAccessDenied", linear, available},
-		{"a Secret is missing", func(f *facts) { f.storeProblem = &problem{"StoreMisconfigured", "gone"} }, "False/StoreMisconfigured", linear, available},
+		{"a Secret is missing", func(f *facts) { f.storeProblem = &problem{"StoreMisconfigured", "gone"} }, "False/StoreMisconfigured", linear, "False/StoreMisconfigured"},
 		{"the volume store restarts", func(f *facts) { f.storeProblem = waiting("starting") }, ok, linear, available},
 		{"no base", func(f *facts) { f.state().Recoverable, f.state().Bases = false, 0 }, ok, linear, "False/NoBaseBackup"},
 		{"a gap", func(f *facts) { f.state().Recoverable = false }, ok, linear, "False/ArchiveGap"},
@@ -42,8 +42,8 @@ func TestConditionsFollowThePrimarysReport(t *testing.T) {
 		},
 		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving = nil }, "", "", "False/NoBaseBackup"},
 		{
-			"backups without archiving", func(f *facts) {
-				f.cluster.Spec.Backup.ContinuousArchiving = nil
+			"backups without archiving, and an older manager", func(f *facts) {
+				f.cluster.Spec.Backup.ContinuousArchiving, f.primary().Archive = nil, nil
 				f.add("b", api.BackupCompleted, noon)
 			}, "", "", available,
 		},

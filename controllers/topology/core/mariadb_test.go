@@ -93,6 +93,11 @@ func TestTheTimelineRecordsTheClaimAndKeepsWhatIsNeeded(t *testing.T) {
 		w.Cluster.Status.ContinuousArchiving = &api.ContinuousArchivingStatus{Enabled: true, OldestGTIDPosition: oldest}
 		return w
 	}
+	backups := func(oldest string) *world {
+		w := mariadb()
+		w.Cluster.Status.Backup = &api.ClusterBackupStatus{OldestGTIDPosition: oldest}
+		return w
+	}
 	for name, c := range map[string]struct {
 		w       *world
 		entries int
@@ -101,6 +106,8 @@ func TestTheTimelineRecordsTheClaimAndKeepsWhatIsNeeded(t *testing.T) {
 		"an absent instance has not":        {mariadb().at(3, "0-2-50").silence(3), 2},
 		"a fork with higher numbers":        {mariadb().detached(2, "0-2-150"), 2},
 		"the archive starts before it":      {archive("0-2-20"), 2},
+		"a backup precedes it":              {backups("0-2-20"), 2},
+		"every backup follows it":           {backups("0-1-60"), 1},
 		"the archive starts after it":       {archive("0-1-60"), 1},
 		"the archive's start is not known ": {archive(""), 2},
 	} {

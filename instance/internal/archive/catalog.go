@@ -17,6 +17,8 @@ type Catalog struct {
 	Expired Expired
 	// LastWriter is the highest one that has stored a chunk. If it is above the index's, its index was lost.
 	LastWriter Writer
+	// Truncated is set if a chunk after the index is lost, so that the end of the archive is not known.
+	Truncated *protocol.Failure
 	// Unreadable are the manifests that are damaged or of an unknown format. They are reported and never deleted.
 	Unreadable []Unreadable
 }
@@ -40,17 +42,18 @@ func (c Catalog) index() Index {
 	return *c.Index
 }
 
-// Usable are the base backups that hold no disowned transaction and none that a group has lost, oldest first.
+// Usable are the base backups of the current history that hold no disowned transaction and none that a group has
+// lost, oldest first. It includes those with a Fault.
 func (c Catalog) Usable() []Manifest {
 	x := c.index()
-	return slices.DeleteFunc(slices.Clone(c.Bases), func(m Manifest) bool { return overlaps(m.GTIDs, x.Disowned) || x.Group.lost(m) })
+	return slices.DeleteFunc(c.members(), func(m Manifest) bool { return overlaps(m.GTIDs, x.Disowned) || x.Group.lost(m) })
 }
 
 // Covered is what the archive needs from no server any more: the stored chunks, what every usable base holds, and what
 // retention has expired.
 func (c Catalog) Covered() gtid.Set {
-	x := c.index()
-	covered := c.Expired.GTIDs.Minus(x.Group.reusable(c.Expired.GTIDs)).Union(common(c.Usable()))
+	x, expired := c.index(), c.expiredGTIDs()
+	covered := expired.Minus(x.Group.reusable(expired)).Union(common(c.Usable()))
 	for _, s := range x.Spans {
 		covered = covered.Union(s.GTIDs)
 	}
@@ -75,7 +78,7 @@ func (c Catalog) stored() gtid.Set {
 	for _, s := range c.index().Spans {
 		set = set.Union(s.GTIDs)
 	}
-	for _, b := range c.Bases {
+	for _, b := range c.members() {
 		set = set.Union(b.GTIDs)
 	}
 	return set
@@ -107,10 +110,12 @@ func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string
 		Format: Format, Writer: Writer{Term: max(x.Writer.Term, c.LastWriter.Term) + 1, Generation: generation}, Next: 1,
 		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
 	}
-	next.Timeline, next.Group = x.Timeline, x.Group
-	// A dead branch that this primary has revived may be archived only in part: Until does not speak for it.
-	if revived := x.Disowned.Minus(next.Disowned); !revived.IsEmpty() {
-		next.Missing = next.Missing.Union(revived.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))
+	next.Timeline, next.Group, next.Mark = x.Timeline, x.Group, x.Mark
+	next.From, next.Earlier, next.Judged, next.Apart = x.From, x.Earlier, x.Judged, x.Apart
+	if reused := x.Disowned.Minus(next.Disowned); !reused.IsEmpty() {
+		next.bury(reused, x.Disowned, c.Bases)
+		// Until does not speak for transactions that have yet to be archived.
+		next.Missing = next.Missing.Union(reused.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))
 	}
 	return next
 }

@@ -5,10 +5,19 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/branch"
+	"cnmsql.co/operator/instance/protocol"
 )
 
-// Format is the version of the store's layout and documents. A reader refuses a document of any other version.
-const Format = 1
+// The versions of the store's documents. A reader refuses a document of any other version.
+const (
+	Format = 1
+	// FormatReused is the version of archive.json and the index once a GTID has named two transactions in the archive.
+	// A reader of Format would confuse the two and prune earlier histories, so it must refuse the archive.
+	FormatReused = 2
+)
+
+// Unencrypted is the Recipient of an object without encryption.
+const Unencrypted = "none"
 
 // Info is archive.json: which Cluster an archive belongs to.
 type Info struct {
@@ -18,6 +27,8 @@ type Info struct {
 	Namespace string `json:"namespace"`
 	// Parent is the archive that the Cluster was recovered from.
 	Parent string `json:"parent,omitempty"`
+	// CreatedAt is absent in archives of earlier versions.
+	CreatedAt time.Time `json:"createdAt,omitzero"`
 	// ParentEnd is the GTID set or position that it was recovered to. Older archives lack it.
 	ParentEnd string `json:"parentEnd,omitempty"`
 }
@@ -54,6 +65,13 @@ type Manifest struct {
 	Parts []Part `json:"parts,omitempty"`
 	// Checksums is one more part, numbered after the others, with a checksum per table.
 	Checksums *Part `json:"checksums,omitempty"`
+	// Recipient names the key that encrypted the parts. It is absent in backups of earlier versions.
+	Recipient string `json:"recipient,omitempty"`
+
+	// PartCount replaces Parts in a Catalog.
+	PartCount int `json:"-"`
+	// Fault is why this reader cannot restore the backup. It depends on the reader's key and server, so it is not stored.
+	Fault *protocol.Failure `json:"-"`
 	// Settings are the server variables that replay depends on and the binary log does not record, by name. Older backups
 	// have none.
 	Settings map[string]string `json:"settings,omitempty"`
@@ -94,9 +112,11 @@ type Chunk struct {
 	Partial gtid.Set `json:"partial,omitzero"`
 	// Continued reports that the body begins inside a transaction.
 	Continued bool `json:"continued,omitempty"`
-	// FirstCommit and LastCommit are the earliest and the latest original commit time of its transactions.
+	// FirstCommit and LastCommit are the earliest and the latest original commit time of its transactions. MariaDB logs
+	// none: there they are the outer bounds of Seen or, in chunks of earlier versions, the events' timestamps.
 	FirstCommit time.Time `json:"firstCommit"`
 	LastCommit  time.Time `json:"lastCommit"`
+	Seen        []Seen    `json:"seen,omitempty"`
 	// Until is a time up to which the history has no transaction besides Before and GTIDs. It may be zero.
 	Until time.Time `json:"until,omitzero"`
 	// Source names the file that the events came from, as <server UUID>/<file name>. Logical clocks restart with each.
@@ -106,6 +126,29 @@ type Chunk struct {
 	// DataSize is the size of the events, Body describes them as stored.
 	DataSize int64 `json:"dataSize"`
 	Body     Part  `json:"body"`
+	// Recipient names the key that encrypted the body. It is absent in chunks of earlier versions.
+	Recipient string `json:"recipient,omitempty"`
+	// Mark is the end of the chunk in the writer's own binary log.
+	Mark *Mark `json:"mark,omitempty"`
+}
+
+// Seen bounds the commit times of a chunk's transactions, from the one with the index From up to the next entry's.
+type Seen struct {
+	From int `json:"from"`
+	// They were committed no earlier than After and no later than By.
+	After time.Time `json:"after"`
+	By    time.Time `json:"by"`
+}
+
+// Mark identifies a place in one server's binary log by its content. A server whose log no longer has that place does
+// not continue the archive, whatever its GTIDs say.
+type Mark struct {
+	// Source is as in Chunk. SHA256 covers the file's description and the last bytes before Offset.
+	Source string `json:"source"`
+	Offset int64  `json:"offset"`
+	SHA256 string `json:"sha256"`
+	// Logged is the history up to there. A chunk's header leaves it out.
+	Logged gtid.Set `json:"logged,omitzero"`
 }
 
 // Span summarizes the chunks First to Last of one writer. Each begins where the one before it ends, and the span
@@ -120,6 +163,15 @@ type Span struct {
 	LastCommit  time.Time `json:"lastCommit"`
 	Until       time.Time `json:"until,omitzero"`
 	DataSize    int64     `json:"dataSize"`
+	Recipient   string    `json:"recipient,omitempty"`
+	// Dead are transactions at the end of the chunks that are no part of the span: they were disowned, and their GTIDs
+	// have since been used again.
+	Dead gtid.Set `json:"dead,omitzero"`
+	// Unobserved is a time range in which the bounds of MariaDB's commit times are too wide for a target.
+	Unobserved protocol.Window `json:"unobserved,omitzero"`
+
+	// Fault is why this reader cannot read the chunks. It is not stored.
+	Fault *protocol.Failure `json:"-"`
 }
 
 // Index is index/<writer>.json. Only the highest writer's counts. It may lag behind that writer's chunks: a reader
@@ -140,7 +192,19 @@ type Index struct {
 	Timeline branch.Timeline `json:"timeline,omitempty"`
 	// Group is set if the transactions are those of a replication group.
 	Group *Group `json:"group,omitempty"`
+	// Mark is the last archived place in the writer's binary log.
+	Mark *Mark `json:"mark,omitempty"`
 
+	// From is when this history began; zero for the archive's first. Earlier are those before it, newest first.
+	From    time.Time `json:"from,omitzero"`
+	Earlier []Index   `json:"earlier,omitempty"`
+	// Judged is a time up to which base backups were compared with this history. Earlier versions leave it out.
+	// Apart are the IDs of those that hold other transactions under its GTIDs.
+	Judged time.Time `json:"judged,omitzero"`
+	Apart  []string  `json:"apart,omitempty"`
+
+	// closed is set on an entry of Earlier that a Catalog presents as its index.
+	closed bool
 	// partialSize counts the bytes of the unfinished transaction that begins with chunk Next.
 	partialSize int64
 }
@@ -165,6 +229,8 @@ type Expired struct {
 	Format int `json:"format"`
 	// GTIDs are the transactions that precede the recovery window and are never archived again.
 	GTIDs gtid.Set `json:"gtids,omitzero"`
+	// History is the Index.From of the history that GTIDs belong to.
+	History time.Time `json:"history,omitzero"`
 	// Bases and Spans stay listed until they are deleted and, for a span, gone from the index.
 	Bases []ExpiredBase `json:"bases,omitempty"`
 	Spans []ExpiredSpan `json:"spans,omitempty"`
@@ -189,4 +255,6 @@ type Transaction struct {
 	// GTID is named as in the chunk's header.
 	GTID   gtid.Set
 	Commit time.Time
+	// Earliest is set if the commit time is only known to lie between it and Commit.
+	Earliest time.Time
 }

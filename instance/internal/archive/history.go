@@ -9,6 +9,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
+// maxDonorLag is twice the lag up to which a replica is chosen for a backup.
+const maxDonorLag = 2 * time.Minute
+
 // history is a catalog without its dead branches, in the order of commit.
 type history struct {
 	bases    []Manifest
@@ -19,6 +22,13 @@ type history struct {
 	until time.Time
 	// group is set for the history of a replication group.
 	group bool
+	// faulty and lost are the base backups and spans that this reader cannot use. They are not in bases and steps.
+	faulty []Manifest
+	lost   []Span
+	// judged is the time up to which base backups are known to belong to this history; zero if that is not recorded.
+	judged time.Time
+	// catalog is where the history came from.
+	catalog Catalog
 }
 
 // step is a span with the history before and after it.
@@ -29,27 +39,56 @@ type step struct {
 
 func (c Catalog) history() history {
 	x := c.index()
-	h := history{bases: c.Usable(), disowned: x.Disowned, head: x.Missing.Minus(x.Disowned), until: x.Until, group: x.Group != nil}
+	h := history{disowned: x.Disowned, head: x.Missing.Minus(x.Disowned), until: x.Until, group: x.Group != nil, catalog: c}
+	if !x.Judged.IsZero() {
+		h.judged = later(x.Judged, x.Until)
+	}
+	for _, m := range c.Usable() {
+		if m.Fault != nil {
+			h.faulty = append(h.faulty, m)
+		} else {
+			h.bases = append(h.bases, m)
+		}
+	}
 	for _, s := range x.Spans {
 		if x.Disowned.Contains(s.GTIDs) {
 			continue
 		}
 		// A span that builds on a disowned transaction stays unreachable: from keeps that transaction.
 		to := s.Before.Union(s.GTIDs.Minus(x.Disowned))
-		h.steps = append(h.steps, step{Span: s, from: s.Before, to: to})
-		h.head = h.head.Union(to.Minus(x.Disowned))
+		if h.head = h.head.Union(to.Minus(x.Disowned)); s.Fault != nil {
+			h.lost = append(h.lost, s)
+		} else {
+			h.steps = append(h.steps, step{Span: s, from: s.Before, to: to})
+		}
 	}
 	// A gap is filled after later chunks were written, so the order of writing is not that of history.
 	slices.SortStableFunc(h.steps, func(a, b step) int { return cmp.Compare(a.from.Count(), b.from.Count()) })
 	return h
 }
 
-// walk returns the steps that lead on from a set, and how far they get.
-func (h history) walk(from gtid.Set) (steps []step, reached gtid.Set) {
-	if h.group {
-		return h.walkGroup(from)
+// lone reports whether a base backup is later than anything an archiver has seen. The server may have been reset in
+// between, so nothing is replayed on it.
+func (h history) lone(base Manifest) bool {
+	return h.catalog.Index == nil || !h.judged.IsZero() && base.ConsistentAt.After(h.judged)
+}
+
+// departs reports whether a lone base backup lacks transactions that are too old for replication lag to explain it.
+func (h history) departs(base Manifest) bool {
+	return h.lone(base) && slices.ContainsFunc(h.catalog.index().Spans, func(s Span) bool {
+		return s.LastCommit.Before(base.StartedAt.Add(-maxDonorLag)) && !base.GTIDs.Contains(s.GTIDs.Minus(h.disowned))
+	})
+}
+
+// walk returns the steps that lead on from a base backup, and how far they get.
+func (h history) walk(base Manifest) (steps []step, reached gtid.Set) {
+	switch {
+	case h.lone(base):
+		return nil, base.GTIDs
+	case h.group:
+		return h.walkGroup(base.GTIDs)
 	}
-	reached = from
+	reached = base.GTIDs
 	for _, s := range h.steps {
 		if reached.Contains(s.from) && s.to.Contains(reached) && !reached.Contains(s.to) {
 			steps, reached = append(steps, s), s.to
@@ -61,7 +100,7 @@ func (h history) walk(from gtid.Set) (steps []step, reached gtid.Set) {
 // current reports whether a base with all that follows it, reached, is the latest state that the store knows.
 func (h history) current(base Manifest, reached gtid.Set) bool {
 	// The second case is a backup from after a failover that no archiver has seen: the index is on a dead branch.
-	return reached.Contains(h.head) || base.ConsistentAt.After(h.until) && !h.head.Contains(base.GTIDs)
+	return reached.Contains(h.head) || h.departs(base) || base.ConsistentAt.After(h.until) && !h.head.Contains(base.GTIDs)
 }
 
 // completeUntil is the time up to which nothing was committed besides what a walk has reached.
@@ -73,7 +112,7 @@ func (h history) completeUntil(reached gtid.Set) time.Time {
 	for _, s := range h.steps {
 		if s.to.Equal(reached) {
 			until = later(until, s.Until)
-			if !overlaps(s.GTIDs, h.disowned) {
+			if !overlaps(s.GTIDs, h.disowned) && s.Dead.IsEmpty() {
 				until = later(until, s.LastCommit)
 			}
 		}
@@ -84,12 +123,17 @@ func (h history) completeUntil(reached gtid.Set) time.Time {
 // Windows returns the time ranges that can be recovered, oldest first, and whether a base reaches the archive's end.
 // If so, and anything was ever archived, the last window is that base's.
 func (c Catalog) Windows() (windows []protocol.Window, recoverable bool) {
-	return c.history().windows()
+	for _, one := range slices.Backward(c.Histories()) {
+		var own []protocol.Window
+		own, recoverable = one.history().windows()
+		windows = append(windows, own...)
+	}
+	return windows, recoverable
 }
 
 func (h history) windows() (windows []protocol.Window, recoverable bool) {
 	for _, base := range h.bases {
-		_, reached := h.walk(base.GTIDs)
+		_, reached := h.walk(base)
 		w := protocol.Window{From: base.ConsistentAt, To: h.completeUntil(reached)}
 		current := h.current(base, reached)
 		recoverable = recoverable || current
@@ -102,6 +146,11 @@ func (h history) windows() (windows []protocol.Window, recoverable bool) {
 		case current && !h.until.IsZero() && (last < 0 || !windows[last].To.Equal(h.until)):
 			// The archiver has not passed this backup yet; its window is about to open.
 			windows = append(windows, protocol.Window{From: w.From, To: w.From})
+		}
+	}
+	for _, s := range h.steps {
+		if !s.Unobserved.To.IsZero() {
+			windows = without(windows, s.Unobserved)
 		}
 	}
 	return windows, recoverable

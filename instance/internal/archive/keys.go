@@ -31,8 +31,18 @@ func ManifestKey(id string) string { return BaseDir(id) + "manifest.json" }
 // PartKey is the key of part n of a base backup.
 func PartKey(id string, n int) string { return fmt.Sprintf("%s%06d.part", BaseDir(id), n) }
 
+// ParsePartKey is the inverse of PartKey.
+func ParsePartKey(key string) (id string, n int, ok bool) {
+	id, name, _ := strings.Cut(strings.TrimPrefix(key, BasePrefix), "/")
+	n = int(parseNumber(strings.TrimSuffix(name, ".part")))
+	return id, n, PartKey(id, n) == key
+}
+
 // ChunkKey is the key of a writer's chunk n.
 func ChunkKey(w Writer, n int64) string { return fmt.Sprintf("%s%s/%010d.chunk", BinlogPrefix, w, n) }
+
+// ChunkDir is the prefix of a writer's chunks.
+func ChunkDir(w Writer) string { return BinlogPrefix + w.String() + "/" }
 
 // IndexKey is the key of a writer's index.
 func IndexKey(w Writer) string { return IndexPrefix + w.String() + ".json" }
@@ -46,7 +56,7 @@ func ParseIndexKey(key string) (Writer, bool) {
 // ParseChunkDir reads the writer from the directory of its chunks.
 func ParseChunkDir(key string) (Writer, bool) {
 	w := parseWriter(strings.TrimSuffix(strings.TrimPrefix(key, BinlogPrefix), "/"))
-	return w, BinlogPrefix+w.String()+"/" == key
+	return w, ChunkDir(w) == key
 }
 
 // ParseChunkKey is the inverse of ChunkKey.

@@ -8,17 +8,28 @@ import (
 // Grace is how long expired objects stay, so that a recovery that planned with them can finish.
 const Grace = 24 * time.Hour
 
-// Kept are the usable bases that a recovery window needs: the newest one from before its start, and all later ones.
-// A retention of 0 keeps all.
-func (c Catalog) Kept(retention time.Duration, now time.Time) []Manifest {
-	h := c.history()
+// Kept are the usable bases that a recovery window needs, oldest first: the newest readable one from before its start,
+// and all later ones. A retention of 0 keeps all.
+func (c Catalog) Kept(retention time.Duration, now time.Time) (kept []Manifest) {
+	for _, one := range c.Histories() {
+		own := one.history().kept(retention, now)
+		kept = slices.Concat(own, kept)
+		if retention > 0 && len(own) > 0 && !own[0].ConsistentAt.After(now.Add(-retention)) {
+			break // The window begins in this history.
+		}
+	}
+	return kept
+}
+
+// kept is Kept within one history, without the bases that have a fault.
+func (h history) kept(retention time.Duration, now time.Time) []Manifest {
 	first := 0
 	for n, base := range h.bases {
 		if retention == 0 || base.ConsistentAt.After(now.Add(-retention)) {
 			break
 		}
 		// Without an index, a dead branch shows only in that the newest base lacks it.
-		if (c.Index != nil || h.bases[len(h.bases)-1].GTIDs.Contains(base.GTIDs)) && !h.overtakes(h.bases[first], base) {
+		if (h.catalog.Index != nil || h.bases[len(h.bases)-1].GTIDs.Contains(base.GTIDs)) && !h.overtakes(h.bases[first], base) {
 			first = n
 		}
 	}
@@ -27,9 +38,9 @@ func (c Catalog) Kept(retention time.Duration, now time.Time) []Manifest {
 
 // overtakes reports whether an older base leads further than a newer one, which a lagging replica can cause.
 func (h history) overtakes(older, newer Manifest) bool {
-	_, far := h.walk(older.GTIDs)
-	_, near := h.walk(newer.GTIDs)
-	return far.Contains(near) && !near.Contains(far)
+	_, far := h.walk(older)
+	_, near := h.walk(newer)
+	return far.Contains(near) && !near.Contains(far) && !h.departs(newer)
 }
 
 // Expire returns the catalog's Expired with everything added that precedes the recovery window.
@@ -40,25 +51,45 @@ func (c Catalog) Expire(retention time.Duration, now time.Time) Expired {
 	if retention == 0 || len(kept) == 0 {
 		return e
 	}
-	oldest := kept[0].ConsistentAt
+	start := now.Add(-retention)
+	if kept[0].ConsistentAt.Before(start) {
+		start = kept[0].ConsistentAt
+	}
 	for _, base := range c.Bases {
 		// Only a base from a dead branch can be older than the oldest kept one and still within the window.
-		if base.ConsistentAt.Before(oldest) && base.ConsistentAt.Before(now.Add(-retention)) {
+		if base.ConsistentAt.Before(start) {
 			e = e.WithBase(base.ID, now)
 		}
 	}
-	floor := common(kept)
-	e.GTIDs = e.GTIDs.Union(floor)
-	x := c.index()
 	e.Spans = slices.Clone(e.Spans)
-	for n, s := range x.Spans {
-		// The last span may still grow, and the one that ends at the oldest base tells how long that state lasted.
-		if n < len(x.Spans)-1 && floor.Contains(s.GTIDs.Minus(x.Disowned)) && s.LastCommit.Before(oldest) &&
-			s.LastCommit.Before(now.Add(-retention)) && !s.after().Minus(x.Disowned).Equal(floor) {
-			e.Spans = append(e.Spans, ExpiredSpan{Writer: s.Writer, First: s.First, Last: s.Last, At: now})
+	for n, one := range c.Histories() {
+		own := slices.DeleteFunc(one.Usable(), func(m Manifest) bool { return m.ConsistentAt.Before(start) })
+		if n == 0 && len(own) > 0 {
+			e.GTIDs, e.History = c.expiredGTIDs().Union(common(own)), c.index().From
+		}
+		for _, s := range one.superseded(own) {
+			if s.LastCommit.Before(start) {
+				e.Spans = append(e.Spans, ExpiredSpan{Writer: s.Writer, First: s.First, Last: s.Last, At: now})
+			}
 		}
 	}
 	return e
+}
+
+// superseded are the spans that none of a history's remaining bases needs.
+func (c Catalog) superseded(bases []Manifest) []Span {
+	x := c.index()
+	if len(bases) == 0 && x.closed {
+		return x.Spans
+	}
+	if len(bases) == 0 || len(x.Spans) == 0 {
+		return nil
+	}
+	floor := common(bases)
+	// The last span may still grow, and the one that ends at the oldest base tells how long that state lasted.
+	return slices.DeleteFunc(slices.Clone(x.Spans[:len(x.Spans)-1]), func(s Span) bool {
+		return !floor.Contains(s.GTIDs.Minus(x.Disowned)) || s.after().Minus(x.Disowned).Equal(floor)
+	})
 }
 
 // WithBase returns e with one more expired base.
@@ -71,9 +102,10 @@ func (e Expired) WithBase(id string, now time.Time) Expired {
 // that the stored index still lists. Without an index every span stays.
 func (e Expired) Pending(listed *Index, now time.Time) Expired {
 	e.Bases = slices.DeleteFunc(slices.Clone(e.Bases), func(b ExpiredBase) bool { return now.Sub(b.At) >= Grace })
+	spans := listed.AllSpans()
 	e.Spans = slices.DeleteFunc(slices.Clone(e.Spans), func(gone ExpiredSpan) bool {
 		return listed != nil && now.Sub(gone.At) >= Grace &&
-			!slices.ContainsFunc(listed.Spans, func(s Span) bool { return gone.holds(s.Writer, s.First, s.Last) })
+			!slices.ContainsFunc(spans, func(s Span) bool { return gone.holds(s.Writer, s.First, s.Last) })
 	})
 	return e
 }
@@ -91,7 +123,7 @@ func (c Catalog) Needs(id string, retention time.Duration, now time.Time) bool {
 	windows, recoverable := c.Windows()
 	remaining, stillRecoverable := without.Windows()
 	switch {
-	case len(without.Usable()) == 0, recoverable && !stillRecoverable:
+	case len(without.Kept(0, now)) == 0, recoverable && !stillRecoverable:
 		return true
 	case retention == 0:
 		return false
@@ -107,7 +139,10 @@ func (c Catalog) Obsolete(w Writer, n int64, stored, now time.Time) bool {
 	if c.Index == nil {
 		return false
 	}
-	if slices.ContainsFunc(c.Index.Spans, func(s Span) bool { return s.Writer == w && s.First <= n && n <= s.Last }) {
+	lists := func(x Index) bool {
+		return slices.ContainsFunc(x.Spans, func(s Span) bool { return s.Writer == w && s.First <= n && n <= s.Last })
+	}
+	if lists(*c.Index) || slices.ContainsFunc(c.Index.Earlier, lists) {
 		return false
 	}
 	for _, e := range c.Expired.Spans {

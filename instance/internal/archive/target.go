@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,15 +12,18 @@ import (
 // latest is the end of the history, whichever base the plan may use.
 func (p planner) latest() (gtid.Set, error) {
 	var end gtid.Set
-	found := false
+	var newest *Manifest
 	for _, base := range slices.Backward(p.bases) {
-		// An older base can be ahead of a newer one that came from a lagging replica.
-		if _, reached := p.walk(base.GTIDs); p.current(base, reached) && reached.Contains(end) {
-			end, found = reached, true
+		// An older base can be ahead of a newer one that came from a lagging replica. Beyond that lag, the server was reset.
+		if newest != nil && (p.departs(*newest) || p.lone(base) && base.ConsistentAt.Before(newest.StartedAt.Add(-maxDonorLag))) {
+			continue
+		}
+		if _, reached := p.walk(base); p.current(base, reached) && reached.Contains(end) {
+			end, newest = reached, cmp.Or(newest, &base)
 		}
 	}
-	if !found {
-		_, reached := p.walk(p.bases[len(p.bases)-1].GTIDs)
+	if newest == nil {
+		_, reached := p.walk(p.bases[len(p.bases)-1])
 		return end, p.refuse(protocol.CauseTargetInGap, "the archive has a gap after the newest backup, so %s cannot be recovered", p.head.Minus(reached))
 	}
 	return end, nil
@@ -53,7 +57,7 @@ func (p planner) atTime(t time.Time) (gtid.Set, error) {
 
 // walkUntil follows the chunks from a base up to a time. It finds nothing if they end earlier.
 func (p planner) walkUntil(base Manifest, t time.Time) (end gtid.Set, found bool, err error) {
-	steps, reached := p.walk(base.GTIDs)
+	steps, reached := p.walk(base)
 	// A transaction in the target's own second may be later than the target, unless the base has it.
 	safe := t
 	if p.wholeSeconds {
@@ -68,8 +72,15 @@ func (p planner) walkUntil(base Manifest, t time.Time) (end gtid.Set, found bool
 		at, found, err := p.find(s.Span,
 			func(c Chunk) bool { return c.LastCommit.After(safe) },
 			func(at position) bool {
+				if !at.Earliest.IsZero() {
+					return at.Commit.After(t) && !base.GTIDs.Contains(at.GTID)
+				}
 				return at.Commit.After(t) || at.Commit.After(safe) && !base.GTIDs.Contains(at.GTID)
 			})
+		if found && !at.Earliest.IsZero() && t.Sub(at.Earliest) > maxUncertainty {
+			return end, false, p.refuse(protocol.CauseTargetInGap,
+				"MariaDB logs no commit times and no archiver observed the primary from %s to %s; use targetBeforeGTID there", stamp(at.Earliest), stamp(at.Commit))
+		}
 		if err != nil || found {
 			return at.before, found && at.before.Contains(base.GTIDs), err
 		}
@@ -142,8 +153,9 @@ func (p planner) find(s Span, mayMatch func(Chunk) bool, match func(position) bo
 	if err != nil {
 		return position{}, false, err
 	}
+	dead := p.disowned.Union(s.Dead)
 	for _, c := range chunks {
-		if p.disowned.Contains(c.GTIDs) || !mayMatch(c) {
+		if dead.Contains(c.GTIDs) || !mayMatch(c) {
 			continue
 		}
 		transactions, err := p.reader.Transactions(c)
@@ -152,7 +164,7 @@ func (p planner) find(s Span, mayMatch func(Chunk) bool, match func(position) bo
 		}
 		at := position{before: c.Before}
 		for _, at.Transaction = range transactions {
-			if p.disowned.Contains(at.GTID) {
+			if dead.Contains(at.GTID) {
 				continue
 			}
 			if match(at) {

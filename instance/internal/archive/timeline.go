@@ -12,7 +12,7 @@ import (
 func (c Catalog) Timeline() branch.Timeline {
 	t := c.index().Timeline
 	if len(t) == 0 {
-		for _, m := range c.Bases {
+		for _, m := range c.members() {
 			t = t.Extend(m.Timeline)
 		}
 	}
@@ -72,6 +72,26 @@ func (c Catalog) Oldest() gtid.Set {
 		}
 	}
 	return branch.Plain(oldest).Position()
+}
+
+// OldestBase is the MariaDB position of the oldest base backup; empty for MySQL.
+func (c Catalog) OldestBase() gtid.Set {
+	if bases := c.Usable(); len(bases) > 0 {
+		return bases[0].Position
+	}
+	return gtid.Set{}
+}
+
+// Disconnected reports whether a primary's timeline has lost the entries that relate it to the base backups. Its
+// history would then seem to disown them all.
+func (c Catalog) Disconnected(t branch.Timeline, position gtid.Set) bool {
+	known := c.Timeline()
+	if len(known) == 0 || len(t) == 0 || len(known.Extend(t)) < len(known)+len(t) {
+		return false
+	}
+	following := c.Following(t)
+	executed, bases := following.Timeline().Primary(position), following.Usable()
+	return len(bases) > 0 && !slices.ContainsFunc(bases, func(m Manifest) bool { return executed.Contains(m.GTIDs) })
 }
 
 // named returns a target with its position named. It refuses a GTID of the other flavor.

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -23,6 +24,8 @@ const (
 type View struct {
 	// Generation is currentPrimaryGeneration if this instance is the current primary, else 0.
 	Generation int64 `json:"generation"`
+	// CheckOnly is set if the Cluster has a store and no archiving. The archiver then only checks the store.
+	CheckOnly bool `json:"checkOnly,omitempty"`
 	// Server is nil unless this instance is the current primary and its server is writable, or Final is set.
 	Server *Server `json:"server,omitempty"`
 	// Final is set when the instance stops: the archiver uploads once more and exits.
@@ -31,12 +34,19 @@ type View struct {
 	RPO time.Duration `json:"rpo"`
 	// Revision changes when a backup completes or retention has run. It is never empty.
 	Revision string `json:"revision"`
+	// BackedUp is when the newest backup completed, by the Cluster's status.
+	BackedUp time.Time `json:"backedUp,omitzero"`
 	// Peers are the other instances.
 	Peers []string `json:"peers,omitempty"`
 }
 
 // poll is the time between two rounds.
-func (v View) poll() time.Duration { return min(time.Second, max(v.RPO/4, 250*time.Millisecond)) }
+func (v View) poll() time.Duration {
+	if v.CheckOnly {
+		return 2 * time.Second
+	}
+	return min(time.Second, max(v.RPO/4, 250*time.Millisecond))
+}
 
 // Manager is the instance manager, as the archiver uses it.
 type Manager interface {
@@ -62,6 +72,8 @@ type Options struct {
 	// Wake starts the next round at once. It may be nil.
 	Wake <-chan struct{}
 	Log  logr.Logger
+	// ChunkSize is the most events in a chunk, in bytes; 0 for the default.
+	ChunkSize int
 }
 
 // Archiver uploads the binary log while its instance is the primary.
@@ -74,7 +86,8 @@ type Archiver struct {
 	view        View
 	destination destination
 	// term is nil until the archive is taken over.
-	term *term
+	term    *term
+	checker checker
 
 	failure      *protocol.Failure
 	failingSince time.Time
@@ -84,28 +97,38 @@ type Archiver struct {
 
 // New returns an Archiver that has not taken over yet.
 func New(o Options) *Archiver {
-	return &Archiver{o: o, log: Log{Dir: o.BinlogDir}, backlogLog: Log{Dir: o.BinlogDir}, buffer: make([]byte, 0, chunkSize)}
+	return &Archiver{
+		o: o, log: Log{Dir: o.BinlogDir, seen: &sightings{}}, backlogLog: Log{Dir: o.BinlogDir},
+		buffer: make([]byte, 0, cmp.Or(o.ChunkSize, chunkSize)),
+	}
 }
 
 // Run archives until ctx ends or the final upload was attempted. It retries and reports every failure.
 func (a *Archiver) Run(ctx context.Context) {
-	for ctx.Err() == nil {
-		err := a.round(ctx)
-		switch {
-		case a.view.Final:
-			return
-		case err != nil:
-			a.pause(ctx, err)
-		case a.term != nil && len(a.term.toAsk) > 0 && a.view.Server != nil: // A gap is being filled.
-			a.report(ctx, a.term.refreshErr)
-		default:
-			if a.backoff = 0; a.term != nil {
-				err = a.term.refreshErr
-			}
-			a.report(ctx, err)
-			a.sleep(ctx, a.view.poll())
-		}
+	for ctx.Err() == nil && !a.view.Final {
+		a.sleep(ctx, a.Step(ctx))
 	}
+}
+
+// Step does whatever is due, reports the result, and returns the pause before the next step.
+func (a *Archiver) Step(ctx context.Context) time.Duration {
+	err := a.round(ctx)
+	switch {
+	case a.view.Final || ctx.Err() != nil:
+		return 0
+	case err != nil:
+		return a.backOff(ctx, err)
+	case a.term == nil:
+		a.backoff = 0
+		a.report(ctx, nil)
+		return a.view.poll()
+	}
+	a.report(ctx, a.term.refreshErr)
+	if len(a.term.toAsk) > 0 && a.view.Server != nil { // A gap is being filled.
+		return 0
+	}
+	a.backoff = 0
+	return a.view.poll()
 }
 
 // round does whatever is due.
@@ -114,7 +137,8 @@ func (a *Archiver) round(ctx context.Context) error {
 		return err
 	}
 	if !a.view.Final {
-		if a.term == nil && a.view.Server != nil {
+		a.check(ctx)
+		if a.term == nil && a.view.Server != nil && !a.view.CheckOnly {
 			if err := a.takeOver(ctx); err != nil {
 				return err
 			}
@@ -159,39 +183,67 @@ func (a *Archiver) observe(ctx context.Context) error {
 	return errors.Join(err, a.reload())
 }
 
+// watch reads a MariaDB primary between two rounds, so that a long round or pause does not blur its commit times.
+func (a *Archiver) watch(ctx context.Context) {
+	if a.view.Server == nil || a.view.Server.MariaDB == nil {
+		return
+	}
+	if v, err := a.o.Manager.View(ctx); err == nil {
+		a.log.seen.record(a.log.Dir, v.Server, time.Now())
+	}
+}
+
 func (a *Archiver) see(v View) {
 	a.view = v
+	a.log.seen.record(a.log.Dir, v.Server, time.Now())
 	switch t := a.term; {
 	case t == nil:
-	case !t.continuesWith(v):
-		a.term = nil
+	case v.CheckOnly, !t.continuesWith(v), v.Server != nil && a.log.lost(*v.Server, t.index().Mark):
+		a.endTerm()
 	case v.Server != nil:
 		t.server = v.Server.namedBy(t.index().Timeline)
 	}
 }
 
-// pause reports a failure and backs off. It returns false when ctx has ended.
-func (a *Archiver) pause(ctx context.Context, err error) bool {
-	if ctx.Err() != nil {
-		return false
-	}
+// endTerm drops the term, and what was checked of its catalog.
+func (a *Archiver) endTerm() {
+	a.term = nil
+	a.checker.restart(a.destination.repository)
+}
+
+// backOff reports a failure and returns how long to wait.
+func (a *Archiver) backOff(ctx context.Context, err error) time.Duration {
 	if errors.Is(err, errTermOver) {
 		err = nil
 	}
 	a.report(ctx, err)
 	a.backoff = min(max(2*a.backoff, minBackoff), maxBackoff)
-	return a.sleep(ctx, a.backoff)
+	return a.backoff
 }
 
-func (a *Archiver) sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-a.o.Wake:
-	case <-timer.C:
+// pause reports a failure and backs off. It returns false when ctx has ended.
+func (a *Archiver) pause(ctx context.Context, err error) bool {
+	if ctx.Err() == nil {
+		a.sleep(ctx, a.backOff(ctx, err))
 	}
 	return ctx.Err() == nil
+}
+
+// sleep waits, and keeps watching the server meanwhile.
+func (a *Archiver) sleep(ctx context.Context, d time.Duration) {
+	for d > 0 {
+		slice := min(d, a.view.poll())
+		select {
+		case <-ctx.Done():
+			return
+		case <-a.o.Wake:
+			return
+		case <-time.After(slice):
+		}
+		if d -= slice; d > 0 {
+			a.watch(ctx)
+		}
+	}
 }
 
 // report sends the present state with the current failure, which may be nil.
@@ -206,12 +258,12 @@ func (a *Archiver) report(ctx context.Context, err error) {
 		if a.failure == nil {
 			a.failingSince = time.Now()
 		}
+		a.checker.wanted = true // A store that refuses a write may refuse a recovery too.
 	}
 	a.failure, a.reportedAt = failure, time.Now()
-	r := protocol.Archive{Failure: a.failure, FailingSince: a.failingSince}
-	if a.term != nil {
-		r.State = a.term.state()
-	}
+	a.check(ctx)
+	state, check := a.assess()
+	r := protocol.Archive{Failure: a.failure, FailingSince: a.failingSince, State: state, Check: &check}
 	if err := a.o.Manager.Report(ctx, r); err != nil && ctx.Err() == nil {
 		a.o.Log.Error(err, "reporting to the instance manager")
 	}

@@ -207,7 +207,7 @@ func TestAnOutageIsReportedWithItsBacklogAndRetriedEveryThirtySeconds(t *testing
 		}
 		a := n.report()
 		if a.Failure == nil || a.Failure.Cause != protocol.CauseStoreUnreachable || a.FailingSince.Sub(began) > rpo ||
-			a.State.PendingFiles != 3 || !a.State.PendingSince.Equal(began) || attempts.Load() > 12 {
+			a.State.PendingFiles != 3 || !a.State.PendingSince.Equal(began) || attempts.Load() > 12+6 { // uploads and checks
 			t.Errorf("after %d attempts: %+v, %+v", attempts.Load(), a, a.State)
 		}
 		w.store.Before(nil)

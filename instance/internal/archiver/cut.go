@@ -1,6 +1,8 @@
 package archiver
 
 import (
+	"time"
+
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 )
@@ -27,11 +29,15 @@ type cutter struct {
 	after   gtid.Set
 	current entry
 	emitErr error
+	// seen bounds MariaDB's commit times, and now those that it lacks. count is the number of transactions in the chunk.
+	seen  *sightings
+	now   time.Time
+	count int
 }
 
 // cut emits those of the wanted transactions that the files hold, using buffer for their events.
 func (l *Log) cut(s Server, want gtid.Set, buffer []byte, emit emitter) (*walk, error) {
-	c := &cutter{server: s, emit: emit, events: buffer[:0]}
+	c := &cutter{server: s, emit: emit, events: buffer[:0], seen: l.seen, now: time.Now()}
 	w, err := l.walk(s, want, c.add)
 	if err != nil {
 		return w, err
@@ -52,7 +58,8 @@ func (c *cutter) add(e entry) error {
 	if c.current, c.whole = e, len(c.events); c.whole == 0 {
 		c.begin()
 	}
-	if _, err := e.scanner.WriteTo(c); err != nil {
+	size, err := e.scanner.WriteTo(c)
+	if err != nil {
 		c.events = c.events[:c.whole]
 		if c.emitErr != nil {
 			return c.emitErr
@@ -60,22 +67,38 @@ func (c *cutter) add(e entry) error {
 		return damaged(err)
 	}
 	c.chunk.GTIDs, c.after = c.chunk.GTIDs.Union(e.GTID), e.before.Union(e.GTID)
-	if e.Commit.Before(c.chunk.FirstCommit) {
-		c.chunk.FirstCommit = e.Commit
-	}
-	if e.Commit.After(c.chunk.LastCommit) {
-		c.chunk.LastCommit = e.Commit
-	}
+	c.chunk.Mark = &archive.Mark{Source: c.chunk.Source, Offset: e.offset + size}
+	c.date(e)
 	if c.chunk.Continued {
 		c.file = "" // A large transaction shares no chunk.
 	}
 	return nil
 }
 
+// date extends the chunk's times by those of its next transaction.
+func (c *cutter) date(e entry) {
+	first, last := e.Commit, e.Commit
+	if c.server.MariaDB != nil {
+		seen := c.seen.bound(e, c.now)
+		if n := len(c.chunk.Seen) - 1; n < 0 || !c.chunk.Seen[n].By.Equal(seen.By) {
+			seen.From = c.count
+			c.chunk.Seen = append(c.chunk.Seen, seen)
+		}
+		first, last = seen.After, seen.By
+	}
+	if c.count == 0 || first.Before(c.chunk.FirstCommit) {
+		c.chunk.FirstCommit = first
+	}
+	if c.count == 0 || last.After(c.chunk.LastCommit) {
+		c.chunk.LastCommit = last
+	}
+	c.count++
+}
+
 // begin starts a chunk with the current transaction.
 func (c *cutter) begin() {
 	e := c.current
-	c.file = e.file
+	c.file, c.count = e.file, 0
 	c.chunk = archive.Chunk{
 		Before: e.before, FirstCommit: e.Commit, LastCommit: e.Commit,
 		Source: source(c.server, e.file), Description: e.description,

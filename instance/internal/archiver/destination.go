@@ -16,6 +16,8 @@ type destination struct {
 	text       []byte
 	location   location
 	repository *repository.Repository
+	// unusable is why the Secret's present content cannot be opened. The fields above are then those of earlier content.
+	unusable error
 }
 
 // location is what makes two destinations the same archive. Credentials and keys can change under a term.
@@ -43,6 +45,7 @@ func (a *Archiver) reload() error {
 	case err != nil:
 		return protocol.Failf(protocol.CauseStoreMisconfigured, "reading the store's settings: %v", err)
 	case bytes.Equal(text, a.destination.text):
+		a.destination.unusable = nil
 		return nil
 	}
 	var d protocol.Destination
@@ -54,12 +57,15 @@ func (a *Archiver) reload() error {
 			"the store's Secret names archive %q, not this Cluster's %q: waiting for the operator to update it", d.ArchiveID, a.o.ClusterUID)
 	}
 	r, err := a.o.Open(d)
-	if err != nil {
+	if a.destination.unusable = err; err != nil {
 		return err
 	}
 	if locate(d) != a.destination.location {
 		a.term = nil
+	} else if a.term != nil {
+		a.term.summary = nil // The keys may have changed.
 	}
+	a.checker.restart(r)
 	a.destination = destination{text: text, location: locate(d), repository: r}
 	return nil
 }

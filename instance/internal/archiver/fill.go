@@ -82,7 +82,7 @@ func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) e
 	return receive(stallReader{answer, stall}, want, a.buffer, func(c archive.Chunk, events []byte) error {
 		// Only the primary knows how far history is complete, and the peer's errant transactions are no part of it.
 		c.Until, c.Before = time.Time{}, line.Select(c.Before).Intersect(t.server.Executed)
-		c.GTIDs, c.Partial = line.Select(c.GTIDs), line.Select(c.Partial)
+		c.GTIDs, c.Partial, c.Mark = line.Select(c.GTIDs), line.Select(c.Partial), nil
 		if err := a.put(ctx, c, events); err != nil {
 			return err
 		}

@@ -28,6 +28,9 @@ type Server struct {
 	Purged   gtid.Set `json:"purged"`
 	// ReadAt is taken before the reading.
 	ReadAt time.Time `json:"readAt"`
+	// Flavor and Version are those of a manifest; empty if unknown.
+	Flavor  string `json:"flavor,omitempty"`
+	Version string `json:"version,omitempty"`
 	// MariaDB is nil on MySQL. With it, the sets are named by package branch.
 	MariaDB *MariaDB `json:"mariadb,omitempty"`
 	// Group is nil without Group Replication. Received is what the group has delivered to the server.
@@ -41,6 +44,8 @@ type Server struct {
 type Log struct {
 	// Dir holds the files and binlog.index.
 	Dir string
+	// seen is set while an archiver watches a MariaDB primary.
+	seen *sightings
 	// resume is where the last walk stopped. It only saves reading.
 	resume position
 }

@@ -65,7 +65,7 @@ func (m *MariaDB) committed(file string, offset int64) bool {
 	if file == m.File {
 		return offset < m.Offset
 	}
-	return len(file) < len(m.File) || len(file) == len(m.File) && file < m.File
+	return precedes(file, m.File)
 }
 
 // Among reads the GTID text of a report or the status so that it can be compared with this reading's sets. Unreadable

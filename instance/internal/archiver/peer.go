@@ -24,7 +24,7 @@ func Export(out io.Writer, dir string, s Server, want gtid.Set) error {
 	}
 	headers := json.NewEncoder(out)
 	_, err := (&Log{Dir: dir}).cut(s, want, make([]byte, 0, chunkSize), func(c archive.Chunk, events []byte) error {
-		c.DataSize = int64(len(events))
+		c.DataSize, c.Mark = int64(len(events)), nil
 		if err := headers.Encode(c); err != nil {
 			return err
 		}

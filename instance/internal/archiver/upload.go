@@ -2,6 +2,7 @@ package archiver
 
 import (
 	"context"
+	"errors"
 	"path"
 	"time"
 
@@ -55,6 +56,14 @@ func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) error {
 	t := a.term
 	c.Writer, c.Number = t.index().Writer, t.next
+	if c.Mark != nil {
+		if err := a.log.seal(t.server, t.index().Mark, c.Mark); err != nil {
+			if errors.Is(err, errTermOver) {
+				a.endTerm()
+			}
+			return err
+		}
+	}
 	sealed, err := a.destination.repository.Seal(c, events)
 	if err != nil {
 		return err
@@ -67,7 +76,7 @@ func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) erro
 			break
 		}
 		if protocol.CauseOf(err) == protocol.CauseObjectExists || a.view.Final {
-			a.term = nil
+			a.endTerm()
 			return errTermOver
 		}
 		if !a.pause(ctx, err) {
@@ -82,8 +91,12 @@ func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) erro
 	t.index().Append(sealed.Chunk)
 	t.next, t.covered, t.summary = t.next+1, t.covered.Union(c.GTIDs), nil
 	t.lastBinlog, t.lastUpload = path.Base(c.Source), time.Now()
+	if a.checker.writes++; c.Mark != nil {
+		a.log.seen.forget(path.Base(c.Source), c.Mark.Offset)
+	}
 	if a.failure != nil || time.Since(a.reportedAt) >= time.Second {
 		// A long backlog keeps the report current, so that uploaded files can be purged.
+		a.watch(ctx)
 		a.backoff = 0
 		a.measure()
 		a.report(ctx, t.refreshErr)
@@ -99,9 +112,16 @@ func (a *Archiver) putIndex(ctx context.Context, until time.Time) error {
 	if until.After(x.Until) {
 		x.Until = until
 	}
+	if t.format < x.Version() {
+		if err := a.destination.repository.InitFormat(ctx, x.Version()); err != nil {
+			return err
+		}
+		t.format = x.Version()
+	}
 	if err := a.destination.repository.PutIndex(ctx, x, false); err != nil {
 		return err
 	}
+	a.checker.writes++
 	t.catalog.Index, t.dirty, t.indexedAt, t.summary = &x, false, time.Now(), nil
 	return nil
 }

@@ -80,6 +80,10 @@ func (p *Process) resetChecks() {
 // settingsAllow reports whether the running server has the required values. If it cannot be read, the last answer stands.
 func (p *Process) settingsAllow(ctx context.Context, now time.Time) bool {
 	c := &p.checks
+	if p.checkOnly.Load() {
+		c.met, c.failure = false, nil
+		return true
+	}
 	if now.Sub(c.checkedAt) < variablesEvery && (c.met || c.failure != nil) {
 		return c.met
 	}

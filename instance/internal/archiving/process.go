@@ -64,7 +64,7 @@ func RunArchiver(ctx context.Context, log logr.Logger) error {
 	return nil
 }
 
-// Process runs the archiver while this instance is the primary of a Cluster with archiving.
+// Process runs the archiver while this instance is the primary of a Cluster with a backup store.
 type Process struct {
 	*Source
 	// Command is the program that calls RunArchiver; nil for none.
@@ -91,12 +91,14 @@ func (p *Process) Run(ctx context.Context) error {
 	first := wait.Backoff{Duration: archiverCheckEvery, Factor: 2, Cap: maxArchiverBackoff, Steps: math.MaxInt}
 	backoff := first
 	for p.Command != nil && pause(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
-		generation := p.generation(p.Cluster())
+		c := p.Cluster()
+		generation := p.generation(c)
 		if generation == 0 || !p.Writable() {
 			p.resetChecks()
 			backoff = first
 			continue
 		}
+		p.checkOnly.Store(!c.Archiving().Enabled)
 		if !p.mayStart(ctx, time.Now()) {
 			backoff = first
 			continue
@@ -148,7 +150,7 @@ func (p *Process) supervise(ctx context.Context, socket string, generation int64
 	defer p.running.Store(nil)
 	ticker := time.NewTicker(archiverCheckEvery)
 	defer ticker.Stop()
-	for ctx.Err() == nil && p.generation(p.Cluster()) == generation && p.settingsAllow(ctx, time.Now()) {
+	for ctx.Err() == nil && p.continues(ctx, generation) {
 		select {
 		case <-child.Gone():
 			if exit, err := child.Wait(ctx); err == nil && p.finishedAt.Load() == nil {
@@ -161,6 +163,12 @@ func (p *Process) supervise(ctx context.Context, socket string, generation int64
 	}
 	p.update(func(r *protocol.Archive) { *r = protocol.Archive{} })
 	return child.Kill()
+}
+
+// continues reports whether the archiver that was started in a generation is still the right one.
+func (p *Process) continues(ctx context.Context, generation int64) bool {
+	c := p.Cluster()
+	return p.generation(c) == generation && c.Archiving().Enabled != p.checkOnly.Load() && p.settingsAllow(ctx, time.Now())
 }
 
 func (p *Process) start(socket string) (*mysqld.Process, error) {

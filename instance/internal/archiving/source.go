@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -33,11 +34,16 @@ type Source struct {
 	// FromPeer requests transactions from another instance.
 	FromPeer  func(ctx context.Context, peer string, want gtid.Set) (io.ReadCloser, error)
 	BinlogDir func() string
+	// Version is the running server's version text. It may be nil.
+	Version func() string
 	// Changed is called when Status may have changed.
 	Changed func()
 
 	// exporting admits one request of a peer at a time, which bounds the manager's memory.
 	exporting sync.Mutex
+
+	// checkOnly is set while the running archiver was started without archiving, and so without its preconditions.
+	checkOnly atomic.Bool
 
 	mu sync.Mutex
 	// reported is the archiver's last report, purgedUncovered this instance's own addition.
@@ -47,9 +53,14 @@ type Source struct {
 	final *archiver.View
 }
 
-// generation is the one in which this instance should archive; 0 if it should not.
+// usesStore reports whether the primary runs an archiver. Without archiving, that only checks the store.
+func usesStore(c *api.Cluster) bool {
+	return c != nil && (c.Archiving().Enabled || c.BackupStore().IsSet())
+}
+
+// generation is the one in which this instance should run an archiver; 0 if it should not.
 func (a *Source) generation(c *api.Cluster) int64 {
-	if c == nil || string(c.UID) != a.ClusterUID || !c.Archiving().Enabled || c.Status.CurrentPrimary != a.Instance {
+	if !usesStore(c) || string(c.UID) != a.ClusterUID || c.Status.CurrentPrimary != a.Instance {
 		return 0
 	}
 	return c.Status.CurrentPrimaryGeneration
@@ -60,16 +71,17 @@ func (a *Source) viewOf(c *api.Cluster) archiver.View {
 	if c == nil {
 		return archiver.View{}
 	}
-	var pruned, backedUp int64
+	var pruned, backedUp time.Time
 	if t := c.Status.LastRetentionRunTime; t != nil {
-		pruned = t.Unix()
+		pruned = t.Time
 	}
 	if b := c.Status.Backup; b != nil && b.LastSuccessful != nil {
-		backedUp = b.LastSuccessful.Unix()
+		backedUp = b.LastSuccessful.Time
 	}
 	return archiver.View{
-		Generation: a.generation(c), RPO: time.Duration(c.Archiving().TargetRPOSeconds) * time.Second,
-		Revision: fmt.Sprintf("%d/%d", pruned, backedUp), Peers: a.peers(c),
+		Generation: a.generation(c), CheckOnly: !c.Archiving().Enabled || a.checkOnly.Load(),
+		RPO:      time.Duration(c.Archiving().TargetRPOSeconds) * time.Second,
+		Revision: fmt.Sprintf("%d/%d", pruned.Unix(), backedUp.Unix()), BackedUp: backedUp, Peers: a.peers(c),
 	}
 }
 
@@ -84,6 +96,10 @@ func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Ser
 		return s, false, err
 	}
 	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}
+	if a.Version != nil {
+		program := archive.ServerOf(a.Version())
+		s.Flavor, s.Version = program.Flavor, program.Version
+	}
 	var timeline gtid.Timeline
 	if c != nil {
 		timeline = protocol.TimelineOf(&c.Status)
@@ -170,14 +186,18 @@ func (a *Source) update(change func(*protocol.Archive)) {
 // Status is Report.Archive.
 func (a *Source) Status() *protocol.Archive {
 	c := a.Cluster()
-	if c == nil || !c.Archiving().Enabled {
+	if !usesStore(c) {
 		return nil
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := a.reported
-	if generation := a.generation(c); generation == 0 || r.State != nil && r.State.Generation != generation {
+	generation := a.generation(c)
+	if generation == 0 || r.State != nil && r.State.Generation != generation {
 		r = protocol.Archive{}
+	}
+	if generation != 0 && r.State == nil && (r.Check == nil || r.Check.Generation != generation) {
+		r.Check = &protocol.StoreCheck{Generation: generation} // It tells this manager from one that never checks.
 	}
 	r.PurgedUncovered = branch.Plain(a.purgedUncovered)
 	return &r

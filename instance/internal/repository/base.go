@@ -49,7 +49,7 @@ func (r *Repository) PutManifest(ctx context.Context, m archive.Manifest) (strin
 	if err := checkNames(m.ID); err != nil {
 		return "", err
 	}
-	m.Format = archive.Format
+	m.Format, m.Recipient = archive.Format, r.recipient()
 	return put(ctx, r, archive.ManifestKey(m.ID), m, store.PutOptions{Immutable: true})
 }
 

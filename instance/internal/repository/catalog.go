@@ -15,23 +15,59 @@ import (
 
 // Catalog reads the archive's content. An archive that does not exist is empty.
 func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
-	c, err := r.withoutIndex(ctx)
+	c, err := r.withWriter(ctx)
 	if err != nil {
 		return c, err
 	}
-	// Before the indexes are listed: a writer stores its index before its first chunk.
-	if c.LastWriter, err = r.highest(ctx, archive.BinlogPrefix, archive.ParseChunkDir); err != nil {
+	c.Index, err = r.index(ctx)
+	return withIndex(c, err)
+}
+
+// Salvage is Catalog for a writer, which can archive again what the store has lost. It passes over damaged indexes.
+func (r *Repository) Salvage(ctx context.Context) (archive.Catalog, error) {
+	c, err := r.withWriter(ctx)
+	if err != nil {
 		return c, err
 	}
-	if c.Index, err = r.index(ctx); c.Index != nil {
+	writers, err := r.writers(ctx, archive.IndexPrefix, archive.ParseIndexKey)
+	if err != nil {
+		return c, err
+	}
+	for _, w := range slices.Backward(writers) {
+		if w.Compare(c.LastWriter) > 0 {
+			c.LastWriter = w
+		}
+		if c.Index, err = r.indexOf(ctx, w); c.Index != nil || !lost(err) {
+			break
+		}
+		err = nil
+	}
+	c, err = withIndex(c, err)
+	c.Truncated = nil
+	return c, err
+}
+
+// withIndex completes a catalog whose index was read with a result.
+func withIndex(c archive.Catalog, err error) (archive.Catalog, error) {
+	if c.Index != nil {
 		c.Index.Drop(c.Expired)
+		c.Truncated, err = protocol.FailureOf(err), nil
 	}
 	return c.Named(), err
 }
 
+func (r *Repository) withWriter(ctx context.Context) (archive.Catalog, error) {
+	c, err := r.withoutIndex(ctx)
+	if err == nil {
+		// Before the indexes are listed: a writer stores its index before its first chunk.
+		c.LastWriter, err = r.highest(ctx, archive.BinlogPrefix, archive.ParseChunkDir)
+	}
+	return c, err
+}
+
 func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) {
 	info, err := get[archive.Info](ctx, r, archive.InfoKey)
-	if absent(err) {
+	if lost(err) {
 		info, err = r.info, nil
 	}
 	c := archive.Catalog{Info: info}
@@ -41,12 +77,18 @@ func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) 
 	return c, err
 }
 
-// index reads the highest writer's index and the chunks that it does not list yet; nil if there is none.
+// index reads the highest writer's index; nil if there is none.
 func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
 	w, err := r.highest(ctx, archive.IndexPrefix, archive.ParseIndexKey)
 	if err != nil || w == (archive.Writer{}) {
 		return nil, err
 	}
+	return r.indexOf(ctx, w)
+}
+
+// indexOf reads a writer's index and the chunks that it does not list yet. If one of those is lost, it returns the
+// index up to there along with the error.
+func (r *Repository) indexOf(ctx context.Context, w archive.Writer) (*archive.Index, error) {
 	key := archive.IndexKey(w)
 	x, err := get[archive.Index](ctx, r, key)
 	if err != nil {
@@ -57,13 +99,17 @@ func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
 	}
 	for n := x.Next; ; n++ {
 		c, err := r.header(ctx, x.Writer, n)
-		if absent(err) {
-			return &x, r.checkEnd(ctx, x.Writer, n)
+		if err == nil {
+			x.Append(c)
+			continue
 		}
-		if err != nil {
+		if absent(err) {
+			err = r.checkEnd(ctx, x.Writer, n)
+		}
+		if err != nil && !lost(err) {
 			return nil, err
 		}
-		x.Append(c)
+		return &x, err
 	}
 }
 
@@ -82,21 +128,32 @@ func (r *Repository) checkEnd(ctx context.Context, w archive.Writer, n int64) er
 
 // highest is the highest writer that a key under the prefix names; zero if there is none.
 func (r *Repository) highest(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (archive.Writer, error) {
+	writers, err := r.writers(ctx, prefix, parse)
+	if len(writers) == 0 {
+		return archive.Writer{}, err
+	}
+	return writers[len(writers)-1], err
+}
+
+// writers are those that the keys under a prefix name, in ascending order.
+func (r *Repository) writers(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (writers []archive.Writer, err error) {
 	objects, err := r.list(ctx, prefix, store.Shallow)
-	var top archive.Writer
 	for _, o := range objects {
-		if w, ok := parse(o.Key); ok && w.Compare(top) > 0 {
-			top = w
+		if w, ok := parse(o.Key); ok {
+			writers = append(writers, w)
 		}
 	}
-	return top, err
+	slices.SortFunc(writers, archive.Writer.Compare)
+	return writers, err
 }
 
 // Refresh rereads which base backups exist and what has expired. It reads only manifests that c does not have, and
 // leaves c as it was on an error.
 func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed bool, err error) {
 	expired, err := get[archive.Expired](ctx, r, archive.ExpiredKey)
-	if err != nil && !absent(err) {
+	if lost(err) { // Whatever it listed is found missing, or expires again.
+		expired = archive.Expired{}
+	} else if err != nil {
 		return false, err
 	}
 	ids, err := r.baseIDs(ctx)
@@ -146,7 +203,7 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []archiv
 		}
 		group.Go(func() error {
 			read[i], errs[i] = r.Manifest(ctx, id)
-			read[i].Parts = nil
+			read[i].Parts, read[i].PartCount = nil, len(read[i].Parts)
 			return nil
 		})
 	}

@@ -40,7 +40,7 @@ func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk: %w", err)
 	}
-	c.Format, c.DataSize, c.Body = archive.Format, int64(len(events)), describe(body)
+	c.Format, c.DataSize, c.Body, c.Recipient = archive.Format, int64(len(events)), describe(body), r.recipient()
 	header, err := marshal(c)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
@@ -61,7 +61,7 @@ func (r *Repository) PutChunk(ctx context.Context, s Sealed) error {
 // PutIndex stores a writer's index. The first one must not exist yet: protocol.CauseObjectExists means that another
 // archiver has taken the same term.
 func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) error {
-	x.Format = archive.Format
+	x.Format = x.Version()
 	_, err := put(ctx, r, archive.IndexKey(x.Writer), x, store.PutOptions{Immutable: first})
 	if err == nil && first {
 		// Fencing and recovery find the index by listing.
@@ -72,17 +72,24 @@ func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) 
 
 // header reads a chunk's header without its events.
 func (r *Repository) header(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
+	c, _, err := r.head(ctx, w, n)
+	return c, err
+}
+
+// head is header that also returns where the body begins.
+func (r *Repository) head(ctx context.Context, w archive.Writer, n int64) (c archive.Chunk, body int64, err error) {
 	key := archive.ChunkKey(w, n)
 	for _, limit := range []int64{usualHeader, maxHeader} {
 		start, err := r.read(ctx, nil, key, store.Range{Length: limit}, limit)
 		if err != nil {
-			return archive.Chunk{}, err
+			return c, 0, err
 		}
 		if line, _, whole := bytes.Cut(start, []byte{'\n'}); whole {
-			return parseHeader(key, line)
+			c, err = parseHeader(key, line)
+			return c, int64(len(line)) + 1, err
 		}
 	}
-	return archive.Chunk{}, damaged(key, "it has no header")
+	return c, 0, damaged(key, "it has no header")
 }
 
 func parseHeader(key string, line []byte) (archive.Chunk, error) {
@@ -116,6 +123,8 @@ func (r *Repository) headers(ctx context.Context, s archive.Span) ([]archive.Chu
 type Events struct {
 	Chunk archive.Chunk
 	Data  []byte
+	// Skip are transactions in Data that are no part of the history. Other chunks may have others under their GTIDs.
+	Skip gtid.Set
 }
 
 // events reads a whole chunk.
@@ -154,7 +163,8 @@ func (r *Repository) Chunks(ctx context.Context, spans []archive.Span, want gtid
 				return
 			}
 			for _, n := range numbers {
-				if e, err := r.events(ctx, s.Writer, n); !yield(e, err) || err != nil {
+				e, err := r.events(ctx, s.Writer, n)
+				if e.Skip = s.Dead; !yield(e, err) || err != nil {
 					return
 				}
 			}
@@ -165,7 +175,7 @@ func (r *Repository) Chunks(ctx context.Context, spans []archive.Span, want gtid
 // wanted are the numbers of a span's chunks that hold any of a set. Headers are read only if some do not.
 func (r *Repository) wanted(ctx context.Context, s archive.Span, want gtid.Set) (numbers []int64, err error) {
 	switch {
-	case want.Contains(s.GTIDs):
+	case want.Contains(s.GTIDs) && s.Dead.IsEmpty():
 		for n := s.First; n <= s.Last; n++ {
 			numbers = append(numbers, n)
 		}
@@ -175,7 +185,7 @@ func (r *Repository) wanted(ctx context.Context, s archive.Span, want gtid.Set) 
 	}
 	chunks, err := r.headers(ctx, s)
 	for _, c := range chunks {
-		if !want.Intersect(c.GTIDs.Union(c.Partial)).IsEmpty() {
+		if !want.Intersect(c.GTIDs.Union(c.Partial).Minus(s.Dead)).IsEmpty() {
 			numbers = append(numbers, c.Number)
 		}
 	}

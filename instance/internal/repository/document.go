@@ -31,8 +31,28 @@ func marshal[D document](d D) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	line, err := json.Marshal(envelope{Format: archive.Format, SHA256: describe(raw).SHA256, Document: raw})
+	line, err := json.Marshal(envelope{Format: formatOf(d), SHA256: describe(raw).SHA256, Document: raw})
 	return append(line, '\n'), err
+}
+
+// formatOf is the version in a document's envelope.
+func formatOf[D document](d D) int {
+	switch d := any(d).(type) {
+	case archive.Info:
+		return max(d.Format, archive.Format)
+	case archive.Index:
+		return max(d.Format, archive.Format)
+	}
+	return archive.Format
+}
+
+// newestFormat is the highest version that a kind of document has.
+func newestFormat[D document](d D) int {
+	switch any(d).(type) {
+	case archive.Info, archive.Index:
+		return archive.FormatReused
+	}
+	return archive.Format
 }
 
 func unmarshal[D document](key string, line []byte) (D, error) {
@@ -41,8 +61,9 @@ func unmarshal[D document](key string, line []byte) (D, error) {
 	if err := json.Unmarshal(line, &e); err != nil || e.Format == 0 {
 		return d, damaged(key, "it is not a JSON document with a format version")
 	}
-	if e.Format != archive.Format {
-		return d, protocol.Failf(protocol.CauseUnknownFormat, "%s has format %d and this version reads format %d: upgrade the operator", key, e.Format, archive.Format)
+	if newest := newestFormat(d); e.Format < archive.Format || e.Format > newest {
+		return d, protocol.Failf(protocol.CauseUnknownFormat,
+			"%s has format %d and this version reads up to format %d: upgrade the operator", key, e.Format, newest)
 	}
 	if describe(e.Document).SHA256 != e.SHA256 {
 		return d, damaged(key, "its SHA-256 is not the recorded one")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"cnmsql.co/operator/instance/internal/archive"
@@ -14,126 +13,116 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Resolve picks the archive that a recovery request means, and plans the recovery. It only reads.
-func Resolve(ctx context.Context, q protocol.Recovery) (*Repository, archive.Plan, error) {
-	s, codec, err := connect(q.Store)
-	if err != nil {
-		return nil, archive.Plan{}, err
-	}
-	return ResolveIn(ctx, s, codec, q)
-}
-
-// ResolveIn is Resolve in a store that is open already.
-func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) (*Repository, archive.Plan, error) {
-	line, err := lineage(ctx, s, codec, q)
-	if err != nil {
-		return nil, archive.Plan{}, err
-	}
-	var first error
-	for _, c := range line {
-		r := New(s, codec, c.Info)
-		plan, err := r.Plan(ctx, c, q.BackupID, q.Target)
-		if err == nil {
-			return r, plan, nil
-		}
-		if first == nil {
-			first = err
-		}
-		if !ancestorMayHave(q.Target, protocol.CauseOf(err)) {
-			break
-		}
-	}
-	if len(line) > 1 && protocol.CauseOf(first) == protocol.CauseBackupNotFound {
-		first = archive.Ambiguous(line, first.Error())
-	}
-	return nil, archive.Plan{}, first
-}
-
-// ancestorMayHave reports whether a target that an archive refused is looked for in the archive it was recovered from.
-// The latest point never is: the ancestor's is older data.
-func ancestorMayHave(t protocol.Target, refusal protocol.Cause) bool {
-	byGTID := t.Kind == protocol.TargetGTID || t.Kind == protocol.TargetBeforeGTID
-	switch refusal {
-	case protocol.CauseTargetBeforeBackup, protocol.CauseBackupNotFound:
-		return byGTID || t.Kind == protocol.TargetTime
-	case protocol.CauseTargetBeyondArchive:
-		return byGTID
-	default:
-		return false
-	}
-}
-
-// lineage reads the archives that a request may mean, last descendant first.
-func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]archive.Catalog, error) {
-	ids, err := archiveIDs(ctx, s, q)
-	if err != nil {
-		return nil, err
-	}
-	var all []archive.Catalog
-	for _, id := range ids {
-		c, err := New(s, codec, archive.Info{ID: id, Cluster: q.Cluster}).Catalog(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("archive %s: %w", id, err)
-		}
-		// The keys say where the archive is, also if it was copied from elsewhere.
-		c.Info.ID, c.Info.Cluster = id, q.Cluster
-		if q.BackupID != "" && c.Has(q.BackupID) {
-			return []archive.Catalog{c}, nil
-		}
-		all = append(all, c)
-	}
-	if q.BackupID != "" && len(all) > 1 {
-		return nil, protocol.Failf(protocol.CauseBackupNotFound, "no archive of Cluster %s has a backup %s: check backupID", q.Cluster, q.BackupID)
-	}
-	line, err := archive.Lineage(all)
-	if err == nil && len(line) == 0 {
-		err = protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", q.Cluster)
-	}
-	return line, err
-}
-
-func archiveIDs(ctx context.Context, s store.Store, q protocol.Recovery) ([]string, error) {
-	if q.ArchiveID != "" {
-		return []string{q.ArchiveID}, checkNames(q.Cluster, q.ArchiveID)
-	}
-	if err := checkNames(q.Cluster); err != nil {
-		return nil, err
-	}
-	var objects []store.Object
-	for o, err := range s.List(ctx, q.Cluster+"/", store.Shallow) {
-		if err != nil {
-			return nil, fmt.Errorf("listing the archives of %s: %w", q.Cluster, err)
-		}
-		objects = append(objects, o)
-	}
-	return directories(objects, q.Cluster+"/"), nil
-}
-
-// Plan plans a recovery from this archive. The plan's base has its Parts.
+// Plan plans a recovery from this archive, and inspects the objects of the plan. If some are unreadable, it plans again
+// without them. The plan's base has its Parts.
 func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID string, t protocol.Target) (archive.Plan, error) {
-	read := map[string][]archive.Chunk{}
-	plan, err := c.Plan(archive.Reader{
+	inspector := r.Inspector()
+	if t.Kind == protocol.TargetLatest && c.Truncated == nil {
+		var err error
+		if c.Truncated, err = r.truncated(ctx, c.Index); err != nil {
+			return archive.Plan{}, err
+		}
+	}
+	for {
+		c = r.Opening(c, archive.Server{})
+		reader := &planReader{r: r, inspector: inspector, headers: map[string][]archive.Chunk{}}
+		plan, refusal := c.Plan(reader.bind(ctx), backupID, t)
+		var bases []archive.Manifest
+		if refusal == nil {
+			bases = append(bases, plan.Base)
+		} else if plan.Spans = reader.failed; len(plan.Spans) == 0 {
+			return archive.Plan{}, refusal
+		}
+		found, err := inspector.inspectSome(ctx, bases, plan.Spans)
+		switch {
+		case err != nil:
+			return archive.Plan{}, err
+		case found.Faulty():
+			c = c.With(found) // Each round rules out at least one base or chunk.
+		case refusal != nil:
+			return archive.Plan{}, refusal
+		default:
+			stored, err := r.Manifest(ctx, plan.Base.ID)
+			plan.Base.Parts = stored.Parts
+			return plan, err
+		}
+	}
+}
+
+// truncated returns a failure if the writer has chunks beyond one that is missing after the index.
+func (r *Repository) truncated(ctx context.Context, x *archive.Index) (*protocol.Failure, error) {
+	if x == nil {
+		return nil, nil
+	}
+	v := newInventory(nil)
+	if err := r.take(ctx, v, archive.ChunkDir(x.Writer), func(store.Object) {}); err != nil {
+		return nil, err
+	}
+	// Chunks of an unfinished transaction, or ones stored since the index was read, follow without a hole.
+	expected := x.Next
+	for _, run := range v.chunks[x.Writer] {
+		if run.first <= expected {
+			expected = max(expected, run.last+1)
+			continue
+		}
+		// A listing that runs beside a writer may skip a new chunk.
+		if _, err := r.header(ctx, x.Writer, expected); lost(err) {
+			return protocol.FailureOf(err), nil
+		} else if err != nil {
+			return nil, err
+		}
+		expected = run.last + 1
+	}
+	return nil, nil
+}
+
+// planReader reads chunks for one attempt at a plan, and remembers where that failed.
+type planReader struct {
+	r         *Repository
+	inspector *Inspector
+	headers   map[string][]archive.Chunk
+	current   archive.Span
+	failed    []archive.Span
+}
+
+func (p *planReader) bind(ctx context.Context) archive.Reader {
+	return archive.Reader{
 		Headers: func(s archive.Span) (_ []archive.Chunk, err error) {
 			id := archive.ChunkKey(s.Writer, s.First)
-			if read[id] == nil {
-				read[id], err = r.headers(ctx, s)
+			if p.current = s; p.headers[id] == nil {
+				p.headers[id], err = p.r.headers(ctx, s)
 			}
-			return read[id], err
+			if unreadable(err) {
+				p.failed = append(p.failed, s)
+				err = errors.Join(err, p.findDamage(ctx, s))
+			}
+			return p.headers[id], err
 		},
-		Transactions: func(c archive.Chunk) ([]archive.Transaction, error) { return r.transactions(ctx, c) },
-	}, backupID, t)
-	if err != nil {
-		return archive.Plan{}, err
+		Transactions: func(c archive.Chunk) ([]archive.Transaction, error) {
+			list, err := p.r.transactions(ctx, c)
+			if unreadable(err) {
+				p.failed = append(p.failed, p.current)
+				p.inspector.faults[archive.ChunkKey(c.Writer, c.Number)] = protocol.FailureOf(err)
+			}
+			return list, err
+		},
 	}
-	stored, err := r.Manifest(ctx, plan.Base.ID)
-	plan.Base.Parts = stored.Parts
-	return plan, err
+}
+
+// findDamage lets the inspector read the headers of a span, since a listing does not show a damaged one.
+func (p *planReader) findDamage(ctx context.Context, s archive.Span) error {
+	for n := s.First; n <= s.Last; n++ {
+		if _, err := p.inspector.chunk(ctx, s.Writer, n); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // transactions lists those that end in a chunk.
 func (r *Repository) transactions(ctx context.Context, c archive.Chunk) ([]archive.Transaction, error) {
 	if c.Continued {
-		return []archive.Transaction{{GTID: c.GTIDs, Commit: c.LastCommit}}, nil
+		return []archive.Transaction{c.Timed(0, archive.Transaction{GTID: c.GTIDs, Commit: c.FirstCommit})}, nil
 	}
 	e, err := r.events(ctx, c.Writer, c.Number)
 	if err != nil {
@@ -145,7 +134,7 @@ func (r *Repository) transactions(ctx context.Context, c archive.Chunk) ([]archi
 	for err == nil {
 		var t binlog.Transaction
 		if t, err = scanner.Next(); err == nil {
-			list = append(list, archive.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit})
+			list = append(list, c.Timed(len(list), archive.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit}))
 		}
 	}
 	if !errors.Is(err, io.EOF) {

@@ -24,13 +24,22 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	}
 	var warnings []string
 	listed, err := r.index(ctx)
-	if err != nil {
+	if protocol.CauseOf(err) == protocol.CauseUnknownFormat {
+		return result, err
+	} else if err != nil {
+		listed = nil
 		warnings = append(warnings, "no archived binary logs were deleted: "+err.Error())
 	} else if listed != nil {
 		c.Index = new(*listed)
 		c.Index.Drop(c.Expired)
 		c = c.Named()
 	}
+	// An unreadable backup must not displace the older ones.
+	found, err := r.Inspector().inspectSome(ctx, c.Bases, nil)
+	if err != nil {
+		return result, err
+	}
+	c = r.Opening(c.With(found), archive.Server{})
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)
 	}
@@ -122,6 +131,11 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 		if err != nil {
 			return protocol.DeleteResult{}, err
 		}
+		found, err := r.Inspector().inspectSome(ctx, c.Bases, nil)
+		if err != nil {
+			return protocol.DeleteResult{}, err
+		}
+		c = r.Opening(c.With(found), archive.Server{})
 		// An expired base is left to its grace period.
 		if needed := c.Needs(job.BackupID, job.Retention, now); needed || c.Expired.HasBase(job.BackupID) {
 			return protocol.DeleteResult{Kept: needed}, nil

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/store"
@@ -66,16 +67,42 @@ func (r *Repository) key(relative string) string {
 	return r.info.Cluster + "/" + r.info.ID + "/" + relative
 }
 
-// Init writes archive.json unless it exists. It fails for an archive of an unknown format.
-func (r *Repository) Init(ctx context.Context) error {
-	_, err := get[archive.Info](ctx, r, archive.InfoKey)
-	if absent(err) {
-		_, err = put(ctx, r, archive.InfoKey, r.info, store.PutOptions{})
+// Init writes archive.json unless it exists and is intact. It fails for an archive of an unknown format.
+func (r *Repository) Init(ctx context.Context) error { return r.InitFormat(ctx, archive.Format) }
+
+// InitFormat is Init that also raises the format. That must precede the first index of the format, so that older
+// versions refuse the archive and prune nothing.
+func (r *Repository) InitFormat(ctx context.Context, format int) error {
+	info, err := get[archive.Info](ctx, r, archive.InfoKey)
+	switch {
+	case lost(err):
+		info = r.info
+		info.CreatedAt = time.Now().UTC()
+	case err != nil, info.Format >= format:
+		return err
 	}
+	info.Format = format
+	_, err = put(ctx, r, archive.InfoKey, info, store.PutOptions{})
 	return err
 }
 
 func absent(err error) bool { return protocol.CauseOf(err) == protocol.CauseObjectMissing }
+
+// lost reports whether an error is about one object, which no retry will bring back.
+func lost(err error) bool { return absent(err) || protocol.CauseOf(err) == protocol.CauseObjectDamaged }
+
+// recipient names the key that new objects are encrypted with.
+func (r *Repository) recipient() string {
+	if names := r.codec.Recipients(); len(names) > 0 {
+		return names[0]
+	}
+	return archive.Unencrypted
+}
+
+// Opening returns the catalog with a fault on what this repository's keys or a server cannot open.
+func (r *Repository) Opening(c archive.Catalog, server archive.Server) archive.Catalog {
+	return c.For(r.codec.Recipients(), server)
+}
 
 // read returns at most limit bytes of an object, from its start.
 func (r *Repository) read(ctx context.Context, dst []byte, key string, part store.Range, limit int64) ([]byte, error) {

@@ -110,7 +110,7 @@ func (f *fixture) backup(id string) {
 // recovered is the base's content followed by that of the replayed chunks.
 func (f *fixture) recovered(q protocol.Recovery) (string, error) {
 	q.Cluster = "c1"
-	r, plan, err := repository.ResolveIn(f.t.Context(), f.memory, f.codec, q)
+	r, plan, err := repository.ResolveIn(f.t.Context(), f.memory, f.codec, q, archive.Server{})
 	if err != nil {
 		return "", err
 	}

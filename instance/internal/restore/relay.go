@@ -87,7 +87,7 @@ func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, e
 			return b.interrupted(ctx, err)
 		}
 		body := &bodyReader{events: e, next: next}
-		if err := b.copy(ctx, e.Chunk, body); err != nil {
+		if err := b.copy(ctx, e.Chunk, e.Skip, body); err != nil {
 			if body.err != nil {
 				return b.interrupted(ctx, body.err)
 			}
@@ -96,7 +96,7 @@ func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, e
 	}
 }
 
-func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) error {
+func (b *batcher) copy(ctx context.Context, c archive.Chunk, skip gtid.Set, body io.Reader) error {
 	scanner, err := binlog.NewScanner(body, c.Description)
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (b *batcher) copy(ctx context.Context, c archive.Chunk, body io.Reader) err
 			return nil
 		case err != nil:
 			return err
-		case !b.left.Contains(one) || b.current.gtids.Contains(one):
+		case !b.left.Contains(one) || skip.Contains(one) || b.current.gtids.Contains(one):
 			continue
 		}
 		if err := b.prepare(ctx, c, t, b.classify(scanner)); err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -22,19 +23,13 @@ import (
 // newest, it restores the newest.
 func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
 	progress.Start(protocol.StepPlanning, 0)
-	plan, newest, err := planVerification(ctx, repo)
-	if err != nil {
-		return protocol.VerifyResult{}, err
-	}
 	w, err := scratch.Prepare(ctx, job.Server)
 	if err != nil {
 		return protocol.VerifyResult{}, err
 	}
-	if w.Server.Restores(plan.Base.Server) != nil {
-		// The image was upgraded since the previous base.
-		if plan, err = planFrom(ctx, repo, newest.ID); err != nil {
-			return protocol.VerifyResult{}, err
-		}
+	plan, newest, err := planVerification(ctx, repo, w.Server)
+	if err != nil {
+		return protocol.VerifyResult{}, err
 	}
 	if err := w.Server.Restores(plan.Base.Server); err != nil {
 		return protocol.VerifyResult{}, err
@@ -48,17 +43,25 @@ func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.S
 }
 
 // planVerification plans a recovery to the latest point that passes through the newest base.
-func planVerification(ctx context.Context, repo *repository.Repository) (plan archive.Plan, newest archive.Manifest, err error) {
+func planVerification(ctx context.Context, repo *repository.Repository, server archive.Server) (plan archive.Plan, newest archive.Manifest, err error) {
 	c, err := repo.Catalog(ctx)
 	if err != nil {
 		return plan, newest, err
 	}
+	c = repo.Opening(c, server)
 	latest := protocol.Target{Kind: protocol.TargetLatest}
 	if plan, err = repo.Plan(ctx, c, "", latest); err != nil {
 		return plan, newest, err
 	}
+	// A recovery passes over a damaged backup. A verification is there to report it.
+	for _, m := range plan.Skipped {
+		if m.Fault.Cause != protocol.CauseIncompatibleServer {
+			return plan, newest, m.Fault
+		}
+	}
 	newest = plan.Base
-	bases := c.Usable()
+	// The image or the key may have changed since an earlier base.
+	bases := slices.DeleteFunc(c.Usable(), func(m archive.Manifest) bool { return m.Fault != nil })
 	for i := 1; i < len(bases); i++ {
 		if bases[i].ID != newest.ID || !newest.GTIDs.Contains(bases[i-1].GTIDs) {
 			continue
@@ -67,19 +70,11 @@ func planVerification(ctx context.Context, repo *repository.Repository) (plan ar
 		switch cause := protocol.CauseOf(err); {
 		case err == nil && longer.End.Equal(plan.End):
 			return longer, newest, nil
-		case err != nil && cause != protocol.CauseTargetInGap:
+		case err != nil && cause != protocol.CauseTargetInGap && cause != protocol.CauseWrongEncryptionKey:
 			return plan, newest, err
 		}
 	}
 	return plan, newest, nil
-}
-
-func planFrom(ctx context.Context, repo *repository.Repository, backupID string) (archive.Plan, error) {
-	c, err := repo.Catalog(ctx)
-	if err != nil {
-		return archive.Plan{}, err
-	}
-	return repo.Plan(ctx, c, backupID, protocol.Target{Kind: protocol.TargetLatest})
 }
 
 type verification struct {

@@ -97,8 +97,8 @@ func (a Archive) existedAt(t time.Time) bool {
 
 // PlanInLineage plans a recovery from this archive or, if the target precedes it, from an ancestor. It never uses what
 // an ancestor has beyond the point at which its descendant was recovered.
-func PlanInLineage(ctx context.Context, own Archive, q protocol.PlanQuery) (archive.Plan, error) {
-	plan, refusal := own.Plan(ctx, own.Content, q.BackupID, q.Target)
+func PlanInLineage(ctx context.Context, own Archive, q protocol.PlanQuery, server archive.Server) (archive.Plan, error) {
+	plan, refusal := own.Plan(ctx, own.Opening(own.Content, server), q.BackupID, q.Target)
 	if !own.mayPrecede(q, refusal) {
 		return plan, refusal
 	}
@@ -107,7 +107,7 @@ func PlanInLineage(ctx context.Context, own Archive, q protocol.PlanQuery) (arch
 			return archive.Plan{}, err
 		}
 		id := a.destination.ArchiveID
-		switch plan, err := a.Plan(ctx, a.Content, q.BackupID, q.Target); {
+		switch plan, err := a.Plan(ctx, a.Opening(a.Content, server), q.BackupID, q.Target); {
 		case err == nil && a.inherited.Contains(plan.End):
 			return plan, nil
 		case err == nil && q.Target.IsPosition() && protocol.CauseOf(refusal) == protocol.CauseTargetBeyondArchive:

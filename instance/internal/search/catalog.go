@@ -11,11 +11,14 @@ import (
 // Catalog describes an archive. Backups with an unreadable manifest come last.
 func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
 	a := &protocol.CatalogAnswer{ArchiveID: c.Info.ID, Backups: []protocol.StoredBackup{}}
-	usable := c.Usable()
+	var usable []archive.Manifest
+	for _, history := range c.Histories() {
+		usable = append(usable, history.Usable()...)
+	}
 	for _, m := range c.Bases {
 		b := storedBackup(m)
-		if !slices.ContainsFunc(usable, func(u archive.Manifest) bool { return u.ID == m.ID }) {
-			b.Unusable = &protocol.Failure{Cause: protocol.CauseTargetDisowned, Message: "it holds transactions that a failover disowned"}
+		if b.Unusable = m.Fault; !slices.ContainsFunc(usable, func(u archive.Manifest) bool { return u.ID == m.ID }) {
+			b.Unusable = &protocol.Failure{Cause: protocol.CauseTargetDisowned, Message: "it holds transactions that a failover or a reset disowned"}
 		}
 		a.Backups = append(a.Backups, b)
 	}

@@ -120,28 +120,32 @@ func (f *finder) span(chunks iter.Seq2[repository.Events, error], want gtid.Set)
 			return err
 		}
 		chunk := first.Chunk
-		if err := f.scan(&chunkReader{current: first, next: next}, chunk.Description, want); err != nil {
+		if err := f.scan(&chunkReader{current: first, next: next}, chunk, want); err != nil {
 			return fmt.Errorf("searching %s: %w", archive.ChunkKey(chunk.Writer, chunk.Number), err)
 		}
 	}
 }
 
-func (f *finder) scan(events io.Reader, description []byte, want gtid.Set) error {
-	checksummed, err := binlog.Checksummed(description)
+func (f *finder) scan(events io.Reader, chunk archive.Chunk, want gtid.Set) error {
+	checksummed, err := binlog.Checksummed(chunk.Description)
 	if err != nil {
 		return err
 	}
-	scanner, err := binlog.NewScanner(events, description)
+	scanner, err := binlog.NewScanner(events, chunk.Description)
 	if err != nil {
 		return err
 	}
-	for {
+	for n := 0; ; n++ {
 		t, err := scanner.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return err
+		}
+		// As a target, the earliest possible time stops before the transaction.
+		if bounded := chunk.Timed(n, archive.Transaction{Commit: t.Commit}); !bounded.Earliest.IsZero() {
+			t.Commit = bounded.Earliest
 		}
 		if !want.Contains(f.line.Last(t.GTID)) || !f.overlaps(t.Commit, t.Commit) {
 			continue

@@ -41,6 +41,8 @@ type compressor struct {
 type Codec struct {
 	recipient  age.Recipient
 	identities []age.Identity
+	// names has the recipient of each identity.
+	names []string
 }
 
 // NewCodec takes age identities, one per line. The first encrypts and all decrypt. An empty text means no encryption.
@@ -58,6 +60,7 @@ func NewCodec(identities string) (*Codec, error) {
 			return nil, protocol.Failf(protocol.CauseStoreMisconfigured,
 				"encryptionKey: line %d is not an age identity (AGE-SECRET-KEY-...); create one with age-keygen", i+1)
 		}
+		c.names = append(c.names, recipientName(recipient))
 		if c.identities = append(c.identities, identity); c.recipient == nil {
 			c.recipient = recipient
 		}
@@ -174,12 +177,9 @@ func decompress(dst []byte, r *bufio.Reader, limit int) ([]byte, error) {
 	if header.FrameContentSize > uint64(max(limit, 0)) {
 		return nil, fmt.Errorf("it holds more than %d bytes", limit)
 	}
-	d, ok := decoders.Get().(*zstd.Decoder)
-	if !ok {
-		var err error
-		if d, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow)); err != nil {
-			return nil, err
-		}
+	d, err := newDecoder()
+	if err != nil {
+		return nil, err
 	}
 	if err := d.Reset(r); err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func Record(p *plan.Plan) {
 }
 
 // needed returns the positions that must stay comparable: the recorded and the reported one of every instance, and the
-// archive's oldest. One that cannot be read is empty, which keeps every entry.
+// oldest of the archive or the backups. One that cannot be read is empty, which keeps every entry.
 func needed(view *plan.View) []gtid.Set {
 	var all []gtid.Set
 	for name := range view.Status.GTIDExecutedByInstance {
@@ -46,6 +46,11 @@ func needed(view *plan.View) []gtid.Set {
 	}
 	if a := view.Status.ContinuousArchiving; a != nil && (a.Enabled || a.OldestGTIDPosition != "") {
 		oldest, _ := view.Snapshot.Timeline.Parse(a.OldestGTIDPosition)
+		all = append(all, oldest)
+	}
+	// Archiving may be enabled later. Its binary logs extend a backup only if the timeline relates the two.
+	if b := view.Status.Backup; b != nil && !view.Cluster.Archiving().Enabled {
+		oldest, _ := view.Snapshot.Timeline.Parse(b.OldestGTIDPosition)
 		all = append(all, oldest)
 	}
 	if len(all) == 0 {
