@@ -75,7 +75,12 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 	if err := l.o.Server.SetSemiSync(ctx, true, false, want.WaitFor); err != nil || !want.LetGo {
 		return err
 	}
+	l.ReleaseCommits()
+	return nil
+}
+
+// ReleaseCommits makes a primary whose commits wait step down and resume. Their clients get an error.
+func (l *Loop) ReleaseCommits() {
 	l.letGo.Store(int64(l.o.Clock.Now()) + int64(letGoLasts))
 	l.Wake()
-	return nil
 }

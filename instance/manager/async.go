@@ -30,6 +30,7 @@ type async struct {
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
 	acks      *ackrequest.Requester
+	reconnect *ackrequest.Reconnector
 	shutdown  *agent.Shutdown
 }
 
@@ -43,7 +44,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	o.Reasserts = func() int64 { return a.Reasserts() }
 	m.reporter = report.New(o)
 	a.heartbeat = m.newLagMeter(others)
-	a.acks = ackrequest.New(ackrequest.Options{
+	acks := ackrequest.Options{
 		Server: m.server, Report: m.reporter.Report, Kill: func() { m.supervisor.Kill() }, Log: m.log.WithName("semi-sync"),
 		Peers: func(ctx context.Context) []protocol.Report {
 			if c := m.watcher.Cluster(); c != nil {
@@ -51,7 +52,11 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 			}
 			return nil
 		},
-	})
+	}
+	if m.Dialect.OrDefault().Heartbeat.AckRequest == nil {
+		acks.Release = func() { a.ReleaseCommits() }
+	}
+	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
 	a.Loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: channelRecorder{m.guarded(), m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
@@ -85,7 +90,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
-	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.heartbeat.Run, a.acks.Run)
+	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.heartbeat.Run, a.acks.Run, a.reconnect.Run)
 }
 
 // Shutdown implements mode.

@@ -92,3 +92,49 @@ func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
 		t.Errorf("%d rows, want 3: what was let go is kept", n)
 	}
 }
+
+// A replica receives a commit without acknowledging it, and reconnects. No later commit comes to acknowledge it with.
+func TestACommitThatNoReplicaWillAcknowledgeIsReleased(t *testing.T) {
+	mysqltest.Extended(t)
+	mysqltest.OnlyMySQL(t, "releasing commits without a restart") // see package ackrequest
+	inNamespaces(t)
+	t.Parallel()
+	c := newCluster(t, true)
+	c.api.Change(func(o *api.Cluster) { o.Spec.Replication.Heartbeat = &api.HeartbeatConfiguration{Enabled: new(false)} })
+	one := c.bootstrap()
+	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2"} })
+	two := c.start(2)
+	two.await("a replica", 120*time.Second, acknowledging("c-1"))
+	app := one.client()
+	_, err := app.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY)")
+	c.must(err)
+
+	resume, err := two.mode.(*async).Pause(t.Context())
+	c.must(err)
+	c.must(two.server.SetSemiSync(t.Context(), false, false, 0))
+	result := make(chan error, 1)
+	go func() {
+		_, err := app.ExecContext(t.Context(), "INSERT INTO t VALUES (1)")
+		result <- err
+	}()
+	before := one.await("waiting", 30*time.Second, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Waiting > 0 })
+	two.await("ahead", 30*time.Second, func(r protocol.Report) bool { return !before.MySQL.Executed.Contains(r.MySQL.Held()) })
+	resume()
+
+	select {
+	case err := <-result:
+		if err == nil {
+			t.Error("the client saw a commit succeed that was not acknowledged")
+		}
+	case <-time.After(90 * time.Second):
+		t.Fatal("the commit still waits")
+	}
+	after := one.await("writable again", 60*time.Second, func(r protocol.Report) bool {
+		return waitingForAcknowledgements(r) && !r.MySQL.Offline && !r.MySQL.Executed.Equal(before.MySQL.Executed)
+	})
+	_, err = one.client().ExecContext(t.Context(), "INSERT INTO t VALUES (2)")
+	c.must(err)
+	if after.Server.Restarts != 0 {
+		t.Errorf("the server was restarted: %+v", after.Server)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
 // RequestAck commits a transaction that changes no user data, and returns once it is acknowledged. It creates its table
@@ -28,4 +29,16 @@ func RequestAck(ctx context.Context, s *Server) error {
 		return fmt.Errorf("requesting an acknowledgement: %w", err)
 	}
 	return nil
+}
+
+// DisconnectReplicas closes the connections on which the Cluster's replicas read the binary log. Their receivers
+// reconnect at once. Commits keep waiting, since my.cnf keeps semi-sync on without replicas.
+func DisconnectReplicas(ctx context.Context, s *Server) error {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	list, err := s.sessions.Read(ctx)
+	if err != nil {
+		return err
+	}
+	return s.sessions.KillAll(ctx, processlist.Living(list, processlist.Highest(list), s.sessions.IsOwnReceiver))
 }

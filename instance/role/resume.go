@@ -138,7 +138,7 @@ func keepPrimary(f Facts, i Intent) Decision {
 		return do(Primary, EndWait, fmt.Sprintf("releasing commits that have waited more than %d ms for a semi-sync acknowledgement", i.AckTimeoutMillis))
 	case f.LetGo && s.SourceEnabled && s.Waiting > 0:
 		// It is opened again as after any other step-down.
-		return do(Primary, Demote, fmt.Sprintf("disconnecting clients to release %d commits that are waiting for a semi-sync acknowledgement and block cloning", s.Waiting))
+		return do(Primary, Demote, fmt.Sprintf("disconnecting clients to release %d commits that are waiting for a semi-sync acknowledgement that cannot come", s.Waiting))
 	}
 	if f.MySQL.Offline {
 		return do(Primary, AdmitClients, "admitting clients")

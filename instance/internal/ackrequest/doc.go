@@ -1,11 +1,17 @@
-// Package ackrequest resolves semi-sync commits that no replica will acknowledge, on a flavor without a heartbeat.
+// Package ackrequest resolves semi-sync commits that no replica will acknowledge.
 //
+// A primary can stop reading a connection's acknowledgements. The Reconnector then closes the connections of the
+// replicas, which reconnect by themselves. It stops no replication thread, so the relay logs stay. If commits
+// still wait on MySQL, it has the primary step down and resume.
+//
+// The Requester is for a flavor without a heartbeat.
 // A replica acknowledges only what the primary sends it. If it already has a waiting commit when it connects, that
 // commit waits until a later one is acknowledged. The primary then commits a transaction of its own.
 //
 // Invariants:
 //
-//   - Only a replica's acknowledgement or the semi-sync timeout ends a wait. No session is killed.
+//   - A client sees success only after a replica's acknowledgement or the semi-sync timeout.
+//   - Replicas are not reconnected during a failover or a switchover.
 //   - At most one request is outstanding, and none is written unless a commit already waits.
 //   - The request is written by an account that read_only binds.
 //

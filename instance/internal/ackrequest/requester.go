@@ -24,7 +24,7 @@ const (
 	deadlockInterval = 5 * time.Second
 )
 
-// Options are what a Requester works with.
+// Options are what a Requester or a Reconnector works with.
 type Options struct {
 	Server *mysql.Server
 	// Report returns this instance's current report, and Peers those of the instances that answer.
@@ -32,7 +32,9 @@ type Options struct {
 	Peers  func(context.Context) []protocol.Report
 	// Kill kills the server process, which is then restarted.
 	Kill func()
-	Log  logr.Logger
+	// Release disconnects the clients and then ends the wait of their commits. It is nil where a Requester does that.
+	Release func()
+	Log     logr.Logger
 }
 
 // Requester watches the commits of one server.
@@ -123,11 +125,7 @@ func deadlocked(own protocol.Report, peers []protocol.Report) bool {
 	}
 	for _, peer := range peers {
 		m := peer.MySQL
-		if peer.ClusterUID != own.ClusterUID || m == nil || m.Replication == nil {
-			continue
-		}
-		follows := m.Replication.Connected && m.Replication.SourceUUID == own.MySQL.ServerUUID
-		if follows && m.SemiSync.ReplicaActive && m.Executed.Equal(own.MySQL.Executed) {
+		if peer.ClusterUID == own.ClusterUID && m != nil && acknowledges(m, own.MySQL) && m.Executed.Equal(own.MySQL.Executed) {
 			return true
 		}
 	}

@@ -142,6 +142,11 @@ func (c Session) runsEvent() bool {
 // unauthenticated session is not one: it may be the manager's.
 func (l *List) IsReplica(c Session) bool { return c.dumps() || slices.Contains(l.KeepUsers, c.User) }
 
+// IsOwnReceiver reports whether a session reads the binary log with the account of the Cluster's replicas.
+func (l *List) IsOwnReceiver(c Session) bool {
+	return c.dumps() && slices.Contains(l.KeepUsers, c.User)
+}
+
 // Living returns the chosen sessions up to an id that have not been killed.
 func Living(list []Session, upTo uint64, chosen func(Session) bool) []Session {
 	var out []Session
