@@ -56,7 +56,13 @@ func serveCopies(t testing.TB, s *mysqltest.Server) uint16 {
 	if mysqltest.IsMySQL(t) {
 		return 0
 	}
-	return serve(t, s, donorOf(t, s))
+	donor := donorOf(t, s)
+	return serve(t, s, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, password, _ := r.BasicAuth(); password != mysqltest.Accounts.Replication.Password {
+			t.Error("the Job does not send the replication password")
+		}
+		donor.ServeHTTP(w, r)
+	}))
 }
 
 func requireNewMariaDBPrimary(t *testing.T, g *target, db *sql.DB, end gtid.Set) {

@@ -321,8 +321,8 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(),
-		Passwords: m.data.keyring,
-		Binlogs:   m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
+		Passwords: m.data.keyring, CopyPasswords: m.data.keyring,
+		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	m.mode.addRoutes(c)
 	l := m.listener(api.PortControl, c.Handler())

@@ -1,7 +1,8 @@
 package protocol
 
 // PathCopy answers GET with a physical copy of a MariaDB server in the xbstream format, for the instances in
-// status.instanceNames. It answers 409 for another series and 429 while another copy is in progress.
+// status.instanceNames, and for the replication certificate together with the replication password in HTTP basic
+// authentication. It answers 409 for another series and 429 while another copy is in progress.
 const PathCopy = "/v1/copy"
 
 // The parts of a request for PathCopy and of its response.

@@ -31,6 +31,9 @@ type Passwords struct {
 	Superuser *bool `json:"superuser,omitempty"`
 	// Reconnect is the one replica that may now restart its receiver to use the new replication password.
 	Reconnect string `json:"reconnect,omitempty"`
+	// CopyNeedsPassword reports whether all backup Jobs send the replication password to PathCopy. Those of older
+	// operators do not.
+	CopyNeedsPassword bool `json:"copyNeedsPassword,omitempty"`
 }
 
 // BuiltinAccount is the desired state of one built-in account.

@@ -47,6 +47,8 @@ type Control struct {
 	Binlogs Binlogs
 	// Copies may be nil; protocol.PathCopy is then not served.
 	Copies Copies
+	// CopyPasswords checks the callers of protocol.PathCopy that have the replication certificate; nil for no check.
+	CopyPasswords CopyPasswords
 	// Queries may be nil; protocol.PathQueries is then not served.
 	Queries Queries
 	// Passwords may be nil; protocol.PathPasswords is then not served.

@@ -84,7 +84,7 @@ func newControl(t *testing.T) *control {
 	own := c.pair("c-1")
 	ctx, end := context.WithCancel(context.Background())
 	c.end = end
-	api := &server.Control{Cluster: "c", Reporter: c.fake, Settings: c.fake, Voter: c.fake, Binlogs: c.fake, Copies: c.fake, Refused: errRefused, Done: ctx.Done()}
+	api := &server.Control{Cluster: "c", Reporter: c.fake, Settings: c.fake, Voter: c.fake, Binlogs: c.fake, Copies: c.fake, CopyPasswords: c.fake, Refused: errRefused, Done: ctx.Done()}
 	l := &server.Listener{Handler: api.Handler(), TLS: &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
 		ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: c.pool(),

@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/apitest"
+	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -78,6 +79,7 @@ func completes(w *world) {
 		CA: "c1-3-server-tls/ca.crt\n", Certificate: "c1-replication-tls/tls.crt", Key: "c1-replication-tls/tls.key",
 	}}))
 	job := w.jobs()[0]
+	w.Expect(jobs.CopiesWithoutPassword(&job)).To(BeFalse())
 	w.Expect(*job.Spec.ActiveDeadlineSeconds).To(BeEquivalentTo(3600))
 	w.Expect(*job.Spec.TTLSecondsAfterFinished).To(BeNumerically(">", 0), "the result must outlive a TTL of 0")
 	w.Expect(w.get(job.Spec.Template.Spec.ServiceAccountName, &corev1.ServiceAccount{})).To(Succeed())

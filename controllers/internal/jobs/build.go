@@ -173,6 +173,7 @@ func (b builder) job() *batchv1.Job {
 	}
 	job.Namespace, job.Name = b.Owner.GetNamespace(), b.Name
 	job.Labels[api.LabelCluster] = b.cluster.Name
+	metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationCopyPassword, "true")
 	job.Annotations[annotationTTL] = strconv.Itoa(int(seconds(ttl)))
 	return job
 }

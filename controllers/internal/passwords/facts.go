@@ -21,6 +21,8 @@ type facts struct {
 	reports map[string]*protocol.Report
 	// oldestBackup is when the oldest unfinished backup Job was created; zero for none.
 	oldestBackup time.Time
+	// olderJob reports whether an unfinished backup Job requests its copy without the replication password.
+	olderJob bool
 }
 
 func internal(account string) bool {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,6 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -33,13 +33,14 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (facts, stored
 	if err != nil {
 		return facts{}, s, err
 	}
-	f := facts{cluster: c, now: r.now(), record: s.record, version: s.request(c, s.revision()).Version, reports: r.reports(c)}
+	f := facts{cluster: c, now: r.now(), record: s.record, reports: r.reports(c)}
 	if f.secrets, err = credentials.Logins(ctx, r.live, c); err != nil {
 		return f, s, err
 	}
-	if s.Accounts[api.BuiltinReplication].Phase == protocol.PhaseUse {
-		f.oldestBackup, err = r.oldestBackup(ctx, c)
+	if s.Accounts[api.BuiltinReplication].Phase == protocol.PhaseUse || servesCopies(c) {
+		err = r.observeBackups(ctx, &f)
 	}
+	f.version = f.request(s).Version
 	return f, s, err
 }
 
@@ -53,18 +54,36 @@ func (r *reconciler) reports(c *api.Cluster) map[string]*protocol.Report {
 	return reports
 }
 
-func (r *reconciler) oldestBackup(ctx context.Context, c *api.Cluster) (oldest time.Time, err error) {
+func (r *reconciler) observeBackups(ctx context.Context, f *facts) error {
 	var all batchv1.JobList
-	err = r.live.List(ctx, &all, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})
+	err := r.live.List(ctx, &all, client.InNamespace(f.cluster.Namespace), client.MatchingLabels{api.LabelCluster: f.cluster.Name})
 	if err != nil && !apierrors.IsForbidden(err) { // an operator without this right runs no backups
-		return oldest, fmt.Errorf("listing the backup Jobs: %w", err)
+		return fmt.Errorf("listing the backup Jobs: %w", err)
 	}
 	for i := range all.Items {
-		if job := &all.Items[i]; jobs.BackingUp(job) && (oldest.IsZero() || job.CreationTimestamp.Time.Before(oldest)) {
-			oldest = job.CreationTimestamp.Time
+		job := &all.Items[i]
+		if jobs.BackingUp(job) && (f.oldestBackup.IsZero() || job.CreationTimestamp.Time.Before(f.oldestBackup)) {
+			f.oldestBackup = job.CreationTimestamp.Time
 		}
+		f.olderJob = f.olderJob || servesCopies(f.cluster) && jobs.CopiesWithoutPassword(job)
 	}
-	return oldest, nil
+	return nil
+}
+
+// servesCopies reports whether the Cluster's backups read protocol.PathCopy.
+func servesCopies(c *api.Cluster) bool {
+	dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor))
+	return dialect.OrDefault().DataTools() != nil
+}
+
+// request is what the managers are sent for a record. On MariaDB the version includes CopyNeedsPassword, so that a
+// change of that is sent too.
+func (f facts) request(s stored) protocol.Passwords {
+	request := s.request(f.cluster, s.revision())
+	if request.CopyNeedsPassword = !f.olderJob; request.CopyNeedsPassword && servesCopies(f.cluster) {
+		request.Version += "/copy"
+	}
+	return request
 }
 
 // convergence is remembered so that report changes, which are frequent during a failover, cause no API requests.

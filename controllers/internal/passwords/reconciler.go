@@ -132,7 +132,7 @@ func (r *reconciler) pass(ctx context.Context, c *api.Cluster, inputs string) (c
 		ctrl.LoggerFrom(ctx).Info(e.message)
 		r.events.Eventf(c, nil, corev1.EventTypeNormal, e.reason, "Rotate", "%s", e.message)
 	}
-	request := after.request(c, after.revision())
+	request := f.request(after)
 	f.record, f.version = after.record, request.Version
 	sent := r.send(ctx, f, request)
 	accounts, condition := describe(f)
@@ -142,7 +142,7 @@ func (r *reconciler) pass(ctx context.Context, c *api.Cluster, inputs string) (c
 	switch {
 	case !sent:
 		return ctrl.Result{RequeueAfter: time.Second}, nil
-	case after.open():
+	case after.open() || f.olderJob:
 		return ctrl.Result{RequeueAfter: f.pause()}, nil
 	case condition.Status == metav1.ConditionTrue:
 		r.converged.Store(client.ObjectKeyFromObject(c), convergence{inputs, request.Version})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -91,8 +92,10 @@ func (b *taker) streamOnce(ctx context.Context, client *http.Client, version fla
 func (b *taker) fetch(ctx context.Context, client *http.Client, version flavor.Version) (*physical.Download, error) {
 	b.progress.Start(protocol.StepWaiting, 0)
 	d := b.job.Donor
+	// net/http sends the password as basic authentication, and leaves it out of errors.
+	base := url.URL{Scheme: "https", User: url.UserPassword("replication", d.Password), Host: net.JoinHostPort(d.Host, strconv.Itoa(int(d.ControlPort)))}
 	for {
-		download, err := physical.Fetch(ctx, client, "https://"+net.JoinHostPort(d.Host, strconv.Itoa(int(d.ControlPort))), version)
+		download, err := physical.Fetch(ctx, client, base.String(), version)
 		if !errors.Is(err, physical.ErrBusy) {
 			return download, err
 		}
