@@ -86,8 +86,10 @@ func (g *group) donor(ctx context.Context) (string, error) {
 		// The primary alone first: waiting for an instance that is down would delay every clone.
 		for _, names := range [][]string{{c.Status.CurrentPrimary}, kube.OtherInstances(c, g.m.Instance)} {
 			names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
-			if donor := membership.Donor(membership.IntentOf(c, g.m.Instance), g.others.Ask(ctx, names)); donor != "" {
-				return donor, nil
+			reports := g.others.Ask(ctx, names)
+			donor := membership.Donor(membership.IntentOf(c, g.m.Instance), reports)
+			if n := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == donor }); n >= 0 {
+				return donor, g.InheritHistory(&reports[n])
 			}
 		}
 	}

@@ -84,6 +84,8 @@ func (p *pass) spent(t *api.PrimaryTransition) string {
 		return "the received transactions cannot be applied: " + outcomes[ApplyBacklog].err
 	case outcomes[Record].failures >= tries:
 		return "the attempt cannot be recorded: " + outcomes[Record].err
+	case outcomes[RecordHistory].failures >= tries:
+		return "the group's recoveries cannot be recorded: " + outcomes[RecordHistory].err
 	}
 	return ""
 }
@@ -97,6 +99,7 @@ func (p *pass) bootstrap(t *api.PrimaryTransition) {
 		p.do(Step{Kind: Confirm, Attempt: t.Attempt, Why: "confirming the bootstrap with the API server"})
 	case !asked:
 		p.d.Why = "checking that no other instance is in a group"
+	case !p.recorded(p.history()):
 	case !a.recorded:
 		p.do(Step{Kind: Record, Attempt: t.Attempt, Why: "recording the bootstrap on the volume"})
 	default:

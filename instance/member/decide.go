@@ -17,11 +17,12 @@ func Decide(m *Memory, f Facts, i Intent) Decision {
 		p.watchPeers()
 		p.manageMembership()
 		p.manageClients()
+		p.maintainHistory()
 	}
 	if t := i.Switchover; t != nil && m.handover.refusal != "" {
 		p.d.Membership.FailedHandover, p.d.Membership.HandoverError = t.Attempt, m.handover.refusal
 	}
-	p.d.Role, p.d.Again = p.role(), p.pause()
+	p.d.Role, p.d.Again, p.d.Membership.History = p.role(), p.pause(), f.History
 	return p.d
 }
 

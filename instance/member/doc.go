@@ -12,6 +12,8 @@
 //     stopped and nothing can start it.
 //   - An instance joins only the incarnation of the group that the Cluster names, and only if it is admitted and holds
 //     nothing that the group lacks.
+//   - The volume records the group's recoveries before the instance joins or starts the group. An instance that has
+//     missed a recovery joins only if it holds nothing beyond that recovery's starting set.
 //   - Clients are admitted only while the server is ONLINE with a majority.
 //
 // The package knows no clock, no client and no SQL. The instance manager and the simulator both run it.

@@ -38,6 +38,10 @@ type Facts struct {
 	// RecordDamaged reports whether there is a record that cannot be read.
 	Recorded      string
 	RecordDamaged bool
+	// History is what the last RecordHistory step wrote to the volume, or what the volume took over from its clone's
+	// donor. It is nil if it was not read, or if the volume has none, which NoHistory reports.
+	History   *protocol.GroupHistory
+	NoHistory bool
 }
 
 func (f Facts) group() *protocol.Group {
@@ -84,6 +88,9 @@ type Intent struct {
 	Bootstrap, Switchover *api.PrimaryTransition
 	// Admitted reports whether the instance may join. Excluded, Diverged and Leaving also make a member leave.
 	Admitted, Excluded, Diverged, Leaving bool
+	// History is status.groupReplication.recoveries, and ExcludedFrom the GTID set of the instance's exclusion.
+	History      protocol.GroupHistory
+	ExcludedFrom string
 	// Fenced reports whether mysqld must be stopped. FenceAsked reports whether the annotation names the instance, which
 	// keeps a stopped mysqld from starting.
 	Fenced, FenceAsked bool
@@ -115,7 +122,10 @@ func IntentOf(c *api.Cluster, instance string) Intent {
 	peers := append([]string{s.CurrentPrimary}, s.InstanceNames...)
 	if g := s.GroupReplication; g != nil {
 		i.View, i.ProtocolTarget = protocol.ViewID(g.ViewID), g.CommunicationProtocolTarget
-		peers = append(peers, g.Admitted...)
+		peers, i.History.Recoveries = append(peers, g.Admitted...), g.Recoveries
+		if e := g.Exclusion(instance); e != nil {
+			i.ExcludedFrom = e.GTIDSet
+		}
 	}
 	slices.Sort(peers)
 	i.Peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == instance })

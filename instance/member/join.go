@@ -32,13 +32,13 @@ func (p *pass) rejoin() {
 	// Reports that are newer than the stop include everything that this server received from the group.
 	reports, _ := p.answersSince(p.m.server.stopped.since)
 	members := p.onlinePeers(reports)
-	switch {
+	switch history := p.historyOf(members); {
 	case len(members) == 0:
 		p.d.Why = "waiting for a group that has a majority"
 	case slices.ContainsFunc(members, func(r protocol.Report) bool { return r.Group().Member(p.f.Instance) != nil }):
 		// The group would refuse the join, and its majority may depend on this instance's former process.
 		p.d.Why = "waiting for the group to expel this instance before it rejoins"
-	case p.contained(members) && p.hasDonor(members):
+	case p.sharesHistory(history) && p.contained(members) && p.hasDonor(members) && p.recorded(history):
 		p.join(members)
 	}
 }

@@ -258,6 +258,7 @@ func (m *Memory) observeIntent(f Facts, i Intent) {
 			m.attempt = attemptMemory{id: t.Attempt, unrun: m.known}
 			delete(m.outcomes, ApplyBacklog)
 			delete(m.outcomes, Record)
+			delete(m.outcomes, RecordHistory)
 		}
 		m.attempt.unrun = m.attempt.unrun || t.To == ""
 		m.attempt.targeted.track(t.To == f.Instance, f.Now)

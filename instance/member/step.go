@@ -23,6 +23,8 @@ const (
 	Confirm StepKind = "confirm"
 	// Record syncs Step.Attempt to the volume, after which it is Facts.Recorded.
 	Record StepKind = "record attempt"
+	// RecordHistory syncs Step.History to the volume, after which it is Facts.History.
+	RecordHistory StepKind = "record history"
 	// Bootstrap starts a new group for Step.Attempt.
 	Bootstrap StepKind = "bootstrap"
 	// Join starts Group Replication with Step.Instances as seeds.
@@ -58,6 +60,7 @@ const (
 	clientLane
 	peerLane
 	processLane
+	historyLane
 	lanes
 )
 
@@ -71,6 +74,8 @@ func (k StepKind) lane() lane {
 		return peerLane
 	case StopServer, KillServer, StartServer, RestartServer:
 		return processLane
+	case RecordHistory:
+		return historyLane
 	default:
 		return membershipLane
 	}
@@ -79,7 +84,7 @@ func (k StepKind) lane() lane {
 // UsesServer reports whether the step sends statements to mysqld. Such a step must fail when that process exits, and
 // must not continue on the next one.
 func (k StepKind) UsesServer() bool {
-	return k != Confirm && k != Record && k != AskPeers && k.lane() != processLane
+	return k != Confirm && k != Record && k != RecordHistory && k != AskPeers && k.lane() != processLane
 }
 
 // Timeout is how long the caller lets the step run. It is 0 for statements that continue in the server when their
@@ -110,6 +115,8 @@ type Step struct {
 	Target protocol.GroupMember
 	// Version is a server version, for RaiseProtocol.
 	Version string
+	// History is for RecordHistory.
+	History protocol.GroupHistory
 }
 
 // Result is how a step ended.

@@ -16,6 +16,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/agenttest"
 	"cnmsql.co/operator/instance/internal/grouploop"
 	"cnmsql.co/operator/instance/internal/report"
@@ -51,7 +52,9 @@ type pod struct {
 	server  protocol.MySQL
 	cluster *api.Cluster
 	// peerGroup is nil while the peer does not answer.
-	peerGroup *protocol.Group
+	peerGroup    *protocol.Group
+	peerExecuted gtid.Set
+	peerHistory  *protocol.GroupHistory
 	// hangs names the call that returns only when its context ends.
 	hangs      string
 	apiDown    bool
@@ -271,7 +274,7 @@ func (p *pod) Live(context.Context) (*api.Cluster, error) {
 
 func (p *pod) Ask(context.Context, []string) []protocol.Report {
 	if g := get(p, func() *protocol.Group { return p.peerGroup }); g != nil {
-		return []protocol.Report{{Instance: peer, MySQL: &protocol.MySQL{Group: g}}}
+		return []protocol.Report{{Instance: peer, MySQL: &protocol.MySQL{Group: g, Executed: p.peerExecuted}, Membership: &protocol.Membership{History: p.peerHistory}}}
 	}
 	return nil
 }

@@ -20,9 +20,10 @@ import (
 
 // Loop keeps an instance in its replication group.
 type Loop struct {
-	o      Options
-	wake   wake.Signal
-	record record
+	o       Options
+	wake    wake.Signal
+	record  record
+	history history
 	// replicating is held by a step that starts or stops replication threads, and by Pause.
 	replicating *semaphore.Weighted
 	// hurried is set by a second signal. mayExit is set once the server may stop for good.
@@ -51,6 +52,7 @@ func New(o Options) *Loop {
 	return &Loop{
 		o: o, wake: wake.NewSignal(), mayExit: wake.NewSignal(), replicating: semaphore.NewWeighted(1),
 		record: record{path: filepath.Join(o.StateDir, recordFile)}, journal: journal{log: o.Log},
+		history: history{path: filepath.Join(o.StateDir, historyFile)},
 	}
 }
 
@@ -124,6 +126,10 @@ func (l *Loop) observe(ctx context.Context) (member.Facts, member.Intent) {
 	i.NoSwitchover = i.NoSwitchover || l.o.Watcher.Deleted() || l.hurried.Load()
 	if i.Bootstrap != nil && f.MySQL != nil {
 		f.Recorded, f.RecordDamaged = l.record.last()
+	}
+	if f.MySQL != nil {
+		f.History = l.history.read()
+		f.NoHistory = f.History == nil
 	}
 	f.Now = l.o.Clock.Now()
 	return f, i

@@ -98,6 +98,8 @@ func (l *Loop) offServer(ctx context.Context, s member.Step, f member.Facts) (r 
 		}
 	case member.Record:
 		r.Err = l.record.write(s.Attempt)
+	case member.RecordHistory:
+		r.Err = l.history.write(&s.History)
 	case member.StopServer:
 		l.holdStopped(ctx, f.MySQL != nil)
 	case member.KillServer:

@@ -131,6 +131,7 @@ func choose(p *plan.Plan, answers tally) {
 	}
 	switch {
 	case complete && to != "":
+		adoptHistory(p, latestHistory(p))
 		setTarget(p, to, answers.held[to], "it holds the transactions of all members")
 		p.Event(api.EventGroupBootstrap, "%s starts the group: it holds the transactions of all members", to)
 	case followRequests(p, answers):

@@ -8,6 +8,7 @@
 //     transactions, or was excluded by the user. So two groups never both have a majority.
 //   - A recovered group reuses the GTIDs that it lost. An excluded instance is therefore compared with the set that the
 //     group started from, never with the live primary.
+//   - The volumes record the recoveries too. After a lost status, the latest recovery on any volume counts.
 //
 // Observe runs before the rules. The rules apply in this order: StatusLost, NoPrimary, Bootstrapping, GroupDown, NoView.
 package quorum

@@ -25,11 +25,14 @@ func Observe(p *plan.Plan) {
 	if v, ok := Agreed(p.View); ok && known && !p.Hibernated() {
 		recordView(p, v)
 		mirror(p, v)
+		restoreHistory(p, v)
+		restoreExclusions(p, recordedHistory(p))
 		recordErrant(p, v)
 		checkExcluded(p)
 		updateAdmitted(p, v)
 	} else {
 		recordNoView(p)
+		restoreExclusions(p, latestHistory(p))
 		checkExcluded(p)
 	}
 	if pendingBootstrap(p.View) == nil {

@@ -109,6 +109,7 @@ func recoverProblem(p *plan.Plan, answers tally, text string) string {
 // restartWithLoss sets the target, and excludes every instance that is not known to hold only what the target does.
 // That includes a new one: its clone may have come from the lost primary.
 func restartWithLoss(p *plan.Plan, answers tally, c choice) {
+	adoptHistory(p, latestHistory(p))
 	for _, h := range lossOf(answers, c).Holders {
 		p.MarkDiverged(h.Instance, c.to, h.More)
 	}

@@ -183,7 +183,7 @@ func (w *world) statusWritten(old *api.Cluster, s *api.ClusterStatus) {
 		w.checkMirror(s)
 	}
 	excluded := newlyExcluded(&old.Status, s)
-	if len(excluded) > 0 {
+	if len(excluded) > 0 && transitionOf(s).Cause == api.CauseAcceptedLoss {
 		w.result.Recoveries++
 	}
 	for _, name := range excluded {
@@ -219,6 +219,11 @@ func (w *world) checkMirror(s *api.ClusterStatus) {
 	w.violate(checkStatus, "%s becomes currentPrimary in view %s, where no majority knew it as a later primary", s.CurrentPrimary, id)
 }
 
+// wasGivenUp reports whether the user agreed to go on without a volume of this instance.
+func (w *world) wasGivenUp(name string) bool {
+	return slices.ContainsFunc(w.ledger.volumes, func(v *volume) bool { return v.owner.name == name && v.givenUp })
+}
+
 func newlyExcluded(old, s *api.ClusterStatus) []string {
 	var names []string
 	for _, e := range groupStatus(s).Excluded {
@@ -233,6 +238,10 @@ func newlyExcluded(old, s *api.ClusterStatus) []string {
 func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
 	excluded := newlyExcluded(&s.Cluster.Status, &d.Status)
 	if len(excluded) == 0 || s.Cluster.Annotations[api.AnnotationAcceptLoss] != "" {
+		return
+	}
+	// An exclusion that was lost with the status is restored without a request.
+	if !slices.ContainsFunc(excluded, func(name string) bool { return !w.wasGivenUp(name) || !s.Instance(name).Running() }) {
 		return
 	}
 	// One that was not admitted yet, or has answered with errant transactions, is excluded without being named.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 // FaultKind is a fault or an action of the user.
@@ -41,6 +43,7 @@ const (
 	SlowOperator   FaultKind = "the operator's requests are late"
 	StaleOperator  FaultKind = "the operator's watches stall"
 	BlindOperator  FaultKind = "the operator reaches no instance"
+	LoseStatus     FaultKind = "the Cluster's status is lost"
 )
 
 // Fault is one thing that goes wrong, or that the user does.
@@ -173,10 +176,20 @@ var faults = map[FaultKind]effect{
 	SlowOperator:   while(func(t target) *int { return &t.w.operatorNode.slow }),
 	StaleOperator:  while(func(t target) *int { return &t.w.operatorNode.stale }),
 	FreezeOperator: func(t target) func() { return freeze(t.w, &t.w.operatorNode) },
+	LoseStatus:     once(loseStatus),
 	KillOperator: func(t target) func() {
 		t.w.killOperator()
 		return func() { t.w.killOperator(); t.w.startOperator() }
 	},
+}
+
+// loseStatus empties the status, as restoring the Cluster from a manifest does. The fencing reconciler is not modeled,
+// so its field stays. The first start is left out: nothing shows yet that the Cluster had a primary.
+func loseStatus(t target) {
+	if t.w.ledger.original.IsEmpty() {
+		return
+	}
+	t.w.api.update(func(c *api.Cluster) { c.Status = api.ClusterStatus{FencedInstances: c.Status.FencedInstances} })
 }
 
 // loseNode destroys a node and its volume. The repair is the user's: delete the Pod and the PVC.

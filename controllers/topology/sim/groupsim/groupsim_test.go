@@ -82,6 +82,24 @@ func TestALostMajorityWaitsForAValidRequest(t *testing.T) {
 	}
 }
 
+func TestALostStatusAfterARecoveryLosesNoWriteAndMixesNoHistories(t *testing.T) {
+	for seed := range uint64(40) {
+		at := 70*time.Second + time.Duration(seed)*1500*time.Millisecond
+		p := Plan{Config: Config{Instances: 3}, Seed: seed, Faults: []Fault{
+			{Kind: LagMember, A: 2, For: 5 * time.Second},
+			{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
+			{Kind: Recover, For: 70 * time.Second},
+			{Kind: LoseStatus, At: at},
+		}}
+		if seed%2 == 0 {
+			p.Faults = append(p.Faults, Fault{Kind: KillAll, At: at - time.Second})
+		}
+		if r := mustHold(t, p); r.Recoveries != 1 || r.Excuse != "" {
+			t.Errorf("%s%+v", p, r)
+		}
+	}
+}
+
 func TestEveryMutantIsFound(t *testing.T) {
 	for _, m := range Mutants {
 		t.Run(m.Name, func(t *testing.T) {

@@ -148,7 +148,7 @@ func (m *manager) decide() {
 		f.Process = s.pid
 	}
 	if i.server.running() {
-		f.MySQL = i.server.read()
+		f.MySQL, f.History, f.NoHistory = i.server.read(), i.volume.history, i.volume.history == nil
 	}
 	d := w.rules.Member(&m.memory, f, m.intent)
 	w.result.Turns++

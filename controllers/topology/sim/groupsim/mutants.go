@@ -54,12 +54,26 @@ var Mutants = []Mutant{
 		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
 		{Kind: Recover, For: 2 * time.Minute},
 	}},
+	{"recoveries only in the status", checkSameHistory, forgetHistory, []Fault{
+		{Kind: LagMember, A: 2, For: 5 * time.Second},
+		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
+		{Kind: Recover, For: 90 * time.Second},
+		{Kind: LoseStatus, At: 100 * time.Second},
+	}},
 }
 
 // forgetAttempt loses the record of a bootstrap with the manager's process.
 func forgetAttempt(r *Rules) {
 	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
 		f.Recorded = ""
+		return member.Decide(m, f, i)
+	}
+}
+
+// forgetHistory keeps no record of the recoveries on the volumes.
+func forgetHistory(r *Rules) {
+	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
+		f.History, f.NoHistory = nil, false
 		return member.Decide(m, f, i)
 	}
 }
@@ -105,6 +119,7 @@ func trustOneReport(r *Rules) {
 
 // compareWithPrimary readmits an excluded instance if the live primary has all of its GTIDs.
 func compareWithPrimary(r *Rules) {
+	forgetHistory(r) // which is a second guard
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		if primary := s.Instance(s.Cluster.Status.CurrentPrimary); primary.Running() && primary.Report.Group().Serves() {
 			s.Cluster = s.Cluster.DeepCopy()

@@ -1,6 +1,7 @@
 package groupsim
 
 import (
+	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -35,6 +36,8 @@ func (m *manager) provision() {
 		m.ask(intent.Peers, func(reports []protocol.Report) {
 			w.after(m.p, time.Second, func() { m.seeking = false })
 			if donor := member.Donor(intent, reports); donor != "" {
+				n := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == donor })
+				m.i.volume.history = reports[n].GroupHistory()
 				m.clone(w.instance(donor).server)
 			}
 		})

@@ -18,6 +18,7 @@ type shape struct {
 	outcome               protocol.BootstrapOutcome
 	majorityAt, handedOff string
 	problem               protocol.JoinProblem
+	history               *protocol.GroupHistory
 }
 
 func (m *manager) updateShape() {
@@ -25,6 +26,7 @@ func (m *manager) updateShape() {
 	s := shape{
 		state: m.serverState(), server: m.i.server, provisioning: m.provisioning, stopping: m.stopping, errant: !d.Errant.IsEmpty(),
 		role: d.Role, doing: d.Why, majorityAt: d.Membership.MajorityAt, handedOff: d.Membership.FailedHandover, problem: d.Membership.JoinProblem,
+		history: d.Membership.History,
 	}
 	if s.server != nil {
 		s.changes = s.server.changes

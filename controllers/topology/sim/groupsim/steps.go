@@ -114,6 +114,8 @@ func (m *manager) offServer(s *step) {
 		return
 	case member.Record:
 		i.volume.attempt = s.Attempt
+	case member.RecordHistory:
+		i.volume.history = &s.History
 	case member.StopServer:
 		m.held = true
 		i.stopServer(func() {})

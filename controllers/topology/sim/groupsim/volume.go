@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // transaction identifies one write. Its GTID does not: a group that restarts from an earlier state reuses GTIDs.
@@ -45,6 +46,8 @@ type volume struct {
 	// attempt is the last bootstrap attempt that the manager recorded, and ran are those that started a group.
 	attempt string
 	ran     []string
+	// history is the record of the recoveries; nil for none.
+	history *protocol.GroupHistory
 	// givenUp is set if a fault destroyed the volume, or the user agreed to go on without it.
 	givenUp bool
 }
