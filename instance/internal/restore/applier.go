@@ -100,7 +100,7 @@ func (a *applier) split(ctx context.Context, b batch, left gtid.Set) error {
 	defer file.Close()
 	pieces := batcher{prefix: b.path, left: left, emit: a.apply, splitAtDDL: true}
 	defer pieces.discard()
-	if err := pieces.copy(ctx, b.asChunk(), io.NewSectionReader(file, b.end-b.size, b.size)); err != nil {
+	if err := pieces.copy(ctx, b.asChunk(), gtid.Set{}, io.NewSectionReader(file, b.end-b.size, b.size)); err != nil {
 		return err
 	}
 	return pieces.flush(ctx)
