@@ -367,9 +367,9 @@ func (d *demo) nextSteps() {
   export KUBECONFIG=%s PATH=%s:$PATH
   kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
-  kubectl exec -it demo-1 -c mysql -- %s --socket /run/cnmsql/mysql.sock -u root -p   # password: Secret %s
+  kubectl cnmsql mysql demo
   %s forward 127.0.0.1:3306 demo-rw.default:3306      # then any MySQL client; account: Secret demo-app
 Stop the lab:
   make demo-down
-`, d.env.Kubeconfig, filepath.Join(d.root, "bin"), d.flavor.Client, "demo-root", d.lab.Script))
+`, d.env.Kubeconfig, filepath.Join(d.root, "bin"), d.lab.Script))
 }

@@ -207,6 +207,7 @@ func (e *Environment) queryAs(ctx context.Context, pod client.ObjectKey, cluster
 	return e.Kubectl(ctx, append([]string{
 		"-n", pod.Namespace, "exec", pod.Name, "-c", "mysql", "--",
 		"env", "MYSQL_PWD=" + string(account["password"]), flavorOf(c).Client, "--socket", "/run/cnmsql/mysql.sock", "-u", user,
+		"--default-character-set=utf8mb4",
 	}, args...)...)
 }
 

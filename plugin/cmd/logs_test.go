@@ -287,7 +287,7 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 		for _, password := range []string{"simple", `a#b'c"d\e;f %p@/:?é$HOME`, "`id`", " with blanks ", "-p"} {
 			write("credentials/"+account+"/password", password, 0o600)
 			arguments := []string{"-e", "select 'a b'", "-n", "x", "", "$HOME"}
-			want := append([]string{password, "--socket=" + objects.PathRun + "/mysql.sock", "--user=" + user}, arguments...)
+			want := append([]string{password, "--socket=" + objects.PathRun + "/mysql.sock", "--user=" + user, "--default-character-set=utf8mb4"}, arguments...)
 			if got := run(account, "typed", arguments...); !slices.Equal(got, want) {
 				t.Errorf("%s with %q: got %q, want %q", account, password, got, want)
 			}

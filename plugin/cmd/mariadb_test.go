@@ -17,7 +17,7 @@ import (
 
 func TestTheLoginRunsMariaDBsClient(t *testing.T) {
 	dir := t.TempDir()
-	for name, content := range map[string]string{"mariadb": "#!/bin/sh\necho \"$MYSQL_PWD $*\"\n", "password": "secret"} {
+	for name, content := range map[string]string{"mariadb": "#!/bin/sh\necho \"$LANG $MYSQL_PWD $*\"\n", "password": "secret"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +32,7 @@ func TestTheLoginRunsMariaDBsClient(t *testing.T) {
 	for who, options := range map[string]string{"typed": "", "piped": " --sandbox"} {
 		c := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(login(d), objects.PathCredentials, dir), "mysql", "root", who, "-N")
 		c.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
-		want := "secret --no-defaults --skip-ssl --socket=" + objects.PathRun + "/mysql.sock --user=root" + options + " -N\n"
+		want := "C.UTF-8 secret --no-defaults --skip-ssl --socket=" + objects.PathRun + "/mysql.sock --user=root --default-character-set=utf8mb4" + options + " -N\n"
 		if got, err := c.Output(); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", who, got, err)
 		}

@@ -3,15 +3,10 @@ package cmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -34,16 +29,20 @@ const (
 // argument, here or there, and does not leave the Pod. Newer clients take their own commands (\G, source) only if told to: they
 // are, for what a person types, and not for what comes out of a file. After a rotation the mounted password is late, so the one
 // that the instance manager offers comes first.
+//
+// The client takes its character set from the locale: latin1 without one, and on MariaDB utf8mb3 at best. Its line editor
+// drops non-ASCII input without a UTF-8 locale. The user's arguments come last, so they can choose another character set.
 func login(d *flavor.Dialect) string {
 	client := strings.Join(append([]string{d.Programs.Client}, d.Scripts().ClientOptions...), " ")
 	piped := strings.Join(d.Scripts().PipedOptions, " ")
 	return `set -eu
 account=` + objects.PathCredentials + `/$1; shift
+export LANG="${LANG:-C.UTF-8}"
 user=root
 if [ "${account##*/}" != root ]; then user=$(cat "$account/username"); fi
 MYSQL_PWD=$(cat "` + objects.PathRun + `/passwords/${account##*/}" 2>/dev/null || cat "$account/password"); export MYSQL_PWD
 case $1:$(` + d.Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; piped:*) commands='` + piped + `' ;; *) commands= ;; esac; shift
-exec ` + client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" $commands "$@"`
+exec ` + client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" --default-character-set=utf8mb4 $commands "$@"`
 }
 
 func mysqlCommand(o Options) *cobra.Command {
@@ -55,6 +54,7 @@ func mysqlCommand(o Options) *cobra.Command {
 		Long: "Run the mysql or mariadb client in the Pod of the primary, or of INSTANCE. Arguments after -- go to the client. " +
 			"Without -e, piped input is run as a script. In a script, client commands such as \\G and source are errors with newer clients, " +
 			"a dump's mysql schema is skipped, and statements that turn off the binary log or change the operator's accounts are refused. " +
+			"The connection uses utf8mb4, and a long script reports its progress on standard error. " +
 			"Requires kubectl in the PATH and permission to create pods/exec. " + namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql mysql demo\n" +
 			"  kubectl cnmsql mysql demo 2 -- -e 'SHOW REPLICA STATUS\\G'\n" +
@@ -101,13 +101,10 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 		return err
 	}
 	kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", c.Namespace, "--quiet"})
-	var sql *script
 	// What a script reads line by line is not for a client that has its statement.
-	if o.Terminal || !slices.ContainsFunc(rest, isStatement) {
+	reads := o.Terminal || !slices.ContainsFunc(rest, isStatement)
+	if reads {
 		kubectl = append(kubectl, "--stdin")
-		if !o.Terminal {
-			sql = newScript(o, c, d, rest)
-		}
 	}
 	// What goes into a file is not drawn for a terminal.
 	if o.Terminal && o.screen().Width > 0 {
@@ -115,9 +112,13 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 	}
 	kubectl = append(kubectl, instance, "--container", objects.ContainerMySQL, "--", "sh", "-c", login(d), "mysql", account)
 	kubectl = append(kubectl, who(o, rest))
-	if sql == nil {
+	if o.Terminal || !reads {
 		return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
 	}
+	progress := startProgress(o.In, o.Err)
+	defer progress.stop()
+	o.In, o.Err = progress, progress
+	sql := newScript(o, c, d, rest)
 	err = o.Kubectl(cmd.Context(), sql, append(kubectl, rest...)...)
 	return cmp.Or(sql.err(), err)
 }
@@ -195,23 +196,4 @@ func passedOn(cmd *cobra.Command) (out []string) {
 		out = append(out, "--"+f.Name+"="+f.Value.String())
 	})
 	return out
-}
-
-// runKubectl runs kubectl on this process's terminal, or on what it is to read instead. Its exit code is the error's.
-func runKubectl(ctx context.Context, in io.Reader, args ...string) error {
-	path, err := exec.LookPath("kubectl")
-	if err != nil {
-		return errors.New("kubectl is not in the PATH, and this command needs it")
-	}
-	// An interrupt is the client's business: it ends a statement and not the session.
-	c := exec.CommandContext(context.WithoutCancel(ctx), path, args...) // #nosec G204 -- kubectl with the person's own rights
-	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if in != nil {
-		// Whoever writes there may still be thinking when the client has ended.
-		c.Stdin, c.WaitDelay = in, time.Second
-	}
-	if err := c.Run(); !errors.Is(err, exec.ErrWaitDelay) {
-		return err
-	}
-	return nil
 }
