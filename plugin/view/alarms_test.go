@@ -71,6 +71,7 @@ func TestAlarmsAreRaisedForProblemsOnly(t *testing.T) {
 }
 
 func TestBehindIsMarkedWhenItIsNotCurrent(t *testing.T) {
+	noLag := func(in *Input) { delete(in.Cluster.Status.ReplicationLagByInstance, "c1-2") }
 	noHeartbeat := func(in *Input) {
 		in.Cluster.Spec.Replication.Heartbeat = &api.HeartbeatConfiguration{Enabled: new(false)}
 		in.Cluster.Status.ReplicationLagByInstance = nil
@@ -82,7 +83,8 @@ func TestBehindIsMarkedWhenItIsNotCurrent(t *testing.T) {
 		"both report":                 {func(*Input) {}, false},
 		"the primary has failed":      {func(in *Input) { in.Cluster.Status.PrimaryFailingSince = new(microAgo(time.Second)) }, true},
 		"the replica has no Pod":      {func(in *Input) { in.Pods = in.Pods[:1] }, true},
-		"the replica does not report": {func(in *Input) { delete(in.Cluster.Status.ReplicationLagByInstance, "c1-2") }, true},
+		"the replica does not report": {func(in *Input) { noLag(in); delete(in.Pods[1].Labels, api.LabelRoutable) }, true},
+		"its lag is not measured yet": {noLag, false},
 		"no heartbeat, Ready":         {noHeartbeat, false},
 		"no heartbeat, not Ready":     {func(in *Input) { noHeartbeat(in); in.Pods[1].Status.Conditions = nil }, true},
 	} {

@@ -227,10 +227,10 @@ func instance(c *api.Cluster, name string, pod *corev1.Pod, podsKnown bool) Inst
 	case podsKnown:
 		i.Pod, i.Role, i.Ready = podMissing, "none", new(false)
 	}
-	i.Stale = i.Behind != nil && stale(c, i)
 	if i.Role == api.RoleReplica && pod.Labels[api.LabelRoutable] == "true" {
 		i.Source = st.CurrentPrimary
 	}
+	i.Stale = i.Behind != nil && stale(c, i)
 	if !slices.Contains(st.InstanceNames, name) {
 		i.Trouble = append(i.Trouble, "is being removed")
 	}
@@ -249,8 +249,9 @@ func stale(c *api.Cluster, i Instance) bool {
 	case c.UsesGroup():
 		return st.GroupReplication == nil || !st.GroupReplication.HasQuorum || i.Ready != nil && !*i.Ready
 	case c.HeartbeatEnabled():
-		// The operator records a lag for every replica that it reads.
-		return i.LagMillis == nil
+		// A replica has no lag until the first heartbeat of a new primary, or while heartbeat writes fail. One that the
+		// operator cannot read also leaves the Services.
+		return i.LagMillis == nil && i.Source == ""
 	}
 	return i.Ready != nil && !*i.Ready
 }

@@ -93,6 +93,16 @@ func TestTheLagIsRecordedNowAndThen(t *testing.T) {
 	}
 }
 
+func TestTheFirstLagOfAReplicaIsRecordedAtOnce(t *testing.T) {
+	w := sound().lag(2, time.Second).lag(3, -1)
+	w.then(Decide(w.Snapshot))
+	w.lag(3, 90*time.Second)
+	w.Now = w.Now.Add(time.Second)
+	if got := Decide(w.Snapshot).Status.ReplicationLagByInstance; got["c1-3"] != 90_000 {
+		t.Errorf("recorded %v", got)
+	}
+}
+
 func TestTheLagThatHoldsAReplicaBackIsRecordedHoweverLittleItIs(t *testing.T) {
 	w := sound().readyWithin(3*time.Second).lag(2, 4*time.Second).lag(3, 4*time.Second)
 	w.i(2).Pod.Ready, w.i(2).Age = false, 0

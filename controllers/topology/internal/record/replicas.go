@@ -149,6 +149,11 @@ func recordLag(p *plan.Plan) {
 		}
 	}
 	due := p.Status.ReplicationLagUpdatedAt == nil || p.Snapshot.Now.Sub(p.Status.ReplicationLagUpdatedAt.Time) >= Interval
+	// A replica's first lag is recorded at once: without an entry, it looks unreachable.
+	for name := range next {
+		_, recorded := p.Status.ReplicationLagByInstance[name]
+		due = due || !recorded
+	}
 	if !due || maps.Equal(next, p.Status.ReplicationLagByInstance) {
 		return
 	}
