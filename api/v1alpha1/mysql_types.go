@@ -40,6 +40,12 @@ type MySQLConfiguration struct {
 	// +optional
 	Components []string `json:"components,omitempty"`
 
+	// LoadTimeZones adds the IANA time zones that the server's time zone tables lack, so that names such as
+	// Europe/Berlin work in SQL. It needs no restart. A named default_time_zone in parameters implies it. Turning it off
+	// removes nothing. Default: false.
+	// +optional
+	LoadTimeZones bool `json:"loadTimeZones,omitempty"`
+
 	// SemiSync configures semi-synchronous replication.
 	// +optional
 	SemiSync *SemiSyncConfiguration `json:"semiSync,omitempty"`

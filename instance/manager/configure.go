@@ -106,7 +106,7 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 	if err != nil {
 		return command, err
 	}
-	command.Args = append(command.Args, args...)
+	command.Args = slices.Concat(command.Args, mycnf.StartArgs(text), args)
 	c.started(hash(text))
 	return command, nil
 }

@@ -132,7 +132,8 @@ func (d *data) database(ctx context.Context) (provision.Database, error) {
 		return provision.Database{}, errors.New("spec.bootstrap.initdb was replaced by spec.bootstrap.recovery")
 	}
 	out := provision.Database{Name: i.Database, CharacterSet: i.CharacterSet, Collation: i.Collation, PostInitSQL: i.PostInitSQL, Heartbeat: c.HeartbeatEnabled() && !d.usesGroup()}
-	out.Components = c.ForInstance(d.Instance).Spec.MySQL.Components
+	own := c.ForInstance(d.Instance)
+	out.Components, out.LoadTimeZones, out.TimeZone = own.Spec.MySQL.Components, c.Spec.MySQL.LoadTimeZones, namedTimeZone(own)
 	user, password, err := d.account("app")
 	if err != nil {
 		return out, err

@@ -52,6 +52,7 @@ func TestAGroupThroughItsLife(t *testing.T) {
 	}{
 		{"forms", g.forms},
 		{"applies accounts, events and parameters", g.appliesDeclarations},
+		{"runs a migration that adds its primary key later", g.migratesItsSchema},
 		{"is backed up while it switches over", g.switchesOver},
 		{"survives a killed primary", g.survivesAKilledPrimary},
 		{"rotates its passwords", g.rotatesPasswords},

@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/instance/internal/archiving"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/config/timezone/loader"
 	"cnmsql.co/operator/instance/internal/declared"
 	"cnmsql.co/operator/instance/internal/kube"
 	"cnmsql.co/operator/instance/internal/peers"
@@ -55,6 +56,7 @@ type manager struct {
 	queries      *queries.Runner
 	configurer   *configurer
 	settings     *settings.Watcher
+	timeZones    *loader.Loader
 	versions     *upgrade.Guard
 	inspector    *upgrade.Inspector
 	data         *data
@@ -128,6 +130,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
 	m.settings, m.configurer.reloader = m.newSettingsWatcher(), m.newReloader()
+	m.timeZones = m.newTimeZoneLoader()
 	m.assembleUpgrade()
 	m.instance = agent.NewInstance(m.supervisor, m.wake)
 	m.certificates = certs.New(certs.Options{
@@ -166,7 +169,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		Instance: m.Instance, PodUID: m.PodUID, ClusterUID: m.ClusterUID, Boot: m.boot, Version: m.Version,
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: reader, Watcher: m.watcher, Clock: clock.Boot{},
 		Configuration: m.configurer.configuration, Volumes: m.Paths.volumes(), Certificates: m.certificates.InUse,
-		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settings.Report,
+		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
@@ -229,7 +232,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.reloader.Run, m.access.Run)
+			m.runRotation, m.configurer.reloader.Run, m.access.Run, m.timeZones.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {
@@ -290,7 +293,9 @@ func (m *manager) provision(ctx context.Context) {
 	m.volume = volume
 	m.versions.Record()
 	m.loadRecovered()
-	m.settings.Refresh() // provisioning installs components
+	// Provisioning sets a named time zone and installs components.
+	m.settings.Reloaded([]string{"time_zone"})
+	m.settings.Refresh()
 	m.instance.Provisioned()
 }
 

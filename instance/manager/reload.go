@@ -15,7 +15,7 @@ import (
 func (m *manager) newReloader() *reload.Reloader {
 	return reload.New(reload.Options{
 		Files: optionFiles{m.configurer}, Server: m.server, Dialect: m.Dialect, Record: m.configurer.reloadRecord(),
-		Settled:   m.settledInRole,
+		Settled:   func() bool { return m.settledInRole() && m.timeZones.Knows(m.wantedTimeZone()) },
 		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
 		Applied:   func(variables []string) { m.settings.Reloaded(variables) },
 		Changed:   func() { m.reporter.Wake() },

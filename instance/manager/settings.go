@@ -17,7 +17,7 @@ func (m *manager) newSettingsWatcher() *settings.Watcher {
 	}
 }
 
-// componentArgs returns the arguments with which mysqld installs the components of this my.cnf.
+// componentArgs returns the arguments with which mysqld installs the components of this my.cnf and sets its time zone.
 //
 // A new database gets them from provision.Database instead, after its accounts: a password policy must not refuse a
 // generated password.

@@ -85,7 +85,8 @@ func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
 	}{
 		{"tls_ciphersuites", "", "TLS_AES_256_GCM_SHA384"},
 		{"protocol_compression_algorithms", "zlib,zstd", "zstd, uncompressed"},
-		{"default-time-zone", "Europe/Berlin", "+02:00"},
+		{"default-time-zone", "Berlin", "+02:00"},
+		{"default_time_zone", "Europe/Berlin'", "europe/berlin"},
 		{"default_time_zone", "", "system"},
 		{"max_allowed_packet", "1M", "64M"},
 		{"loose_max_allowed_packet", "2097151", "2097152"},

@@ -109,13 +109,18 @@ func (in Input) components() string {
 	return componentsComment + strings.Join(names, " ") + "\n"
 }
 
-// InitFile returns the statements that install the components of a rendered option file, for mysqld --init-file. It is
-// empty if there are none.
+// InitFile returns the statements that set the named time zone and install the components of a rendered option file,
+// for mysqld --init-file. It is empty if there are none.
+func InitFile(optionFile string) string {
+	return setTimeZone(optionFile) + installComponents(optionFile)
+}
+
+// installComponents is the part of InitFile for the components.
 //
 // INSTALL COMPONENT is not replicated and fails under super_read_only, which does not apply to an init file. The
 // server abandons the file at the first error, and installing a component twice is one. A procedure can test for that
 // and continue after a missing library. Nothing reaches the binary log.
-func InitFile(optionFile string) string {
+func installComponents(optionFile string) string {
 	_, managedPart := split(optionFile)
 	_, list, found := strings.Cut(managedPart, componentsComment)
 	if !found {

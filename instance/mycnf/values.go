@@ -25,7 +25,7 @@ var valueRules = []valueRule{
 	{"tls_ciphersuites", func(v string) bool { return strings.TrimSpace(v) != "" }, "replication requires TLS, and an empty list disables every TLS 1.3 cipher suite", "remove it or list at least one cipher suite"},
 	{refusedEngines, func(v string) bool { return lists(v, notCloned...) }, "CLONE copies only InnoDB data, so tables of other engines would be empty on new replicas", "keep " + strings.Join(notCloned, ", ") + " in the list"},
 	{"protocol_compression_algorithms", func(v string) bool { return lists(v, "uncompressed") }, "the instance manager connects without compression and would be refused", "keep uncompressed in the list"},
-	{"default_time_zone", regexp.MustCompile(`(?i)^ *(SYSTEM|[+-][0-9]{1,2}:[0-9]{2}) *$`).MatchString, "a new server has no time zone tables and cannot start with a named time zone", "use an offset like +02:00, or set TZ in spec.env"},
+	{defaultTimeZone, isTimeZone, "it is not a time zone, and mysqld would not start", "use an IANA name such as Europe/Berlin, an offset such as +02:00, or SYSTEM"},
 	{"max_allowed_packet", atLeast(2 << 20), "cloning a new instance would fail", "use 2M or more"},
 	{"replica_max_allowed_packet", atLeast(2 << 20), "replication would stop at the first larger event", "remove it; the default, 1G, is the maximum"},
 	{"default_storage_engine", isInnoDB, "the operator relies on InnoDB", "remove it"},

@@ -32,6 +32,8 @@ const (
 	DeviationAdjusted DeviationKind = "adjusted"
 	// DeviationIgnored means that the option has the prefix loose_ and the server has no such variable.
 	DeviationIgnored DeviationKind = "ignored"
+	// DeviationTimeZonesMissing means that the Cluster needs the time zone tables, and they are not loaded.
+	DeviationTimeZonesMissing DeviationKind = "timeZonesMissing"
 	// DeviationChanged means that SET GLOBAL or SET PERSIST changed the value.
 	DeviationChanged DeviationKind = "changed"
 	// DeviationPersisted means that SET PERSIST_ONLY stored a value, which the server never loads.

@@ -20,6 +20,9 @@ type Database struct {
 	Heartbeat bool
 	// Components are installed after the owner is created and before PostInitSQL runs.
 	Components []string
+	// LoadTimeZones loads the time zone tables before PostInitSQL runs. TimeZone, the named default_time_zone, implies it.
+	LoadTimeZones bool
+	TimeZone      string
 	// PostInitSQL are scripts that root runs in order.
 	PostInitSQL []string
 }
@@ -77,6 +80,9 @@ func (d Database) fill(ctx context.Context, s *mysql.Server, root string) error 
 		if err := s.Execute(ctx, statement); err != nil {
 			return fmt.Errorf("spec.mysql.components: %s: %w", statement, err)
 		}
+	}
+	if err := d.loadTimeZones(ctx, s); err != nil {
+		return fmt.Errorf("loading the time zones: %w", err)
 	}
 	if err := runPostInitSQL(ctx, s, root, d.PostInitSQL); err != nil {
 		return err

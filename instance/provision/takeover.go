@@ -34,6 +34,9 @@ func (m *maker) takeOver(ctx context.Context, s *isolated.Server) error {
 			return fmt.Errorf("emptying the heartbeat table: %w", err)
 		}
 	}
+	if err := m.recoverTimeZones(ctx, s); err != nil {
+		return fmt.Errorf("loading the time zones: %w", err)
+	}
 	prepared, err := s.Rows(ctx, m.p.Dialect.Accounts.PreparedXA)
 	if len(prepared) > 0 {
 		m.p.Log.Info("XA transactions were prepared at the recovery target and keep their locks; list them with XA RECOVER, then commit or roll back each",

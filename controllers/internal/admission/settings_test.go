@@ -84,7 +84,7 @@ func remediesWork(t *testing.T, s *apitest.Server) {
 		{semiSync + `parameters: {sync_binlog: "0"}}`, "set it to 1", semiSync + `parameters: {sync_binlog: "1", innodb_flush_log_at_trx_commit: 1}}`},
 		{`mysql: {parameters: {binlog_format: MIXED}}`, "spec.mysql.binlogFormat", `mysql: {binlogFormat: MIXED, parameters: {binlog_format: MIXED}}`},
 		{archiving + `mysql: {parameters: {max_binlog_size: 1G}}`, "maxBinlogSizeMB", archiving + `mysql: {parameters: {max_binlog_size: 64M}}`},
-		{`mysql: {parameters: {default_time_zone: Europe/Berlin}}`, "set TZ in spec.env", `env: [{name: TZ, value: Europe/Berlin}]`},
+		{`mysql: {parameters: {default_time_zone: Berlin}}`, "such as Europe/Berlin", `mysql: {parameters: {default_time_zone: Europe/Berlin}}`},
 		{`mysql: {parameters: {init_file: /a.sql}}`, "postInitSQL", `bootstrap: {initdb: {postInitSQL: [DO 1]}}`},
 		{`mysql: {parameters: {rpl_semi_sync_source_enabled: ON}}`, "spec.mysql.semiSync and minSyncReplicas", semiSync + `}`},
 		{`mysql: {parameters: {expire_logs_days: 7}}`, "use binlog_expire_logs_seconds", `mysql: {parameters: {binlog_expire_logs_seconds: 604800}}`},

@@ -66,6 +66,9 @@ func describe(d protocol.Deviation) (reason, text string) {
 	case protocol.DeviationPersisted:
 		return api.ReasonSettingNotPersistent, d.Variable +
 			" has a persisted value, which the server never loads; put it in spec.mysql.parameters and run RESET PERSIST"
+	case protocol.DeviationTimeZonesMissing:
+		return api.ReasonSettingNotInEffect, "the time zone tables are not loaded, so named time zones do not work yet; " +
+			"if this lasts, see the primary's log for the cause"
 	case protocol.DeviationIgnored:
 		return api.ReasonSettingNotInEffect, d.Variable +
 			" is ignored because the server has no such variable; correct the name, or declare its extension in spec.mysql.plugins or spec.mysql.components"

@@ -60,6 +60,10 @@ func TestEachProblemIsReportedWithItsInstancesAndRemedy(t *testing.T) {
 			func(c *api.Cluster, _ []server) { c.Spec.MySQL.Plugins = socket },
 			api.ReasonExtensionNotLoaded, `^c-1, c-2, c-3: .*the image has auth_socket.so`,
 		},
+		"time zones that are not loaded": {
+			deviate(protocol.Deviation{Variable: "time_zone", Kind: protocol.DeviationTimeZonesMissing}),
+			api.ReasonSettingNotInEffect, `^c-2: the time zone tables are not loaded`,
+		},
 		"a slow log that is off": {
 			deviate(protocol.Deviation{Variable: "slow_query_log", Kind: protocol.DeviationAdjusted, Expected: "ON", Actual: "OFF"}),
 			api.ReasonSettingNotInEffect, `^c-2: slow_query_log is OFF, not ON .*slow_query_log_file.*/var/lib/mysql/slow.log`,

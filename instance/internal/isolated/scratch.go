@@ -81,7 +81,7 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 		return Workspace{}, fmt.Errorf("writing the option file: %w", err)
 	}
 	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Log: s.Log}
-	w.Command.Args = slices.Concat(w.Command.Args, small, w.Dialect.Recovery().Small)
+	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small)
 	w.Server = Describe(in)
 	return w, nil
 }

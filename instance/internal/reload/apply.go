@@ -76,9 +76,13 @@ func (a applier) set(ctx context.Context, list []assignment) error {
 }
 
 func (a applier) execute(ctx context.Context, list []assignment) error {
+	return a.run(ctx, statement(list))
+}
+
+func (a applier) run(ctx context.Context, statement string) error {
 	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
 	defer cancel()
-	return a.server.Execute(ctx, statement(list))
+	return a.server.Execute(ctx, statement)
 }
 
 // undo restores what a statement has changed. A statement that fails while it assigns keeps its earlier assignments.

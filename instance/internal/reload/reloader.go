@@ -293,6 +293,20 @@ func (r *Reloader) gather(ctx context.Context, w Wanted) (f facts, err error) {
 	return f, err
 }
 
+// Set runs a SET GLOBAL that gives a variable the value of the running my.cnf, for a value that was not valid at
+// startup.
+func (r *Reloader) Set(ctx context.Context, statement, variable string) error {
+	a := applier{server: r.o.Server}
+	err := r.betweenSteps(ctx, func() error { return a.run(ctx, statement) })
+	if errors.Is(err, errUnsettled) {
+		return nil // The caller checks the variable again.
+	}
+	if err == nil {
+		r.o.Applied([]string{variable})
+	}
+	return err
+}
+
 // betweenSteps runs a statement while the role takes no step: mysqld can deadlock if SET GLOBAL meets START REPLICA. A
 // statement that hangs releases the role after maxRoleDelay, so that it cannot block a failover.
 func (r *Reloader) betweenSteps(ctx context.Context, run func() error) error {

@@ -3091,6 +3091,12 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  loadTimeZones:
+                    description: |-
+                      LoadTimeZones adds the IANA time zones that the server's time zone tables lack, so that names such as
+                      Europe/Berlin work in SQL. It needs no restart. A named default_time_zone in parameters implies it. Turning it off
+                      removes nothing. Default: false.
+                    type: boolean
                   parameters:
                     additionalProperties:
                       type: string

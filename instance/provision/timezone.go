@@ -1,0 +1,51 @@
+package provision
+
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/internal/config/timezone"
+	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/mysql"
+)
+
+// loadTimeZones fills the empty tables of a new server, and sets its default.
+func (d Database) loadTimeZones(ctx context.Context, s *mysql.Server) error {
+	if !d.LoadTimeZones && d.TimeZone == "" {
+		return nil
+	}
+	statements, err := timezone.Statements(nil)
+	if err != nil {
+		return err
+	}
+	if d.TimeZone != "" {
+		statements = append(statements, timezone.SetDefault(d.TimeZone))
+	}
+	for _, statement := range statements {
+		if err := s.Execute(ctx, statement); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recoverTimeZones adds the zones that the source lacked, so that a named default_time_zone holds from the first write.
+func (m *maker) recoverTimeZones(ctx context.Context, s *isolated.Server) error {
+	in, err := m.p.Recovery.Server(ctx)
+	if err != nil || mycnf.NamedTimeZone(in.Parameters, in.AdditionalFiles) == "" {
+		return err
+	}
+	rows, err := s.Rows(ctx, timezone.ListLoaded)
+	if err != nil {
+		return err
+	}
+	var loaded [][]string
+	for _, row := range rows {
+		loaded = append(loaded, []string{row["name"], row["id"]})
+	}
+	statements, err := timezone.Statements(loaded)
+	if err != nil {
+		return err
+	}
+	return s.Exec(ctx, statements...)
+}
