@@ -29,7 +29,8 @@ func TestFoldersOfConfigAndTargetsOfMakeThatAreNamedExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, path := range namedPath.FindAllString(string(raw), -1) {
+		// Go packages below internal/config are not manifests.
+		for _, path := range namedPath.FindAllString(strings.ReplaceAll(string(raw), "internal/config/", ""), -1) {
 			paths++
 			if _, err := os.Stat("../" + path[1:]); err != nil {
 				t.Errorf("%s names %s: %v", file, path[1:], err)
