@@ -183,19 +183,9 @@ func (a *Archiver) observe(ctx context.Context) error {
 	return errors.Join(err, a.reload())
 }
 
-// watch reads a MariaDB primary between two rounds, so that a long round or pause does not blur its commit times.
-func (a *Archiver) watch(ctx context.Context) {
-	if a.view.Server == nil || a.view.Server.MariaDB == nil {
-		return
-	}
-	if v, err := a.o.Manager.View(ctx); err == nil {
-		a.log.seen.record(a.log.Dir, v.Server, time.Now())
-	}
-}
-
 func (a *Archiver) see(v View) {
 	a.view = v
-	a.log.seen.record(a.log.Dir, v.Server, time.Now())
+	a.log.seen.record(a.log.Dir, v.Server)
 	switch t := a.term; {
 	case t == nil:
 	case v.CheckOnly, !t.continuesWith(v), v.Server != nil && a.log.lost(*v.Server, t.index().Mark):
@@ -229,10 +219,13 @@ func (a *Archiver) pause(ctx context.Context, err error) bool {
 	return ctx.Err() == nil
 }
 
-// sleep waits, and keeps watching the server meanwhile.
+// sleep waits, and keeps watching a MariaDB primary's log meanwhile.
 func (a *Archiver) sleep(ctx context.Context, d time.Duration) {
 	for d > 0 {
-		slice := min(d, a.view.poll())
+		slice := d
+		if a.log.seen.file != "" {
+			slice = min(d, lookEvery)
+		}
 		select {
 		case <-ctx.Done():
 			return
@@ -240,9 +233,8 @@ func (a *Archiver) sleep(ctx context.Context, d time.Duration) {
 			return
 		case <-time.After(slice):
 		}
-		if d -= slice; d > 0 {
-			a.watch(ctx)
-		}
+		d -= slice
+		a.log.seen.look(a.log.Dir)
 	}
 }
 

@@ -68,7 +68,7 @@ func (c *cutter) add(e entry) error {
 	}
 	c.chunk.GTIDs, c.after = c.chunk.GTIDs.Union(e.GTID), e.before.Union(e.GTID)
 	c.chunk.Mark = &archive.Mark{Source: c.chunk.Source, Offset: e.offset + size}
-	c.date(e)
+	c.date(e, size)
 	if c.chunk.Continued {
 		c.file = "" // A large transaction shares no chunk.
 	}
@@ -76,10 +76,10 @@ func (c *cutter) add(e entry) error {
 }
 
 // date extends the chunk's times by those of its next transaction.
-func (c *cutter) date(e entry) {
+func (c *cutter) date(e entry, size int64) {
 	first, last := e.Commit, e.Commit
 	if c.server.MariaDB != nil {
-		seen := c.seen.bound(e, c.now)
+		seen := c.seen.bound(e, size, c.now)
 		if n := len(c.chunk.Seen) - 1; n < 0 || !c.chunk.Seen[n].By.Equal(seen.By) {
 			seen.From = c.count
 			c.chunk.Seen = append(c.chunk.Seen, seen)

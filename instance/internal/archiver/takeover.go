@@ -28,7 +28,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	if err != nil || v.Server == nil || v.CheckOnly {
 		return err
 	}
-	a.log.seen.record(a.log.Dir, v.Server, time.Now())
+	a.log.seen.record(a.log.Dir, v.Server)
 	// This may read whole binary log files, so it has no timeout.
 	if catalog, err = a.succeed(catalog, v); err != nil {
 		return err
@@ -79,7 +79,7 @@ func (a *Archiver) succeed(stored archive.Catalog, v View) (archive.Catalog, err
 		a.o.Log.Info("starting a new history, because the primary does not continue the archive", "reason", reason)
 		c = stored.Restart(time.Now()).Following(timeline)
 		a.log = Log{Dir: a.log.Dir, seen: &sightings{}}
-		a.log.seen.record(a.log.Dir, v.Server, time.Now())
+		a.log.seen.record(a.log.Dir, v.Server)
 		a.backlogLog = Log{Dir: a.log.Dir}
 	}
 	if g := v.Server.Group; g != nil {

@@ -91,12 +91,12 @@ func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) erro
 	t.index().Append(sealed.Chunk)
 	t.next, t.covered, t.summary = t.next+1, t.covered.Union(c.GTIDs), nil
 	t.lastBinlog, t.lastUpload = path.Base(c.Source), time.Now()
+	a.log.seen.look(a.log.Dir)
 	if a.checker.writes++; c.Mark != nil {
 		a.log.seen.forget(path.Base(c.Source), c.Mark.Offset)
 	}
 	if a.failure != nil || time.Since(a.reportedAt) >= time.Second {
 		// A long backlog keeps the report current, so that uploaded files can be purged.
-		a.watch(ctx)
 		a.backoff = 0
 		a.measure()
 		a.report(ctx, t.refreshErr)
