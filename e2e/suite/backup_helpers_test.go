@@ -58,7 +58,7 @@ func writeMore(t *testing.T, w *framework.Writer) {
 func targetNow(t *testing.T) api.RecoveryTarget {
 	t.Helper()
 	tick := expected().logResolution
-	NewWithT(t).Eventually(time.Now, "5s", "10ms").Should(BeTemporally(">", time.Now().Truncate(tick).Add(tick)))
+	NewWithT(t).Eventually(time.Now, "5s", "10ms").Should(BeTemporally(">", time.Now().Add(tick)))
 	return api.RecoveryTarget{TargetTime: time.Now().Format(time.RFC3339Nano)}
 }
 

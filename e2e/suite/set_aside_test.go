@@ -60,6 +60,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("a forked MariaDB primary is diverged although it is behind", extended(featureMariaDB).of(aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind))
 	aside("the oldest MariaDB fails over and is upgraded", extended(featureMariaDB).of(theOldestMariaDBFailsOverAndIsUpgraded))
 	aside("a dead branch is neither recovered nor elected", extended(featureBackup).of(aDeadBranchIsNeitherRecoveredNorElected))
+	aside("Recoverable heals after a reset and a replaced key", extended(featureBackup).of(recoverableHealsAfterAResetAndAReplacedKey))
 	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))
 	aside("what is wrong is named and corrected", extended(featureCluster).of(correctedStepByStep))
 	aside("the quick start runs as it stands", extended(featureOperator).of(quickStartRunsAsItStands))
