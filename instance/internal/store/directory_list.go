@@ -116,7 +116,7 @@ func (w walker) entries(prefix string, batch int, visit func(key string, info fs
 
 func (w walker) entry(dir *os.Root, prefix, name string, visit func(string, fs.FileInfo) (bool, error)) (stop bool, err error) {
 	key := prefix + name
-	if CheckKey(key) != nil || key == "lost+found" {
+	if valid := CheckKey(key) == nil; !valid || key == "lost+found" {
 		return false, nil
 	}
 	info, err := w.lstat(dir, name)

@@ -73,10 +73,10 @@ func (c *Checker) Run(ctx context.Context) error {
 			continue
 		}
 		result := c.check(ctx, d)
-		if ctx.Err() != nil {
-			break
+		if ctx.Err() == nil {
+			c.publish(result)
 		}
-		if c.publish(result); result.Failure != nil {
+		if result.Failure != nil {
 			due = time.Now().Add(retry.Step())
 		} else {
 			retry = wake.Backoff(minRetry, maxRetry)
