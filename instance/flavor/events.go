@@ -1,6 +1,9 @@
 package flavor
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // Scheduled events. What a replica is sent of an event it takes as disabled in a way of its own, whether the event is enabled
 // or disabled on its source. So the primary keeps a table with one row: which events are disabled, and on which server.
@@ -50,4 +53,21 @@ func EventSession(client, collation string) string {
 // InCharacterSet returns the query for the bytes of a text in a character set.
 func InCharacterSet(text, set string) string {
 	return "SELECT CAST(CONVERT(" + Quote(text) + " USING " + Identifier(set) + ") AS BINARY)"
+}
+
+// The events that a recovery has disabled. HeldEvents has the statements that enable them again, because a plain
+// ALTER EVENT would change their definers. ResetNames undoes EventSession.
+const (
+	HeldEvents       = HeartbeatDatabase + ".held_events"
+	DropHeldEvents   = "DROP TABLE IF EXISTS " + HeldEvents
+	CreateHeldEvents = "CREATE TABLE " + HeldEvents + " (id int NOT NULL PRIMARY KEY, event_schema varchar(64) NOT NULL," +
+		" event_name varchar(64) NOT NULL, resume text NOT NULL) ENGINE=InnoDB CHARACTER SET utf8mb4"
+	DescribeEvents = "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS AS status, DEFINER AS definer," +
+		" CHARACTER_SET_CLIENT AS client, COLLATION_CONNECTION AS collation_name FROM information_schema.EVENTS ORDER BY 1, 2"
+	ResetNames = "SET NAMES utf8mb4"
+)
+
+// InsertHeldEvent returns the statement that adds a row to HeldEvents.
+func InsertHeldEvent(id int, schema, name, resume string) string {
+	return "INSERT INTO " + HeldEvents + " VALUES (" + strconv.Itoa(id) + ", " + Quote(schema) + ", " + Quote(name) + ", " + Quote(resume) + ")"
 }

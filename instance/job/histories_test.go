@@ -98,8 +98,11 @@ func (r *historyRun) history(t *testing.T, n int) {
 	r.archiveAll(t, r.timeline, nil)
 
 	parameters := r.serverSettings()
-	// The other engines are allowed at random, unless the source allows them: InnoDB would then be substituted.
-	if r.IntN(2) == 0 || r.engines != nil {
+	for parameters["innodb_default_row_format"] == r.parameters["innodb_default_row_format"] {
+		parameters = r.serverSettings()
+	}
+	// The other engines are allowed in every second history, and whenever the source allows them, to avoid a substitution.
+	if n%2 == 0 || r.engines != nil {
 		maps.Copy(parameters, allEngines(t))
 	}
 	t.Logf("recovering to %s %s into a Cluster with %v", to.Kind, at.gtids, parameters)

@@ -13,16 +13,6 @@ import (
 	"cnmsql.co/operator/instance/internal/restore"
 )
 
-const (
-	// heldEvents has the statements that enable the events again. A plain ALTER EVENT would change their definers.
-	heldEvents       = flavor.HeartbeatDatabase + ".held_events"
-	createHeldEvents = "CREATE TABLE " + heldEvents + " (id int NOT NULL PRIMARY KEY, event_schema varchar(64) NOT NULL," +
-		" event_name varchar(64) NOT NULL, resume text NOT NULL) ENGINE=InnoDB CHARACTER SET utf8mb4"
-	listEvents = "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS AS status, DEFINER AS definer," +
-		" CHARACTER_SET_CLIENT AS client, COLLATION_CONNECTION AS collation_name FROM information_schema.EVENTS ORDER BY 1, 2"
-	resetNames = "SET NAMES utf8mb4"
-)
-
 // holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The
 // status is part of the data, so it also holds on replicas, and after a restart or a failover.
 func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (warning string, err error) {
@@ -30,7 +20,7 @@ func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (war
 	if err != nil || len(events) == 0 {
 		return "", err
 	}
-	if err := s.Exec(ctx, flavor.CreateHeartbeatDatabase, "DROP TABLE IF EXISTS "+heldEvents, createHeldEvents); err != nil {
+	if err := s.Exec(ctx, flavor.CreateHeartbeatDatabase, flavor.DropHeldEvents, flavor.CreateHeldEvents); err != nil {
 		return "", err
 	}
 	names := make([]string, len(events))
@@ -45,20 +35,20 @@ func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (war
 		}
 		resume := enable + ";"
 		if !strings.ContainsFunc(enable, func(r rune) bool { return r > unicode.MaxASCII }) {
-			resume = session + "; " + resume + " " + resetNames + ";"
+			resume = session + "; " + resume + " " + flavor.ResetNames + ";"
 		}
-		record := fmt.Sprintf("INSERT INTO %s VALUES (%d, %s, %s, %s)", heldEvents, i+1, flavor.Quote(e["db"]), flavor.Quote(e["name"]), flavor.Quote(resume))
-		if err := s.Exec(ctx, session, disable, resetNames, record); err != nil {
+		record := flavor.InsertHeldEvent(i+1, e["db"], e["name"], resume)
+		if err := s.Exec(ctx, session, disable, flavor.ResetNames, record); err != nil {
 			return "", fmt.Errorf("%s: %w", names[i], err)
 		}
 	}
 	return fmt.Sprintf("Recovery disabled scheduled events, because one may repeat what you are undoing: %s. "+
-		"To resume them, run the statements that SELECT resume FROM %s returns.", restore.Names(names), heldEvents), nil
+		"To resume them, run the statements that SELECT resume FROM %s returns.", restore.Names(names), flavor.HeldEvents), nil
 }
 
 // activeEvents are the enabled events, and the replicated ones that the source's primary had not recorded as disabled.
 func activeEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) ([]map[string]string, error) {
-	events, err := s.Rows(ctx, listEvents)
+	events, err := s.Rows(ctx, flavor.DescribeEvents)
 	if err != nil || len(events) == 0 {
 		return nil, err
 	}
