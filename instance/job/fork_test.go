@@ -79,19 +79,31 @@ func (m *managed) Report(_ context.Context, a protocol.Archive) error {
 // archiveAll runs the real archiver until it covers what the server has executed.
 func (s *source) archiveAll(t *testing.T, timeline branch.Timeline, peer *source) protocol.ArchiveState {
 	t.Helper()
-	m := &managed{primary: s, peer: peer, dialect: mysqltest.Dialect(t), timeline: timeline}
+	m, stop := s.startArchiver(t, timeline, peer)
+	defer stop()
+	return m.awaitCovered(t)
+}
+
+// startArchiver runs the real archiver until stop is called.
+func (s *source) startArchiver(t *testing.T, timeline branch.Timeline, peer *source) (m *managed, stop func()) {
+	t.Helper()
+	m = &managed{primary: s, peer: peer, dialect: mysqltest.Dialect(t), timeline: timeline}
 	file := filepath.Join(t.TempDir(), "archive.json")
 	writeJSON(t, file, s.destination)
-	ctx, stop := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	defer running.Wait()
-	defer stop()
 	running.Go(func() {
 		archiver.New(archiver.Options{
 			Manager: m, ClusterUID: s.destination.ArchiveID, BinlogDir: s.Layout.Binlog, DestinationFile: file,
 			Open: repository.Open, Log: mysqltest.Log(t, "archiver"),
 		}).Run(ctx)
 	})
+	return m, func() { cancel(); running.Wait() }
+}
+
+// awaitCovered waits until the archive covers what the primary has executed.
+func (m *managed) awaitCovered(t *testing.T) protocol.ArchiveState {
+	t.Helper()
 	var state protocol.ArchiveState
 	gomega.NewWithT(t).Eventually(func() string {
 		m.mu.Lock()
@@ -101,7 +113,7 @@ func (s *source) archiveAll(t *testing.T, timeline branch.Timeline, peer *source
 		}
 		state = *m.state.State
 		return state.Covered.String()
-	}, time.Minute, 50*time.Millisecond).Should(gomega.Equal(executed(t, s.db).String()))
+	}, time.Minute, 50*time.Millisecond).Should(gomega.Equal(executed(t, m.primary.db).String()))
 	return state
 }
 

@@ -47,6 +47,7 @@ func TestRandomHistoriesAreRecoveredOnRealServers(t *testing.T) {
 type historyRun struct {
 	*source
 	*generator
+	archiver   *managed
 	parameters map[string]string
 	// engines are the parameters that decide which storage engines are allowed.
 	engines map[string]string
@@ -63,6 +64,9 @@ func newHistoryRun(t *testing.T, seed uint64) *historyRun {
 	t.Logf("the source has %v", r.parameters)
 	r.source = newSource(t, protocol.Store{Directory: t.TempDir()}, r.parameters)
 	r.source.db.SetMaxIdleConns(0) // An idle session would keep the tables of a dump open.
+	var stop func()
+	r.archiver, stop = r.startArchiver(t, r.timeline, nil)
+	t.Cleanup(stop)
 	return r
 }
 
@@ -84,7 +88,8 @@ func (r *historyRun) history(t *testing.T, n int) {
 		}
 		if i == targetAfter {
 			want, partial = dumpOf(t, r.db)
-			at = r.moment(t)
+			r.archiver.awaitCovered(t) // On MariaDB, a commit is dated by when the archiver saw it.
+			at = point{gtids: executed(t, r.db), at: time.Now()}
 			r.session(t, "CREATE TABLE "+schema+".too_late (i int PRIMARY KEY)")
 		}
 	}
@@ -95,7 +100,7 @@ func (r *historyRun) history(t *testing.T, n int) {
 	if to.Kind == protocol.TargetLatest {
 		want, partial = dumpOf(t, r.db)
 	}
-	r.archiveAll(t, r.timeline, nil)
+	r.archiver.awaitCovered(t)
 
 	parameters := r.serverSettings()
 	for parameters["innodb_default_row_format"] == r.parameters["innodb_default_row_format"] {
@@ -126,17 +131,6 @@ func (r *historyRun) attempt(t *testing.T, schema string, statements []string) (
 		t.Logf("%.300s: %v", q, err)
 	}
 	return accepted
-}
-
-// moment is the present. On MariaDB it waits for the next second, because the log has only whole ones.
-func (r *historyRun) moment(t *testing.T) point {
-	t.Helper()
-	p := point{gtids: executed(t, r.db), at: time.Now()}
-	if !r.mysql {
-		p.at = p.at.Truncate(time.Second).Add(time.Second)
-		<-time.After(time.Until(p.at))
-	}
-	return p
 }
 
 func (r *historyRun) target(p point) protocol.Target {
