@@ -44,7 +44,7 @@ func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.Fin
 		for n := range older.Matches {
 			older.Matches[n].ArchiveID = a.destination.ArchiveID
 		}
-		all := append(older.Matches, found.Matches...)
+		all := slices.Concat(older.Matches, found.Matches)
 		found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
 		found.Missing, archived = found.Missing.Union(older.Missing), archived || a.Content.Index != nil
 		if archived && (found.More || a.existedAt(q.Since)) {
