@@ -8,6 +8,7 @@ COPY api api
 COPY cmd cmd
 COPY controllers controllers
 COPY instance instance
+COPY internal internal
 COPY webhooks webhooks
 RUN for p in operator instance; do \
       CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH go build -trimpath -buildvcs=false \

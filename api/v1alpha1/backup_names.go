@@ -23,7 +23,8 @@ const (
 	ConditionContinuousArchiving = "ContinuousArchiving"
 	// ConditionArchiveForked on a Cluster: True while the archive holds transactions that a failover left behind.
 	ConditionArchiveForked = "ArchiveForked"
-	// ConditionRecoverable on a Cluster: a base backup exists and, with archiving, reaches the end of the archive.
+	// ConditionRecoverable on a Cluster: a recovery to the latest point would work now, as the primary has checked in the
+	// store.
 	ConditionRecoverable = "Recoverable"
 	// ConditionStoreAccessible on a Cluster: every running instance can list, read and write the backup store.
 	ConditionStoreAccessible = "StoreAccessible"

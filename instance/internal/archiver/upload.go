@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -90,7 +91,8 @@ func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) erro
 	t.dirty = t.dirty || !t.index().Missing.Intersect(c.GTIDs).IsEmpty()
 	t.index().Append(sealed.Chunk)
 	t.next, t.covered, t.summary = t.next+1, t.covered.Union(c.GTIDs), nil
-	t.lastBinlog, t.lastUpload = path.Base(c.Source), time.Now()
+	// Where it is known, the time up to which the upload was complete: that one is a valid target.
+	t.lastBinlog, t.lastUpload = path.Base(c.Source), cmp.Or(c.Until, time.Now())
 	a.log.seen.look(a.log.Dir)
 	if a.checker.writes++; c.Mark != nil {
 		a.log.seen.forget(path.Base(c.Source), c.Mark.Offset)
