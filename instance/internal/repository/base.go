@@ -18,7 +18,7 @@ func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain 
 		return archive.Part{}, err
 	}
 	key := archive.PartKey(backupID, n)
-	stored, err := r.codec.Encode(r.parts.get(), plain)
+	stored, err := r.codec.Encode(r.parts.get(int64(len(plain))), plain)
 	if err == nil {
 		err = r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true})
 	}
@@ -36,7 +36,7 @@ func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n in
 	if p.Size <= 0 || p.Size > maxStoredPart {
 		return nil, damaged(archive.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
 	}
-	stored, err := r.read(ctx, r.parts.get(), key, store.Range{Length: p.Size}, p.Size)
+	stored, err := r.read(ctx, r.parts.get(p.Size), key, store.Range{Length: p.Size}, p.Size)
 	if err != nil {
 		return nil, err
 	}
