@@ -38,6 +38,8 @@ type StoreCheck struct {
 	// Failure is why such a recovery would fail. NeedsBackup reports that a new base backup is the remedy.
 	Failure     *Failure `json:"failure,omitempty"`
 	NeedsBackup bool     `json:"needsBackup,omitempty"`
+	// OtherVersion reports that the primary's server cannot open the newest base backup.
+	OtherVersion bool `json:"otherVersion,omitempty"`
 	// BackedUp is the Cluster's status.backup.lastSuccessful before the base backups were listed. NewestBaseAt is the
 	// time of the newest one that was found.
 	BackedUp     time.Time `json:"backedUp,omitzero"`

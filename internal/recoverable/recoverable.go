@@ -13,7 +13,7 @@ type Verdict struct {
 	Known, Recoverable bool
 	Reason, Message    string
 	// NeedsBackup reports that a new base backup is the remedy. FromPrimary reports that a replica must not be its donor,
-	// because it may hold other transactions under the same GTIDs.
+	// because it may hold other transactions under the same GTIDs, or run another version.
 	NeedsBackup, FromPrimary bool
 }
 
@@ -37,7 +37,7 @@ func Judge(report *protocol.Archive) Verdict {
 		return Verdict{Known: true, Reason: string(failure.Cause), Message: failure.Message}
 	}
 	v := remedy(failure, state)
-	v.FromPrimary = state != nil && !state.HistoryStartedAt.IsZero() && state.Bases == 0
+	v.FromPrimary = state != nil && !state.HistoryStartedAt.IsZero() && state.Bases == 0 || report.Check.OtherVersion
 	return v
 }
 

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"slices"
+	"time"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
@@ -19,6 +20,8 @@ type Catalog struct {
 	LastWriter Writer
 	// Truncated is set if a chunk after the index is lost, so that the end of the archive is not known.
 	Truncated *protocol.Failure
+	// LastStored is when the newest chunk was stored. It is set only if the index or a chunk after it is lost.
+	LastStored time.Time
 	// Unreadable are the manifests that are damaged or of an unknown format. They are reported and never deleted.
 	Unreadable []Unreadable
 }
@@ -46,14 +49,25 @@ func (c Catalog) index() Index {
 // lost, oldest first. It includes those with a Fault.
 func (c Catalog) Usable() []Manifest {
 	x := c.index()
-	return slices.DeleteFunc(c.members(), func(m Manifest) bool { return overlaps(m.GTIDs, x.Disowned) || x.Group.lost(m) })
+	return slices.DeleteFunc(c.members(), func(m Manifest) bool { return x.disowns(m) || x.Group.lost(m) })
 }
 
-// Covered is what the archive needs from no server any more: the stored chunks, what every usable base holds, and what
-// retention has expired.
+// disowns reports whether a base backup is from a dead branch. One that began well after the last archiver stopped is
+// not: its donor followed the primary, so that branch has been revived.
+func (x *Index) disowns(m Manifest) bool {
+	revived := !x.Judged.IsZero() && m.StartedAt.After(later(x.Judged, x.Until).Add(maxDonorLag))
+	return !revived && overlaps(m.GTIDs, x.Disowned)
+}
+
+// Covered is what the archive needs from no server any more: the stored chunks, and what every usable base holds.
+// What retention has expired counts only without a base: one that lacks it may be from before its GTIDs were reused.
 func (c Catalog) Covered() gtid.Set {
-	x, expired := c.index(), c.expiredGTIDs()
-	covered := expired.Minus(x.Group.reusable(expired)).Union(common(c.Usable()))
+	x, bases := c.index(), c.Usable()
+	covered := common(bases)
+	if len(bases) == 0 {
+		expired := c.expiredGTIDs()
+		covered = expired.Minus(x.Group.reusable(expired))
+	}
 	for _, s := range x.Spans {
 		covered = covered.Union(s.GTIDs)
 	}

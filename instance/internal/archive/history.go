@@ -75,9 +75,14 @@ func (h history) lone(base Manifest) bool {
 
 // departs reports whether a lone base backup lacks transactions that are too old for replication lag to explain it.
 func (h history) departs(base Manifest) bool {
-	return h.lone(base) && slices.ContainsFunc(h.catalog.index().Spans, func(s Span) bool {
-		return s.LastCommit.Before(base.StartedAt.Add(-maxDonorLag)) && !base.GTIDs.Contains(s.GTIDs.Minus(h.disowned))
-	})
+	if !h.lone(base) {
+		return false
+	}
+	lacks := func(set gtid.Set, at time.Time) bool {
+		return at.Before(base.StartedAt.Add(-maxDonorLag)) && !base.GTIDs.Contains(set.Minus(h.disowned))
+	}
+	return slices.ContainsFunc(h.catalog.index().Spans, func(s Span) bool { return lacks(s.GTIDs, s.LastCommit) }) ||
+		slices.ContainsFunc(h.bases, func(m Manifest) bool { return lacks(m.GTIDs, m.ConsistentAt) })
 }
 
 // walk returns the steps that lead on from a base backup, and how far they get.

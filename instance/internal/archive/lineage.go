@@ -49,7 +49,10 @@ func (c Catalog) firstActive() time.Time {
 		times = append(times, m.StartedAt, m.ConsistentAt)
 	}
 	for _, s := range c.Index.AllSpans() {
-		times = append(times, s.FirstCommit)
+		// On MariaDB, FirstCommit is only a lower bound, and may precede the Cluster.
+		if times = append(times, s.LastCommit); len(c.index().Timeline) == 0 {
+			times = append(times, s.FirstCommit)
+		}
 	}
 	if times = slices.DeleteFunc(times, time.Time.IsZero); len(times) == 0 {
 		return time.Time{}

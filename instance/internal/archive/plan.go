@@ -126,10 +126,11 @@ func (h history) choices(backupID string) ([]Manifest, error) {
 // checkNewest refuses the latest point or the newest backup if a lost index or an unreadable manifest would silently
 // make it an earlier one. With archived binary logs the latest point does not depend on which base is used.
 func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
-	if t.Kind == protocol.TargetLatest && c.LastWriter.Compare(c.index().Writer) > 0 {
+	uncertain := t.Kind == protocol.TargetLatest && !c.backedUpSinceLastChunk()
+	if uncertain && c.IndexLost() {
 		return c.history().refuse(protocol.CauseObjectMissing, "%s is missing, so the latest point is not known", IndexKey(c.LastWriter))
 	}
-	if t.Kind == protocol.TargetLatest && c.Truncated != nil {
+	if uncertain && c.Truncated != nil {
 		return c.history().refuse(c.Truncated.Cause, "the latest point is not known: %s", c.Truncated.Message)
 	}
 	newest := t.Kind == protocol.TargetImmediate || t.Kind == protocol.TargetLatest && c.Index == nil
@@ -137,6 +138,17 @@ func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
 		return nil
 	}
 	return c.history().refuse(c.Unreadable[0].Cause, "it is not known which backup is the newest: %s", c.Unreadable[0].Message)
+}
+
+// IndexLost reports whether a writer has chunks and no index.
+func (c Catalog) IndexLost() bool { return c.LastWriter.Compare(c.index().Writer) > 0 }
+
+// backedUpSinceLastChunk reports whether a base backup has all that the lost end of the archive may have had. Without
+// archiving, nothing else ever repairs that end.
+func (c Catalog) backedUpSinceLastChunk() bool {
+	return !c.LastStored.IsZero() && slices.ContainsFunc(c.history().bases, func(m Manifest) bool {
+		return m.StartedAt.After(c.LastStored.Add(maxDonorLag))
+	})
 }
 
 type planner struct {

@@ -53,15 +53,13 @@ func (c Catalog) members() []Manifest {
 }
 
 // Unproven are the base backups that a new archiver must compare with its server's binary log: those that no archiver
-// has judged, and those with transactions beyond the chunks, for which the chunks' continuity proves nothing.
-func (c Catalog) Unproven() []Manifest {
+// has judged, and those with transactions beyond the chunks that it shares, for which their continuity proves nothing.
+func (c Catalog) Unproven(executed gtid.Set) []Manifest {
 	x := c.index()
-	var archived gtid.Set
-	for _, s := range x.Spans {
-		archived = archived.Union(s.after())
-	}
+	last, shared := c.LastShared(executed)
+	archived := last.Before.Union(shared)
 	return slices.DeleteFunc(c.members(), func(m Manifest) bool {
-		return !m.ConsistentAt.After(later(x.Judged, x.Until)) && archived.Contains(m.GTIDs)
+		return !m.ConsistentAt.After(later(x.Judged, x.Until)) && !shared.IsEmpty() && archived.Contains(m.GTIDs)
 	})
 }
 

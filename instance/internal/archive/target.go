@@ -37,7 +37,12 @@ func (p planner) atTime(t time.Time) (gtid.Set, error) {
 			continue
 		}
 		tried = true
-		if end, found, err := p.walkUntil(base, t); found || err != nil {
+		// A base from a lagging replica can lack what only an older base has, until an archiver has seen it.
+		end, found, err := p.walkUntil(base, t)
+		behind := slices.ContainsFunc(slices.Concat(p.bases, p.faulty), func(m Manifest) bool {
+			return m.ConsistentAt.Before(base.ConsistentAt) && !end.Contains(m.GTIDs)
+		})
+		if found && !behind || err != nil {
 			return end, err
 		}
 	}

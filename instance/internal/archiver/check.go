@@ -91,7 +91,9 @@ func (a *Archiver) check(ctx context.Context) {
 	c.running, c.wanted, c.writes = done, false, 0
 	go func() {
 		if own {
-			catalog, o.err = r.Catalog(ctx)
+			if catalog, o.err = r.Catalog(ctx); o.err == nil {
+				catalog, o.err = r.WithEnd(ctx, catalog)
+			}
 		}
 		if o.err == nil {
 			o.Inspection, o.err = inspector.Inspect(ctx, catalog)
@@ -138,7 +140,8 @@ func verdict(c archive.Catalog) protocol.StoreCheck {
 	_, err := c.Latest()
 	check := protocol.StoreCheck{Done: true, Failure: protocol.FailureOf(err), NeedsBackup: err != nil, OldestBase: c.OldestBase()}
 	if n := len(c.Bases); n > 0 {
-		check.NewestBaseAt = c.Bases[n-1].ConsistentAt
+		newest := c.Bases[n-1]
+		check.NewestBaseAt, check.OtherVersion = newest.ConsistentAt, newest.Fault != nil && newest.Fault.Cause == protocol.CauseIncompatibleServer
 	}
 	return check
 }

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/internal/branch"
+	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -123,7 +125,7 @@ func (l *Log) lastCommit(s Server, of gtid.Set) (last time.Time, err error) {
 
 // departure explains why a server does not continue the catalog's history; empty if it does. A failover that loses
 // transactions is no departure: those are disowned.
-func (l *Log) departure(c archive.Catalog, s Server) (string, error) {
+func (l *Log) departure(ctx context.Context, r *repository.Repository, c archive.Catalog, s Server) (string, error) {
 	if c.Index == nil {
 		return "", nil
 	}
@@ -144,7 +146,45 @@ func (l *Log) departure(c archive.Catalog, s Server) (string, error) {
 	if last.After(span.LastCommit) {
 		return fmt.Sprintf("it has later transactions under the archived GTIDs %s", branch.Text(shared)), err
 	}
+	if err != nil || s.MariaDB != nil || shared.IsEmpty() || shared.Equal(span.GTIDs) && (last.IsZero() || last.Equal(span.LastCommit)) {
+		return "", err
+	}
+	return l.mismatch(ctx, r, span, s)
+}
+
+// mismatch compares the last transaction that a server shares with a span. A former primary has the original of one
+// that was lost and applied again, with an earlier time and after other transactions.
+func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span archive.Span, s Server) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	archived, before, err := r.Last(ctx, span, span.GTIDs.Intersect(s.Executed))
+	switch protocol.CauseOf(err) {
+	case "":
+	case protocol.CauseObjectMissing, protocol.CauseObjectDamaged, protocol.CauseWrongEncryptionKey:
+		return "", nil // The check reports that, and nothing is replayed from there.
+	default:
+		return "", err
+	}
+	committed, err := l.lastCommit(s, archived.GTID)
+	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) {
+		return fmt.Sprintf("it has another transaction under the archived GTID %s", archived.GTID), err
+	}
 	return "", err
+}
+
+// startedAt is when the log was created or reset; zero if its first file is gone. Only this tells of a reset after a
+// backup without transactions.
+func (l *Log) startedAt() time.Time {
+	files, _ := l.files()
+	if len(files) == 0 || path.Ext(files[0]) != ".000001" {
+		return time.Time{}
+	}
+	_, p, err := l.digest(files[0], 0)
+	if err != nil {
+		return time.Time{}
+	}
+	h, _ := binlog.ParseHeader(p.Description) // digest has parsed it.
+	return time.Unix(int64(h.Timestamp), 0)
 }
 
 // foreign returns the IDs of the base backups that have other transactions under the server's GTIDs: the server
@@ -169,7 +209,7 @@ func (l *Log) foreign(bases []archive.Manifest, s Server) (ids []string, err err
 				last = limit.Add(time.Second)
 			}
 		}
-		if last.After(limit) {
+		if last.After(limit) || m.GTIDs.IsEmpty() && l.startedAt().After(limit) {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -21,7 +21,11 @@ const (
 	refillEvery = 30 * time.Second
 )
 
-var errBudget = errors.New("time to upload the primary's own transactions")
+var (
+	errBudget = errors.New("time to upload the primary's own transactions")
+	// The first base backup of a history has all that the primary committed before that history began.
+	errEarlierHistory = errors.New("its transactions precede the archive's current history, and may be others under the same GTIDs")
+)
 
 // lacking is what the archive needs and the primary's files cannot supply. Without a base nothing can be recovered,
 // and the first base will hold all of it.
@@ -80,6 +84,9 @@ func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) e
 	}
 	defer func() { _ = answer.Close() }()
 	return receive(stallReader{answer, stall}, want, a.buffer, func(c archive.Chunk, events []byte) error {
+		if c.FirstCommit.Before(t.index().From) {
+			return errEarlierHistory
+		}
 		// Only the primary knows how far history is complete, and the peer's errant transactions are no part of it.
 		c.Until, c.Before = time.Time{}, line.Select(c.Before).Intersect(t.server.Executed)
 		c.GTIDs, c.Partial, c.Mark = line.Select(c.GTIDs), line.Select(c.Partial), nil

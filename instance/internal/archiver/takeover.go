@@ -30,7 +30,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	}
 	a.log.seen.record(a.log.Dir, v.Server)
 	// This may read whole binary log files, so it has no timeout.
-	if catalog, err = a.succeed(catalog, v); err != nil {
+	if catalog, err = a.succeed(ctx, catalog, v); err != nil {
 		return err
 	}
 	ctx, cancel = context.WithTimeout(ctx, catalogTimeout)
@@ -53,7 +53,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	catalog.Index = &x
 	a.term = &term{
 		next: x.Next, server: v.Server.namedBy(x.Timeline), startedAt: now, format: x.Version(),
-		refreshed: listed.Revision, refreshedAt: now, backedUp: listed.BackedUp,
+		refreshed: listed.Revision, refreshedAt: now, periodAt: now, backedUp: listed.BackedUp,
 	}
 	a.term.adopt(catalog)
 	a.checker.restart(r)
@@ -64,11 +64,11 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 
 // succeed returns the catalog with the first index of a primary. It starts a new history if the primary does not
 // continue the archived one.
-func (a *Archiver) succeed(stored archive.Catalog, v View) (archive.Catalog, error) {
+func (a *Archiver) succeed(ctx context.Context, stored archive.Catalog, v View) (archive.Catalog, error) {
 	// The mark comes first: a reset after it is found in the next round, and one before it is found below.
 	mark, timeline := a.log.markStart(*v.Server), v.Server.timeline()
 	c := stored.Following(timeline)
-	reason, err := a.log.departure(c, v.Server.namedBy(c.Timeline()))
+	reason, err := a.log.departure(ctx, a.destination.repository, c, v.Server.namedBy(c.Timeline()))
 	if err != nil {
 		return c, err
 	}
@@ -86,7 +86,7 @@ func (a *Archiver) succeed(stored archive.Catalog, v View) (archive.Catalog, err
 		c = c.WithGroup(*g, v.Server.Executed.Union(v.Server.Received))
 	}
 	server := v.Server.namedBy(c.Timeline())
-	apart, err := a.log.foreign(c.Unproven(), server)
+	apart, err := a.log.foreign(c.Unproven(server.Executed), server)
 	if err != nil {
 		return c, err
 	}
@@ -102,13 +102,17 @@ func (a *Archiver) succeed(stored archive.Catalog, v View) (archive.Catalog, err
 // refresh looks for new base backups and expiries when that is due. A failure does not hold up uploads.
 func (a *Archiver) refresh(ctx context.Context) {
 	t := a.term
-	age := time.Since(t.refreshedAt)
-	if a.view.Server == nil || age < indexEvery && t.refreshed == a.view.Revision && (t.refreshErr == nil || age < maxBackoff) {
+	if a.view.Server == nil {
 		return
 	}
-	if t.refreshed == a.view.Revision && t.refreshErr == nil && a.checker.affordable(t.catalog) {
-		// The check's listing also shows whether anything has changed.
-		t.refreshedAt, a.checker.wanted = time.Now(), true
+	due := t.refreshed != a.view.Revision || t.refreshErr != nil && time.Since(t.refreshedAt) >= maxBackoff
+	// The period is kept apart from other refreshes, or frequent backups would postpone the check for ever.
+	if time.Since(t.periodAt) >= indexEvery {
+		// A check's listing also shows whether anything has changed.
+		check := a.checker.affordable(t.catalog)
+		t.periodAt, a.checker.wanted, due = time.Now(), a.checker.wanted || check, due || !check
+	}
+	if !due {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)

@@ -48,6 +48,8 @@ type term struct {
 	refreshed   string
 	refreshedAt time.Time
 	refreshErr  error
+	// periodAt is when the last periodic check or refresh began.
+	periodAt time.Time
 	// backedUp is the View.BackedUp of the last refresh that succeeded.
 	backedUp time.Time
 

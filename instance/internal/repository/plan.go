@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/internal/branch"
@@ -17,9 +19,9 @@ import (
 // without them. The plan's base has its Parts.
 func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID string, t protocol.Target) (archive.Plan, error) {
 	inspector := r.Inspector()
-	if t.Kind == protocol.TargetLatest && c.Truncated == nil {
+	if t.Kind == protocol.TargetLatest {
 		var err error
-		if c.Truncated, err = r.truncated(ctx, c.Index); err != nil {
+		if c, err = r.WithEnd(ctx, c); err != nil {
 			return archive.Plan{}, err
 		}
 	}
@@ -47,6 +49,20 @@ func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID strin
 			return plan, err
 		}
 	}
+}
+
+// WithEnd completes a catalog for a recovery to the latest point: it finds out whether the end of the archive is lost.
+func (r *Repository) WithEnd(ctx context.Context, c archive.Catalog) (_ archive.Catalog, err error) {
+	if c.Truncated == nil {
+		c.Truncated, err = r.truncated(ctx, c.Index)
+	}
+	if err != nil || c.Truncated == nil && !c.IndexLost() {
+		return c, err
+	}
+	v := newInventory(nil)
+	err = r.take(ctx, v, archive.BinlogPrefix, func(store.Object) {})
+	c.LastStored = v.newest
+	return c, err
 }
 
 // truncated returns a failure if the writer has chunks beyond one that is missing after the index.
@@ -117,6 +133,29 @@ func (p *planReader) findDamage(ctx context.Context, s archive.Span) error {
 		}
 	}
 	return nil
+}
+
+// Last returns the last of some transactions in a span, and the history before it.
+func (r *Repository) Last(ctx context.Context, s archive.Span, of gtid.Set) (last archive.Transaction, before gtid.Set, err error) {
+	chunks, err := r.headers(ctx, s)
+	if err != nil {
+		return last, before, err
+	}
+	for _, c := range slices.Backward(chunks) {
+		if c.GTIDs.Intersect(of).IsEmpty() {
+			continue
+		}
+		list, err := r.transactions(ctx, c)
+		history := c.Before
+		for _, t := range list {
+			if of.Contains(t.GTID) {
+				last, before = t, history
+			}
+			history = history.Union(t.GTID)
+		}
+		return last, before, err
+	}
+	return last, before, nil
 }
 
 // transactions lists those that end in a chunk.
