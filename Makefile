@@ -19,6 +19,8 @@ COMPONENTS ?=
 SEED      ?= 1
 SCHEDULES ?= 1000000
 DURATION  ?= 10m
+# Of make sim-recovery, which also takes SEED.
+HISTORIES ?= 100000
 # Of make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
 FEATURES := cluster failover maintenance security operator backup mariadb operations group
@@ -132,7 +134,7 @@ lint: drift apidiff ## Check formatting, generated files, API compatibility, and
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
 test: ## Lint, unit, envtest and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
 	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb) test-envtest
 
@@ -164,6 +166,9 @@ test-sim: ## A short run of make sim
 sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR= MODE= MUTANT=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
 	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
 	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(MUTANT),-mutant "$(MUTANT)")
+
+sim-recovery: ## Random histories of backups, archiving and recoveries against an oracle (SEED= HISTORIES=)
+	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/recoverymodel -seed $(SEED) -histories $(HISTORIES)
 
 # The packages of instance whose tests start a server, or draw at random, of which make test-unit draws less; the others are in
 # test-unit whole. Those that take longest begin first.

@@ -1,0 +1,152 @@
+package recoverymodel
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/archive"
+)
+
+// A scenario is a fault that random histories have found. It starts with an empty Cluster of two instances that archives.
+type scenario struct {
+	name    string
+	mariadb bool
+	script  func(w *world, c *cluster)
+}
+
+// begin commits on the primary only, and archives that with a base backup.
+func begin(w *world, c *cluster) {
+	c.insert()
+	c.backUp(c.primary)
+	w.observe()
+}
+
+func (c *cluster) lose(key string) { c.world.lose(clusterName + "/" + c.info.ID + "/" + key) }
+
+var scenarios = []scenario{
+	{"retention does not postpone the check of the store", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		for range 3 {
+			time.Sleep(2 * time.Minute)
+			c.prune()
+			w.observe()
+		}
+	}},
+	{"an empty transaction does not revive one that only a backup has", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		w.observe()
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+	}},
+	{"a primary with earlier transactions under archived GTIDs starts a history", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.reset()
+		begin(w, c)
+		c.failOver(c.servers[1])
+	}},
+	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		w.observe()
+		c.failOver(c.servers[0])
+	}},
+	{"an expired GTID is archived when it is used again", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.prune()
+		c.failOver(c.servers[1])
+		begin(w, c)
+		c.commit(c.lost[0].id, time.Now(), "empty")
+	}},
+	{"a replica from before a reset fills no gap", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.reset()
+		w.observe()
+		begin(w, c)
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+	}},
+	{"a reset after a backup without transactions is noticed", false, func(w *world, c *cluster) {
+		c.backUp(c.primary)
+		c.insert()
+		c.reset()
+		c.insert()
+	}},
+	{"a lagging backup that no archiver has seen does not shorten a time target", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.startBackup(c.servers[1])
+		time.Sleep(checkInterval)
+		s := w.observe()
+		c.finishBackup()
+		w.expect(w.queryAt(s.windows[0].To, true))
+	}},
+	{"a backup after a failover replaces an old one from the dead branch", false, func(w *world, c *cluster) {
+		begin(w, c)
+		toggleArchiving(w, c)
+		c.failOver(c.servers[1])
+		time.Sleep(2 * donorLag)
+		c.backUp(c.primary)
+	}},
+	{"a revived branch can be backed up without archiving", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.failOver(c.servers[1])
+		w.observe()
+		toggleArchiving(w, c)
+		c.failOver(c.servers[0])
+	}},
+	{"a backup heals a lost index without archiving", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		w.observe()
+		toggleArchiving(w, c)
+		c.lose(archive.IndexKey(archive.Writer{Term: 2, Generation: 1}))
+		w.forgetArchived()
+	}},
+	{"the primary is the donor if a replica's backup has another version", false, func(_ *world, c *cluster) {
+		c.insert()
+		c.servers[1].release.patch++
+	}},
+	{"a session's time does not make a recovered Cluster overlap its source", true, func(w *world, c *cluster) {
+		begin(w, c)
+		w.production = w.newCluster(clusterSpec{namespace: "shop", parent: c.info.ID, production: true, archiving: true, instances: 1, data: w.tip()})
+		c = w.production
+		c.commit(c.primary.nextID(), time.Now().Add(day), "row")
+		c.backUp(c.primary)
+		q := w.latestQuery(w.observe())
+		q.request.ArchiveID = ""
+		w.expect(q)
+	}},
+}
+
+func TestScenariosRecoverWhatWasCommitted(t *testing.T) {
+	host := newHost(t)
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			var h history
+			if s.mariadb {
+				h.seed = 1
+			}
+			var trace strings.Builder
+			var v *violation
+			bubble(t, func() {
+				v = h.play(host, &trace, func(w *world) {
+					w.production = w.newCluster(clusterSpec{namespace: "shop", production: true, archiving: true, instances: 2, data: &state{}})
+					s.script(w, w.production)
+				})
+			})
+			if v != nil {
+				t.Errorf("%s\n%s%s", v.code, &trace, v.message)
+			}
+		})
+	}
+}
