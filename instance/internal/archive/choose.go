@@ -3,6 +3,7 @@ package archive
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/branch"
 	"cnmsql.co/operator/instance/protocol"
@@ -16,9 +17,15 @@ func (c Catalog) choose(backupID string, t protocol.Target) (Catalog, error) {
 		return c.holding(all, backupID, t)
 	case t.Kind == protocol.TargetTime:
 		for _, one := range all {
-			if !t.Time.Before(one.index().From) {
-				return one, nil
+			from := one.index().From
+			if t.Time.Before(from) {
+				continue
 			}
+			if bases := one.Usable(); !from.IsZero() && (len(bases) == 0 || t.Time.Before(bases[0].ConsistentAt.Truncate(time.Microsecond))) {
+				return c, c.history().refuse(protocol.CauseTargetInGap,
+					"targetTime %s is after the archive started a new history at %s, and before that history's first base backup", stamp(t.Time), stamp(from))
+			}
+			return one, nil
 		}
 	case !t.GTIDs.IsEmpty() && len(all) > 1:
 		all = slices.DeleteFunc(all, func(one Catalog) bool { return !one.Knows(t) })

@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/archive"
 	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -88,6 +89,8 @@ type Archiver struct {
 	// term is nil until the archive is taken over.
 	term    *term
 	checker checker
+	// ended is the index of the last term, with the time up to which that term knew it to be complete.
+	ended archive.Index
 
 	failure      *protocol.Failure
 	failingSince time.Time
@@ -197,6 +200,10 @@ func (a *Archiver) see(v View) {
 
 // endTerm drops the term, and what was checked of its catalog.
 func (a *Archiver) endTerm() {
+	if t := a.term; t != nil {
+		a.ended = *t.index()
+		a.ended.Until = t.quietUntil
+	}
 	a.term = nil
 	a.checker.restart(a.destination.repository)
 }

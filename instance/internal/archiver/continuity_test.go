@@ -70,7 +70,10 @@ func TestAResetStartsANewHistory(t *testing.T) {
 				n.commitMany(30)
 				committed, before := time.Now(), n.executed
 				settle()
-				if !running {
+				if running {
+					pass(time.Minute)
+					committed = time.Now().Add(-2 * time.Second) // later than the last index
+				} else {
 					kill()
 				}
 				n.reset()
@@ -81,6 +84,7 @@ func TestAResetStartsANewHistory(t *testing.T) {
 				settle()
 				n.expectCheck(protocol.CauseBackupNotFound)
 				w.expectRefusal(protocol.Target{Kind: protocol.TargetLatest}, protocol.CauseBackupNotFound)
+				w.expectRefusal(protocol.Target{Kind: protocol.TargetTime, Time: time.Now()}, protocol.CauseTargetInGap)
 				if n.state().HistoryStartedAt.IsZero() {
 					t.Error("the new history is not reported")
 				}

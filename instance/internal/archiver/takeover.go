@@ -77,6 +77,10 @@ func (a *Archiver) succeed(ctx context.Context, stored archive.Catalog, v View) 
 	}
 	if reason != "" {
 		a.o.Log.Info("starting a new history, because the primary does not continue the archive", "reason", reason)
+		// An idle archiver writes its index only every few minutes. The closed history lasted until its last round.
+		if x := stored.Index; x != nil && x.Writer == a.ended.Writer && x.Next == a.ended.Next && a.ended.Until.After(x.Until) {
+			x.Until = a.ended.Until
+		}
 		c = stored.Restart(time.Now()).Following(timeline)
 		a.log = Log{Dir: a.log.Dir, seen: &sightings{}}
 		a.log.seen.record(a.log.Dir, v.Server)

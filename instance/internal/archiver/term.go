@@ -33,6 +33,8 @@ type term struct {
 	server Server
 	// caughtUp is when the server was last read before all that it had executed was uploaded.
 	caughtUp time.Time
+	// quietUntil is when the server was last read with nothing left to archive.
+	quietUntil time.Time
 	// unreadable are transactions in damaged files.
 	unreadable gtid.Set
 

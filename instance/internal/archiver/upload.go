@@ -19,7 +19,9 @@ const putTimeout = 30 * time.Second
 func (a *Archiver) uploadDue() bool {
 	t := a.term
 	if t.wanted().IsEmpty() {
-		t.caughtUp = t.server.ReadAt
+		if t.caughtUp = t.server.ReadAt; t.covered.Contains(t.server.Executed) {
+			t.quietUntil = t.server.ReadAt
+		}
 		return false
 	}
 	// Every wanted transaction was committed after caughtUp. The next round would be too late for the oldest.
