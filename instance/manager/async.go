@@ -26,6 +26,7 @@ import (
 type async struct {
 	*agent.Loop
 	m         *manager
+	tracked   trackedServer
 	holder    *holder.Holder
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
@@ -38,7 +39,8 @@ type async struct {
 func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog.Guard) *async {
 	a := &async{m: m, holder: m.newHolder(client, others, guard), watchdog: guard}
 	m.watcher, m.read = m.newWatcher(client, a.holder), m.server.Read
-	o := m.reportOptions(m.guarded())
+	a.tracked = m.newTrackedServer(others)
+	o := m.reportOptions(a.tracked)
 	o.Lease, o.Acknowledgements = a.holder.Report, m.server.Acknowledgements
 	o.Heartbeat = func() *protocol.Heartbeat { return a.heartbeat.State() }
 	o.Reasserts = func() int64 { return a.Reasserts() }
@@ -58,7 +60,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	}
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
 	a.Loop = agent.NewLoop(agent.LoopOptions{
-		Name: m.Instance, Instance: m.instance, Server: channelRecorder{m.guarded(), m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
+		Name: m.Instance, Instance: m.instance, Server: channelRecorder{a.tracked, m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
 		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
 	})
@@ -90,7 +92,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
-	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.heartbeat.Run, a.acks.Run, a.reconnect.Run)
+	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run)
 }
 
 // Shutdown implements mode.

@@ -451,6 +451,9 @@ func changeRoles(t *testing.T, semiSync string) {
 	if s := c.api.Status(); s.CurrentPrimaryGeneration != 4 {
 		t.Errorf("generation %d", s.CurrentPrimaryGeneration)
 	}
+	for _, m := range []*member{one, two, three} {
+		m.await("in the first history", 30*time.Second, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.History == 1 })
+	}
 	if semiSync == "off" {
 		c.outage(one)
 		for _, m := range []*member{two, three} {

@@ -310,6 +310,8 @@ type MySQL struct {
 	Purged   gtid.Set `json:"purged"`
 	// Replicated is MariaDB's gtid_slave_pos. What Executed has beyond it was written on this server.
 	Replicated gtid.Set `json:"replicated,omitzero"`
+	// History identifies the numbering of these GTIDs. It grows when the primary's binary log is reset, and is 0 if unknown.
+	History int64 `json:"history,omitempty"`
 	// Replication is the state of the channel; nil when none is configured.
 	Replication *Replication `json:"replication,omitempty"`
 	SemiSync    SemiSync     `json:"semiSync"`
@@ -397,14 +399,6 @@ func (m *MySQL) ReceivedFrom(serverUUID string) gtid.Set {
 		return gtid.Set{}
 	}
 	return m.Replication.Received
-}
-
-// Errant is what this server holds and a primary never had, of which it is known what it had executed when it was last read.
-// Since then it may have committed more, and replicas have that: so what the primary is the author of does not count, nor
-// what this server received from it, whoever is the author. Who replays a binary log through the primary keeps the
-// numbers that are in it.
-func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
-	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
 }
 
 // SemiSync is the running server's semi-synchronous replication.

@@ -78,8 +78,22 @@ func (m *MySQL) StraysIn(t gtid.Timeline) gtid.Set {
 	return t.BySource(m.Executed, m.ServerUUID)
 }
 
+// Errant is what this server holds and a primary never had, of which it is known what it had executed when it was last read.
+// Since then it may have committed more, and replicas have that: so what the primary is the author of does not count, nor
+// what this server received from it, whoever is the author. Who replays a binary log through the primary keeps the
+// numbers that are in it.
+func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
+	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
+}
+
 // ErrantIn is Errant for sets that are resolved by t.
 func (m *MySQL) ErrantIn(t gtid.Timeline, executed gtid.Set, serverUUID string) gtid.Set {
 	held := m.Held()
 	return held.Minus(executed).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID))
+}
+
+// SameHistory is false if a reset of the binary log is known to separate two servers. Equal GTIDs then name different
+// transactions.
+func (m *MySQL) SameHistory(other *MySQL) bool {
+	return m.History == 0 || other.History == 0 || m.History == other.History
 }

@@ -29,6 +29,17 @@ func TestAMariaDBDonorIsJudgedByTheTimeline(t *testing.T) {
 	}
 }
 
+func TestReplicaFromBeforeAResetIsNoDonor(t *testing.T) {
+	all := healthyReports()
+	for _, r := range all {
+		r.MySQL.History = 1
+	}
+	all["c1-1"].MySQL.History = 2
+	if got := chooseDonor(healthyCluster(), api.BackupTargetPreferStandby, all); got != "c1-1" {
+		t.Errorf("got %s, want the primary", got)
+	}
+}
+
 func TestTheDonorInAGroupIsTheOnlineSecondaryThatIsLeastBehind(t *testing.T) {
 	for _, tc := range []struct {
 		name   string

@@ -72,6 +72,9 @@ func recordDivergence(p *plan.Plan) {
 // compare checks a reachable instance against the live primary. A marked transaction stays marked until the primary has
 // it.
 func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) *api.Divergence {
+	if reused := reusedGTIDs(i, primary); !reused.IsEmpty() {
+		return p.NewDivergence(i.Name, primary.Name, reused, mark)
+	}
 	executed := primary.Report.MySQL.Executed
 	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
 	errant = errant.Union(p.Errant(i.Name).Intersect(i.Report.MySQL.Held()).Minus(executed))
@@ -83,6 +86,16 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 		return nil
 	}
 	return p.NewDivergence(i.Name, primary.Name, errant, mark)
+}
+
+// reusedGTIDs returns everything that an instance holds if a reset of the binary log separates it from the primary.
+func reusedGTIDs(i, primary *snapshot.Instance) gtid.Set {
+	own, current := i.Report.MySQL, primary.Report.MySQL
+	// The primary's report may predate a reset that the instance already knows.
+	if own.SameHistory(current) || own.History > current.History && primary.Age > i.Age {
+		return gtid.Set{}
+	}
+	return own.Held()
 }
 
 // compareByTimeline judges an instance whose GTIDs the primary all has. On MariaDB it may be diverged all the same.

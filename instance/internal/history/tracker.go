@@ -1,0 +1,220 @@
+// Package history tracks which numbering of GTIDs an instance's data belongs to.
+//
+// A reset of the primary's binary log gives old GTIDs to new transactions. Its replicas skip those, and their GTID sets
+// soon look correct again. So the primary starts a new history when it finds its log reset. A replica takes the
+// primary's history when it is new or was reset too, and otherwise keeps its own. The operator compares the two.
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	recordFile = "history.json"
+	// first is the history of a Cluster whose primary was never reset. Later ones are Unix times, so that they stay
+	// distinct if a record is lost.
+	first = 1
+	// adoptInterval is how often a replica without a history queries the primary.
+	adoptInterval = 250 * time.Millisecond
+)
+
+// Options configures a Tracker.
+type Options struct {
+	Read             func(context.Context) (*protocol.MySQL, error)
+	StateDir, LogDir string
+	// Role reports whether this instance is the current primary. known is false while its data is incomplete or the
+	// Cluster has not been read.
+	Role func() (primary, known bool)
+	// Primary returns the state of the writable primary, or nil.
+	Primary func(context.Context) *protocol.MySQL
+	Log     logr.Logger
+}
+
+// record is what the volume keeps.
+type record struct {
+	History int64 `json:"history,omitempty"`
+	// Cleared is true for a replica that has forgotten its GTIDs. It belongs to the history that it replicates next.
+	Cleared bool `json:"cleared,omitempty"`
+	// Loss is the argument of the last Restart.
+	Loss string `json:"loss,omitempty"`
+	// Anchor was the newest binary log at a time when the server had executed transactions.
+	Anchor logFile `json:"anchor,omitzero"`
+}
+
+// Tracker keeps the record. It is safe for concurrent use.
+type Tracker struct {
+	o Options
+
+	mu            sync.Mutex
+	loaded        bool
+	record, saved record
+}
+
+// New returns a Tracker that has not read its record yet.
+func New(o Options) *Tracker { return &Tracker{o: o} }
+
+// Read is Options.Read with MySQL.History set. It checks the log after the server, so GTIDs from after a reset never
+// come with the earlier history.
+func (t *Tracker) Read(ctx context.Context) (*protocol.MySQL, error) {
+	m, err := t.o.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	primary, known := t.o.Role()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := errors.Join(t.update(ctx, m, primary, known), t.save()); err != nil {
+		// A full volume or a log that is being created must not make the instance unreadable. The next call retries.
+		t.o.Log.V(1).Info("cannot track resets of the binary log", "error", err.Error())
+	}
+	if !t.record.Cleared {
+		m.History = t.record.History
+	}
+	return m, nil
+}
+
+func (t *Tracker) update(ctx context.Context, m *protocol.MySQL, primary, known bool) error {
+	if err := t.load(); err != nil || !known {
+		return err
+	}
+	r := &t.record
+	if primary {
+		r.History, r.Cleared = max(r.History, first), false
+	}
+	if r.Anchor != (logFile{}) {
+		// On MariaDB, clearing a replica's position is a step of its own.
+		r.Cleared = r.Cleared || !primary && m.Executed.IsEmpty()
+		if intact, err := r.Anchor.exists(t.o.LogDir); intact || err != nil {
+			return err
+		}
+		// The first read may predate the removal.
+		current, err := t.o.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if err := t.anchorRemoved(current, primary); err != nil {
+			return err
+		}
+		m = current
+	}
+	if m.Executed.IsEmpty() {
+		return nil
+	}
+	var err error
+	r.Anchor, err = newestLog(t.o.LogDir)
+	return err
+}
+
+// anchorRemoved distinguishes a reset from a purge.
+func (t *Tracker) anchorRemoved(m *protocol.MySQL, primary bool) error {
+	r := &t.record
+	reset, err := wasReset(t.o.LogDir, r.Anchor, m)
+	switch {
+	case err != nil:
+		return err
+	case reset && primary:
+		r.History = after(r.History)
+		t.o.Log.Info("the binary log was reset, so GTIDs are reused; replicas with earlier transactions must be re-cloned")
+	case reset:
+		// On MariaDB, RESET MASTER alone leaves a replica at its position.
+		r.Cleared = r.Cleared || m.Replicated.IsEmpty()
+	}
+	r.Anchor = logFile{}
+	return nil
+}
+
+func after(history int64) int64 { return max(history+1, time.Now().Unix()) }
+
+// Restart starts a new history on a primary that is about to reuse GTIDs. It returns once that is on the volume. loss
+// identifies the cause, which starts only one history.
+func (t *Tracker) Restart(loss string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := t.load(); err != nil {
+		return err
+	}
+	if r := &t.record; r.Loss != loss {
+		r.History, r.Loss = after(r.History), loss
+	}
+	return t.save()
+}
+
+// Run gives a new or cleared replica the primary's history. It returns when ctx ends.
+func (t *Tracker) Run(ctx context.Context) error {
+	ticker := time.NewTicker(adoptInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+			t.adopt(ctx)
+		}
+	}
+}
+
+func (t *Tracker) adopt(ctx context.Context) {
+	_, known := t.o.Role()
+	t.mu.Lock()
+	due := known && t.loaded && (t.record.History == 0 || t.record.Cleared)
+	t.mu.Unlock()
+	if !due {
+		return
+	}
+	// The primary is read last: it then reports the history of everything that this replica has from it.
+	m, err := t.Read(ctx)
+	if err != nil || m.History != 0 {
+		return
+	}
+	primary := t.o.Primary(ctx)
+	if primary == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	// A primary with an older manager reports none, and starts with the first when it is upgraded.
+	t.record.History = max(primary.History, first)
+	t.record.Cleared = t.record.Cleared && m.Executed.IsEmpty()
+}
+
+func (t *Tracker) load() error {
+	if t.loaded {
+		return nil
+	}
+	content, err := os.ReadFile(filepath.Join(t.o.StateDir, recordFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err == nil && json.Unmarshal(content, &t.record) != nil {
+		t.o.Log.Info("replacing a damaged record", "file", recordFile)
+		t.record = record{}
+	}
+	t.loaded, t.saved = true, t.record
+	return nil
+}
+
+func (t *Tracker) save() error {
+	if t.record == t.saved {
+		return nil
+	}
+	content, err := json.Marshal(t.record)
+	if err == nil {
+		err = file.Replace(filepath.Join(t.o.StateDir, recordFile), content, 0o600)
+	}
+	if err == nil {
+		t.saved = t.record
+	}
+	return err
+}

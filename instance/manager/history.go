@@ -1,0 +1,64 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/history"
+	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// trackedServer is a server whose state includes its history.
+type trackedServer struct {
+	agent.Server
+	m       *manager
+	others  peers.Asker
+	history *history.Tracker
+}
+
+func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
+	layout, server := m.configurer.layout(), m.guarded()
+	return trackedServer{Server: server, m: m, others: others, history: history.New(history.Options{
+		Read: server.Read, StateDir: layout.State, LogDir: layout.Binlog, Log: m.log.WithName("history"),
+		Role: func() (primary, known bool) {
+			c := m.watcher.Cluster()
+			return c != nil && c.Status.CurrentPrimary == m.Instance, c != nil && m.instance.Complete()
+		},
+		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
+	})}
+}
+
+// Read implements agent.Server.
+func (s trackedServer) Read(ctx context.Context) (*protocol.MySQL, error) { return s.history.Read(ctx) }
+
+// OpenWrites implements agent.Server. The role loop keeps a primary read-only that is behind a reachable replica. One
+// that is behind an unreachable replica, as after a restore from a snapshot, starts a new history first.
+func (s trackedServer) OpenWrites(ctx context.Context) error {
+	if c := s.m.watcher.Cluster(); c != nil {
+		if err := s.recordLoss(ctx, &c.Status); err != nil {
+			return fmt.Errorf("checking for lost transactions: %w", err)
+		}
+	}
+	return s.Server.OpenWrites(ctx)
+}
+
+func (s trackedServer) recordLoss(ctx context.Context, status *api.ClusterStatus) error {
+	own, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	ahead := history.UnreachableAhead(status, s.m.Instance, own, func(names []string) []protocol.Report {
+		askCtx, cancel := context.WithTimeout(ctx, pace.OpenTimeout/2)
+		defer cancel()
+		return s.others.Ask(askCtx, names)
+	})
+	if len(ahead) == 0 {
+		return nil
+	}
+	s.m.log.Info("this server lost transactions that unreachable replicas have; replicas must be re-cloned", "ahead", ahead)
+	return s.history.Restart(status.GTIDExecutedByInstance[ahead[0]])
+}
