@@ -117,7 +117,11 @@ func (h history) completeUntil(reached gtid.Set) time.Time {
 	for _, s := range h.steps {
 		if s.to.Equal(reached) {
 			until = later(until, s.Until)
-			if !overlaps(s.GTIDs, h.disowned) && s.Dead.IsEmpty() {
+			switch {
+			case overlaps(s.GTIDs, h.disowned) || !s.Dead.IsEmpty():
+			case len(h.catalog.index().Timeline) > 0:
+				until = later(until, s.FirstCommit) // On MariaDB, LastCommit is an upper bound that later commits can share.
+			default:
 				until = later(until, s.LastCommit)
 			}
 		}

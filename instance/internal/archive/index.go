@@ -1,10 +1,12 @@
 package archive
 
 import (
+	"path"
 	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/branch"
 )
 
 // A span is closed at either limit. They bound how many chunk headers a plan reads to find one transaction.
@@ -33,7 +35,7 @@ func (x *Index) Append(c Chunk) {
 	}
 	x.Next, x.partialSize, x.Until = c.Number+1, 0, later(x.Until, c.Until)
 	x.Missing = x.Missing.Minus(c.GTIDs)
-	if c.Mark != nil {
+	if c.Mark != nil && !x.Mark.beyond(c.Mark.Source, span.after()) {
 		x.Mark = new(*c.Mark)
 		x.Mark.Logged = span.after()
 	}
@@ -42,6 +44,16 @@ func (x *Index) Append(c Chunk) {
 		return
 	}
 	x.Spans = append(slices.Clip(x.Spans), span)
+}
+
+// beyond reports whether a mark is later in a server's log than a set. A lagging base backup makes the archiver go back
+// for older transactions, and those prove less. m may be nil.
+func (m *Mark) beyond(source string, logged gtid.Set) bool {
+	if m == nil || path.Dir(m.Source) != path.Dir(source) {
+		return false
+	}
+	own, other := branch.Numbers(m.Logged), branch.Numbers(logged)
+	return own.Contains(other) && !other.Contains(own)
 }
 
 func (s Span) continuesWith(next Span) bool {

@@ -166,12 +166,7 @@ func snapshotOrPutBack(w *world, c *cluster) {
 		c.insert()
 		return
 	}
-	time.Sleep(restartTime)
-	c.primary.volume, c.restored = c.snapshot.snapshot(), w.archivedAt
-	w.logf("the volume of %s is put back to %s", c.primary, c.primary.state.executed)
-	c.primary.rotate()
-	w.begin(c.primary.state)
-	c.restartArchiver()
+	c.putBack(*c.snapshot)
 	commitUnseen(w, c)
 }
 

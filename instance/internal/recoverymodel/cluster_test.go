@@ -127,6 +127,15 @@ func (c *cluster) reset() {
 	c.world.record(c.primary.state)
 }
 
+func (c *cluster) putBack(v volume) {
+	time.Sleep(restartTime)
+	c.primary.volume, c.restored = v.snapshot(), c.world.archivedAt
+	c.world.logf("the volume of %s is put back to %q", c.primary, v.state.executed)
+	c.primary.rotate()
+	c.world.begin(v.state)
+	c.restartArchiver()
+}
+
 // pruneTimeline follows controllers/topology/internal/timeline, which this package may not import.
 func (c *cluster) pruneTimeline() {
 	var needed []gtid.Set

@@ -23,8 +23,8 @@ var mutants = []mutant{
 		"t.adopt(t.catalog.With(found.Findings))", "", brokenPromise,
 	},
 	{
-		"a GTID is taken for an identity", "../archiver/takeover.go",
-		`if reason != "" {`, "if false {", wrongData,
+		"a GTID is taken for an identity", "../archiver/continuity.go",
+		"return m != nil && path.Dir(m.Source) == s.UUID", "return false", wrongData,
 	},
 	{
 		"a name is taken for an identity", "../archive/lineage.go",

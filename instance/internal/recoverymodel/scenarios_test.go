@@ -45,8 +45,32 @@ var scenarios = []scenario{
 		begin(w, c)
 		c.replicate()
 		c.reset()
-		begin(w, c)
+		c.insert()
+		w.observe()
+		c.backUp(c.primary)
 		c.failOver(c.servers[1])
+	}},
+	{"archiving older transactions for a lagging backup does not hide a restored volume", true, func(w *world, c *cluster) {
+		begin(w, c)
+		snapshot := c.primary.snapshot()
+		c.insert()
+		w.observe()
+		c.backUp(c.servers[1])
+		w.observe()
+		c.putBack(snapshot)
+		c.insert()
+	}},
+	{"a peer that supplies a part of a gap does not extend the window", true, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+		time.Sleep(checkInterval)
+		for _, window := range w.observe().windows {
+			w.expect(w.queryAt(window.To, true))
+		}
 	}},
 	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
 		begin(w, c)
