@@ -40,7 +40,7 @@ func (p planner) atTime(t time.Time) (gtid.Set, error) {
 		// A base from a lagging replica can lack what only an older base has, until an archiver has seen it.
 		end, found, err := p.walkUntil(base, t)
 		behind := slices.ContainsFunc(slices.Concat(p.bases, p.faulty), func(m Manifest) bool {
-			return m.ConsistentAt.Before(base.ConsistentAt) && !end.Contains(m.GTIDs)
+			return m.ConsistentAt.Before(base.ConsistentAt) && !end.Union(p.head).Contains(m.GTIDs)
 		})
 		if found && !behind || err != nil {
 			return end, err

@@ -191,7 +191,7 @@ func (a *Archiver) see(v View) {
 	a.log.seen.record(a.log.Dir, v.Server)
 	switch t := a.term; {
 	case t == nil:
-	case v.CheckOnly, !t.continuesWith(v), v.Server != nil && a.log.lost(*v.Server, t.index().Mark):
+	case v.CheckOnly, t.outranked, !t.continuesWith(v), v.Server != nil && a.log.lost(*v.Server, t.index().Mark):
 		a.endTerm()
 	case v.Server != nil:
 		t.server = v.Server.namedBy(t.index().Timeline)

@@ -124,6 +124,7 @@ func (a *Archiver) checkDue() bool {
 
 func (t *term) adoptInspection(found repository.Inspection) {
 	t.adopt(t.catalog.With(found.Findings))
+	t.outranked = found.Outranked
 	if found.Stale {
 		t.refreshed = ""
 	}

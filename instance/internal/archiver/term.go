@@ -42,6 +42,9 @@ type term struct {
 	startedAt time.Time
 	format    int
 
+	// outranked ends the term. A former primary can outrank it if the store was emptied before the takeover.
+	outranked bool
+
 	// dirty is set when the index must be written now.
 	dirty     bool
 	indexedAt time.Time

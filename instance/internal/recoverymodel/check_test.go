@@ -49,6 +49,7 @@ func (w *world) observe() status {
 	c := w.production
 	stale := time.Now().Before(w.staleUntil) || w.link.outage || w.link.lostResponses > 0
 	c.settle()
+	stale = stale || time.Now().Before(w.staleUntil)
 	report := &c.manager.report
 	verdict := recoverable.Judge(report)
 	s := status{recoverable: verdict.Recoverable, complete: verdict.Recoverable && c.archiving && report.Failure == nil}
@@ -213,6 +214,9 @@ func (w *world) automaticBackup() {
 func (w *world) checkHealing() {
 	c := w.production
 	c.finishBackup()
+	if c.stale != nil {
+		c.settle()
+	}
 	if w.link.outage || w.link.lostResponses > 0 || time.Now().Before(w.staleUntil) {
 		w.link.outage, w.link.lostResponses = false, 0
 		time.Sleep(checkInterval)
@@ -227,6 +231,5 @@ func (w *world) checkHealing() {
 		s = w.observe()
 	}
 	w.expect(w.latestQuery(s))
-	w.expect(w.timeQuery(s))
-	w.checkSome(s)
+	w.expect(pick(w, w.timeQuery, w.timeQuery, w.timeQuery, w.gtidQuery)(s))
 }

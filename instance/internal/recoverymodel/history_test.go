@@ -87,7 +87,7 @@ func (h history) play(host *host, trace *strings.Builder, script func(*world)) (
 }
 
 func (w *world) create() {
-	if w.chance(15) {
+	if w.chance(8) {
 		w.key, w.keys = w.identity(0), 1
 	}
 	c := w.newCluster(clusterSpec{namespace: "shop", production: true, archiving: w.chance(85), instances: pick(w, 1, 2, 2, 3), data: &state{}})

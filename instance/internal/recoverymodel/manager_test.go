@@ -64,6 +64,10 @@ func (c *cluster) settle() {
 		c.world.logf("the archiver of the former primary %s runs once more", c.stale.server)
 		c.stale.round()
 		c.stale = nil
+		if w := c.world; w.damaged { // Fencing needs the earlier indexes. Without them, only the next check ends the confusion.
+			w.forgetArchived()
+			w.backedUpAt, w.staleUntil = time.Time{}, time.Now().Add(checkInterval)
+		}
 	}
 	c.manager.round()
 	if s := c.manager.report.State; s != nil {

@@ -72,6 +72,20 @@ var scenarios = []scenario{
 			w.expect(w.queryAt(window.To, true))
 		}
 	}},
+	{"a stale archiver does not keep a store that was emptied", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.restartArchiver()
+		w.observe()
+		former := c.manager
+		c.replicate()
+		c.failOver(c.servers[1])
+		emptyBucket(w, c)
+		time.Sleep(checkInterval)
+		c.stale = former
+		w.observe()
+		begin(w, c)
+		c.insert()
+	}},
 	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
 		begin(w, c)
 		c.insert()

@@ -33,6 +33,8 @@ type Inspection struct {
 	Stale bool
 	// Incomplete reports that archive.json or the catalog's index must be written again.
 	Incomplete bool
+	// Outranked reports that readers use another writer's index than the catalog's.
+	Outranked bool
 }
 
 // Inspector returns one that has read nothing yet.
@@ -64,6 +66,10 @@ func (i *Inspector) Inspect(ctx context.Context, c archive.Catalog) (Inspection,
 	result := Inspection{
 		Stale:      v.differs(c) || changed(archive.ExpiredKey),
 		Incomplete: !v.hasDocument(archive.InfoKey) || changed(archive.InfoKey) || c.Index != nil && !v.hasDocument(archive.IndexKey(c.Index.Writer)),
+	}
+	for key := range v.documents {
+		w, isIndex := archive.ParseIndexKey(key)
+		result.Outranked = result.Outranked || isIndex && c.Index != nil && w.Compare(c.Index.Writer) > 0
 	}
 	if result.Findings, err = i.examine(ctx, v, c.Bases, c.Index.AllSpans()); err == nil {
 		i.previous = v
