@@ -19,7 +19,8 @@ import (
 func recoverableHealsAfterAResetAndAReplacedKey(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	bucket := newBucket(t, namespace, "heal")
-	source := newCluster("heal", 1)
+	source := newCluster("heal", 2)
+	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	key := create(t, e, source)
 	explainFailure(t, e, key)
@@ -36,6 +37,10 @@ func recoverableHealsAfterAResetAndAReplacedKey(t *testing.T) {
 		must(t, e.SQL(ctx, named(key, status(t, e, key).Status.CurrentPrimary), key.Name, strings.Join(statements, "; ")))
 	}
 	becomesTrue(t, e, key, api.ConditionRecoverable)
+	// A MariaDB primary that was a replica keeps that position through a reset.
+	former := status(t, e, key).Status.CurrentPrimary
+	plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait")
+	ready(t, e, key)
 	commit("CREATE TABLE app.history (id BIGINT PRIMARY KEY)", 30)
 	must(t, e.AwaitArchived(ctx, db, readyWithin))
 
@@ -43,9 +48,11 @@ func recoverableHealsAfterAResetAndAReplacedKey(t *testing.T) {
 	if db.Flavor().Name == api.FlavorMariaDB || os.Getenv("CNMSQL_MYSQL_VERSION") == "8.0" {
 		reset = "RESET MASTER"
 	}
-	commit(reset, 50)
+	commit(reset, 2)
 	reportsCause(t, e, key, api.ConditionRecoverable, api.ReasonHistoryRestarted)
 	becomesTrue(t, e, key, api.ConditionRecoverable)
+	commit("DO 0", 50)
+	g.Eventually(func() []string { return status(t, e, key).Status.DivergedInstances }, "1m", "200ms").Should(ConsistOf(former))
 
 	secret := &corev1.Secret{}
 	must(t, e.Client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: bucket.Store().ObjectStore.EncryptionKey.Name}, secret))

@@ -8,6 +8,8 @@ type PositionSQL struct {
 	Read string
 	// SetApplied sets the position from which the receiver starts. Replication must be stopped.
 	SetApplied func(position string) string
+	// ForgetApplied sets the applied position to the logged one, even if that is earlier.
+	ForgetApplied string
 	// AcceptOwn makes the next receiver accept transactions with the server's own server_id. Otherwise it drops them, and
 	// still advances the position.
 	AcceptOwn string

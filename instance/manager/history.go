@@ -8,6 +8,7 @@ import (
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/history"
 	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -28,7 +29,8 @@ func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
 			c := m.watcher.Cluster()
 			return c != nil && c.Status.CurrentPrimary == m.Instance, c != nil && m.instance.Complete()
 		},
-		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
+		ForgetApplied: func(ctx context.Context) error { return mysql.ForgetApplied(ctx, m.server) },
+		Primary:       func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
 	})}
 }
 

@@ -60,3 +60,13 @@ func reposition(ctx context.Context, s *Server) error {
 	}
 	return nil
 }
+
+// ForgetApplied is for a primary whose binary log was reset. MariaDB keeps gtid_slave_pos then, so the server and its
+// backups would claim transactions that it has yet to commit. It does nothing on MySQL.
+func ForgetApplied(ctx context.Context, s *Server) error {
+	p := s.d.Facts.Positions
+	if p == nil {
+		return nil
+	}
+	return s.short(ctx, "resetting gtid_slave_pos", p.ForgetApplied)
+}

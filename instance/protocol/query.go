@@ -98,6 +98,8 @@ type FindAnswer struct {
 type Match struct {
 	GTID   gtid.Set  `json:"gtid"`
 	Commit time.Time `json:"commit"`
+	// BackupID is set if the archive has several histories. It selects the transaction's, whose GTID others may have.
+	BackupID string `json:"backupID,omitempty"`
 	// ArchiveID is set if the transaction is in the archive of an earlier Cluster of the same name.
 	ArchiveID string `json:"archiveID,omitempty"`
 	// Tables are the first tables that the transaction changed, as database.table.

@@ -219,6 +219,16 @@ func TestQueriesAboutTheArchiveOfARealServer(t *testing.T) {
 
 	t.Run("after a recovery under the same name", func(t *testing.T) { testInheritedHistory(t, d, all) })
 
+	stored, err := r.Catalog(t.Context())
+	must(t, err)
+	restarted := stored.Restart(time.Now()).Index
+	restarted.Next = index.Next
+	must(t, r.PutIndex(t.Context(), *restarted, false))
+	if m := find(protocol.FindQuery{Match: "drop table orders"}, 7).Matches[0]; m.BackupID != "first" {
+		t.Errorf("after a reset, the match selects backup %q", m.BackupID)
+	}
+	must(t, r.PutIndex(t.Context(), index, false))
+
 	// A failover disowns the last transaction, and with it the last backup.
 	index.Disowned = index.Spans[len(index.Spans)-1].GTIDs
 	must(t, r.PutIndex(t.Context(), index, false))

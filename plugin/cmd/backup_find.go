@@ -94,7 +94,7 @@ func (s *archiveSearch) print(o Options, source *api.Cluster, found view.Matches
 	match := found.Matches[0]
 	name := cmp.Or(s.manifest, fmt.Sprintf("%.20s-recovered", source.Name))
 	c, err := recoveredCluster(source, name, api.RecoveryConfiguration{
-		ArchiveID: match.ArchiveID, RecoveryTarget: &api.RecoveryTarget{TargetBeforeGTID: match.GTID.String()},
+		ArchiveID: match.ArchiveID, BackupID: match.BackupID, RecoveryTarget: &api.RecoveryTarget{TargetBeforeGTID: match.GTID.String()},
 	})
 	if err != nil {
 		return err
@@ -102,6 +102,9 @@ func (s *archiveSearch) print(o Options, source *api.Cluster, found view.Matches
 	archive := ""
 	if match.ArchiveID != "" {
 		archive = " --archive-id " + match.ArchiveID
+	}
+	if match.BackupID != "" {
+		archive += " --backup-id " + match.BackupID
 	}
 	return printManifest(o, c,
 		fmt.Sprintf("A new Cluster with everything before the transaction of %s. Apply it, or run:", view.Stamp(match.Commit)),

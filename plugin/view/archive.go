@@ -57,6 +57,9 @@ func (m Matches) Text(on Screen) string {
 	}
 	for _, t := range m.Matches {
 		fmt.Fprintf(&b, "%s  %s\n", t.GTID, Stamp(t.Commit))
+		if t.BackupID != "" {
+			fmt.Fprintf(&b, "  Backup     %s, which selects its history\n", t.BackupID)
+		}
 		if t.ArchiveID != "" {
 			fmt.Fprintf(&b, "  Archive    %s, from before the recovery\n", t.ArchiveID)
 		}

@@ -15,6 +15,8 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
@@ -54,13 +56,24 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 	switch {
 	case state.Result != nil:
 	case len(pods) == 0:
-		state.Waiting = fmt.Sprintf("Job %s has no Pod yet; if this lasts, see its events", name)
+		state.Waiting = r.whyNoPod(ctx, job)
 	default:
 		if state.Waiting = waiting(&pods[0]); state.Waiting == "" {
 			state.Progress = r.progress(ctx, pods[0].Status.PodIP)
 		}
 	}
 	return state, nil
+}
+
+// whyNoPod repeats the Job controller's request as a dry run, since only an event tells of a refusal.
+func (r *Runner) whyNoPod(ctx context.Context, job *batchv1.Job) string {
+	template := job.Spec.Template.DeepCopy()
+	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+	pod.Namespace, pod.Name, pod.Finalizers = job.Namespace, job.Name, nil
+	if err := r.Client.Create(ctx, pod, client.DryRunAll); apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+		return fmt.Sprintf("Job %s cannot create its Pod: %v. Raise the quota or limit, or adjust jobTemplate and start the Job again", job.Name, err)
+	}
+	return fmt.Sprintf("Job %s has no Pod yet; if this lasts, see its events", job.Name)
 }
 
 // resultOf prefers what the task reported, except that a task stopped by the deadline only knows it was interrupted.

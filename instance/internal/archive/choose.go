@@ -75,6 +75,6 @@ func reusedTarget(all []Catalog, t protocol.Target) error {
 		}
 	}
 	return protocol.Failf(protocol.CauseAmbiguousArchive,
-		"%s names a transaction in %d histories of archive %s, because GTIDs were reused: use targetTime, or set bootstrap.recovery.backupID to one of %s",
+		"%s names a transaction in %d histories of archive %s, because GTIDs were reused: use targetTime, or set bootstrap.recovery.backupID (--backup-id) to one of %s",
 		t.GTIDs, len(all), all[0].Info.ID, strings.Join(choices, ", "))
 }

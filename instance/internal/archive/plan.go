@@ -117,7 +117,7 @@ func (h history) choices(backupID string) ([]Manifest, error) {
 		return nil, h.refuse(protocol.CauseBackupNotFound, "archive %s has no backup %s, or it has expired", c.Info.ID, backupID)
 	case len(c.Bases) > 0:
 		return nil, h.refuse(protocol.CauseBackupNotFound,
-			"the binary log no longer continues backup %s of archive %s, and no later backup has completed; that one restores only by its backupID",
+			"the binary log is not known to continue backup %s of archive %s, and no later backup has completed; that one restores only by its backupID",
 			c.Bases[len(c.Bases)-1].ID, c.Info.ID)
 	}
 	return nil, protocol.Failf(protocol.CauseBackupNotFound, "archive %s has no completed base backup", c.Info.ID)
@@ -245,7 +245,7 @@ func (h history) refuse(cause protocol.Cause, format string, args ...any) error 
 	}
 	fact := fmt.Sprintf(format, args...)
 	if f := h.faultBehind(cause); f != nil {
-		cause, fact = f.Cause, fact+": "+f.Message
+		cause, fact = f.Cause, "the target cannot be reached, because "+f.Message
 	}
 	if len(hints) == 0 {
 		return protocol.Failf(cause, "%s", fact)

@@ -39,7 +39,9 @@ type Options struct {
 	Role func() (primary, known bool)
 	// Primary returns the state of the writable primary, or nil.
 	Primary func(context.Context) *protocol.MySQL
-	Log     logr.Logger
+	// ForgetApplied is mysql.ForgetApplied.
+	ForgetApplied func(context.Context) error
+	Log           logr.Logger
 }
 
 // record is what the volume keeps.
@@ -47,6 +49,8 @@ type record struct {
 	History int64 `json:"history,omitempty"`
 	// Cleared is true for a replica that has forgotten its GTIDs. It belongs to the history that it replicates next.
 	Cleared bool `json:"cleared,omitempty"`
+	// Unfinished is true from the reset of a primary until Options.ForgetApplied has succeeded.
+	Unfinished bool `json:"unfinished,omitempty"`
 	// Loss is the argument of the last Restart.
 	Loss string `json:"loss,omitempty"`
 	// Anchor was the newest binary log at a time when the server had executed transactions.
@@ -75,7 +79,7 @@ func (t *Tracker) Read(ctx context.Context) (*protocol.MySQL, error) {
 	primary, known := t.o.Role()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := errors.Join(t.update(ctx, m, primary, known), t.save()); err != nil {
+	if err := errors.Join(t.update(ctx, m, primary, known), t.finishReset(ctx, m), t.save()); err != nil {
 		// A full volume or a log that is being created must not make the instance unreadable. The next call retries.
 		t.o.Log.V(1).Info("cannot track resets of the binary log", "error", err.Error())
 	}
@@ -125,7 +129,7 @@ func (t *Tracker) anchorRemoved(m *protocol.MySQL, primary bool) error {
 	case err != nil:
 		return err
 	case reset && primary:
-		r.History = after(r.History)
+		r.History, r.Unfinished = after(r.History), true
 		t.o.Log.Info("the binary log was reset, so GTIDs are reused; replicas with earlier transactions must be re-cloned")
 	case reset:
 		// On MariaDB, RESET MASTER alone leaves a replica at its position.
@@ -133,6 +137,21 @@ func (t *Tracker) anchorRemoved(m *protocol.MySQL, primary bool) error {
 	}
 	r.Anchor = logFile{}
 	return nil
+}
+
+// finishReset clears what a writable primary still remembers from before its reset, and updates m.
+func (t *Tracker) finishReset(ctx context.Context, m *protocol.MySQL) error {
+	if !t.record.Unfinished || !m.Writable() {
+		return nil
+	}
+	if err := t.o.ForgetApplied(ctx); err != nil {
+		return err
+	}
+	current, err := t.o.Read(ctx)
+	if err == nil {
+		*m, t.record.Unfinished = *current, false
+	}
+	return err
 }
 
 func after(history int64) int64 { return max(history+1, time.Now().Unix()) }

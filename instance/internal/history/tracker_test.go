@@ -10,6 +10,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -29,8 +30,9 @@ func (i *instance) state(t *testing.T) *protocol.MySQL {
 	g.Expect(os.MkdirAll(i.Layout.State, 0o750)).To(gomega.Succeed())
 	tracker := New(Options{
 		Read: i.SQL.Read, StateDir: i.Layout.State, LogDir: i.Layout.Binlog, Log: logr.Discard(),
-		Role:    func() (bool, bool) { return i.primary == nil, true },
-		Primary: func(context.Context) *protocol.MySQL { return i.primary.state(t) },
+		ForgetApplied: func(ctx context.Context) error { return mysql.ForgetApplied(ctx, i.SQL) },
+		Role:          func() (bool, bool) { return i.primary == nil, true },
+		Primary:       func(context.Context) *protocol.MySQL { return i.primary.state(t) },
 	})
 	g.Expect(tracker.Read(t.Context())).Error().NotTo(gomega.HaveOccurred())
 	tracker.adopt(t.Context())
@@ -119,8 +121,12 @@ func TestResetOfThePrimaryLeavesItsReplicaInAnotherHistory(t *testing.T) {
 		b.Exec(t, reset)
 	}
 	g.Expect(b.state(t).History).To(gomega.BeZero())
+	if mariadb { // as on a primary that was recovered, or was a replica before
+		g.Expect(a.SQL.Execute(ctx, "SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos")).To(gomega.Succeed())
+	}
 	a.Exec(t, reset+" TO 1000")
 	a.commit(t, 3)
+	g.Expect(a.state(t).Executed.Count()).To(gomega.BeEquivalentTo(3), "no position from before the reset is left")
 	follow()
 	g.Expect(a.state(t).History).To(gomega.BeNumerically(">", second))
 	g.Expect(b.state(t).History).To(gomega.Equal(a.state(t).History))

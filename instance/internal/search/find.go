@@ -57,9 +57,48 @@ func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.Fin
 	return found, nil
 }
 
-// find searches one archive. It reads spans from the newest back, and stops once no older one can change the answer.
-func (a Archive) find(ctx context.Context, q protocol.FindQuery) (*protocol.FindAnswer, error) {
-	r, c := a.Repository, a.Content
+// find searches the histories of one archive, from the newest back.
+func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protocol.FindAnswer, err error) {
+	histories := a.Content.Histories()
+	if a.inherited != nil {
+		histories = histories[:1] // A GTID set does not tell which history it is from.
+	}
+	for _, c := range histories {
+		older, err := a.findIn(ctx, c, q)
+		if err != nil {
+			return nil, err
+		}
+		for n := range older.Matches {
+			if len(histories) > 1 {
+				older.Matches[n].BackupID = backupBefore(c, older.Matches[n].GTID)
+			}
+		}
+		if found == nil {
+			found = older
+		} else {
+			all := append(older.Matches, found.Matches...)
+			found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
+		}
+		if found.More {
+			break
+		}
+	}
+	return found, nil
+}
+
+// backupBefore is the newest base backup of a history that lacks a transaction, else its oldest; empty without any.
+func backupBefore(c archive.Catalog, transaction gtid.Set) (id string) {
+	for _, m := range c.Usable() {
+		if id == "" || !branch.Numbers(m.GTIDs).Contains(branch.Numbers(transaction)) {
+			id = m.ID
+		}
+	}
+	return id
+}
+
+// findIn searches one history. It reads spans from the newest back, and stops once no older one can change the answer.
+func (a Archive) findIn(ctx context.Context, c archive.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+	r := a.Repository
 	if c.Index == nil {
 		return &protocol.FindAnswer{Matches: []protocol.Match{}}, nil
 	}
