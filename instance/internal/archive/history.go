@@ -81,8 +81,9 @@ func (h history) departs(base Manifest) bool {
 	lacks := func(set gtid.Set, at time.Time) bool {
 		return at.Before(base.StartedAt.Add(-maxDonorLag)) && !base.GTIDs.Contains(set.Minus(h.disowned))
 	}
-	return slices.ContainsFunc(h.catalog.index().Spans, func(s Span) bool { return lacks(s.GTIDs, s.LastCommit) }) ||
-		slices.ContainsFunc(h.bases, func(m Manifest) bool { return lacks(m.GTIDs, m.ConsistentAt) })
+	x := h.catalog.index()
+	return lacks(x.Missing, h.judged) || slices.ContainsFunc(x.Spans, func(s Span) bool { return lacks(s.GTIDs, s.LastCommit) }) ||
+		slices.ContainsFunc(slices.Concat(h.bases, h.faulty), func(m Manifest) bool { return lacks(m.GTIDs, m.ConsistentAt) })
 }
 
 // walk returns the steps that lead on from a base backup, and how far they get.

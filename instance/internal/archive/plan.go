@@ -85,6 +85,12 @@ func (p planner) checkSkipped(plan Plan) error {
 			return p.refuse(m.Fault.Cause, "the newest backup cannot be restored: %s", m.Fault.Message)
 		}
 	}
+	// An older one can be ahead of a lagging replica's.
+	for _, m := range p.faulty {
+		if p.target.Kind == protocol.TargetLatest && !plan.End.Contains(m.GTIDs) && !p.departs(p.bases[len(p.bases)-1]) {
+			return p.refuse(m.Fault.Cause, "backup %s has later data than the others and cannot be restored: %s", m.ID, m.Fault.Message)
+		}
+	}
 	return nil
 }
 

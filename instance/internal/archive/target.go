@@ -101,7 +101,8 @@ func (p planner) through(want gtid.Set) (gtid.Set, error) {
 			return at.before.Union(at.GTID), err
 		}
 	}
-	if slices.ContainsFunc(p.bases, func(m Manifest) bool { return m.GTIDs.Equal(want) }) {
+	// MariaDB's names from before the timeline have only numbers, so the server IDs must agree too.
+	if slices.ContainsFunc(p.bases, func(m Manifest) bool { return m.GTIDs.Equal(want) && m.Plain().Equal(p.target.GTIDs) }) {
 		return want, nil
 	}
 	return gtid.Set{}, p.notArchived("targetGTID", want)

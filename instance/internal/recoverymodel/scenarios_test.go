@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // A scenario is a fault that random histories have found. It starts with an empty Cluster of two instances that archives.
@@ -85,6 +86,34 @@ var scenarios = []scenario{
 		w.observe()
 		begin(w, c)
 		c.insert()
+	}},
+	{"a lagging backup does not stand in for an older one that is lost", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		c.backUp(c.servers[1])
+		w.expect(w.latestQuery(status{}))
+	}},
+	{"a gap in a dead branch does not outlast archiving", false, func(w *world, c *cluster) {
+		c.backUp(c.primary)
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+		w.observe()
+		toggleArchiving(w, c)
+		c.failOver(c.servers[1])
+	}},
+	{"a GTID of another server does not select a recovered Cluster's backup", true, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.insert()
+		lost := w.tip()
+		c.failOver(c.servers[1])
+		c.insert()
+		w.production = w.newCluster(clusterSpec{namespace: "shop", parent: c.info.ID, production: true, instances: 1, data: w.tip()})
+		w.production.backUp(w.production.primary)
+		q := w.newQuery(protocol.Target{Kind: protocol.TargetGTID, GTIDs: lost.id.set()}, []*state{lost}, false)
+		q.request.ArchiveID = w.production.info.ID
+		w.expect(q)
 	}},
 	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
 		begin(w, c)
