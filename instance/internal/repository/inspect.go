@@ -105,6 +105,8 @@ func (i *Inspector) note(key string, err error) error {
 	return nil
 }
 
+func (i *Inspector) faulty(key string) bool { return i.faults[key] != nil }
+
 func unreadable(err error) bool {
 	return lost(err) || protocol.CauseOf(err) == protocol.CauseWrongEncryptionKey
 }
@@ -159,7 +161,7 @@ func (i *Inspector) base(ctx context.Context, v *inventory, m archive.Manifest, 
 			return nil, err
 		}
 	}
-	if sample && i.sampledBase != m.ID && i.faults[last] == nil && i.r.opens(m.Recipient) {
+	if sample && i.sampledBase != m.ID && !i.faulty(last) && i.r.opens(m.Recipient) {
 		if err := i.note(last, i.r.verify(ctx, last)); err != nil {
 			return nil, err
 		}
@@ -178,7 +180,7 @@ func (i *Inspector) base(ctx context.Context, v *inventory, m archive.Manifest, 
 
 // recipient finds the key of an object whose encoded content begins at an offset; empty if it has a fault.
 func (i *Inspector) recipient(ctx context.Context, key string, offset int64) (string, error) {
-	if i.recipients[key] != "" || i.faults[key] != nil {
+	if i.recipients[key] != "" || i.faulty(key) {
 		return i.recipients[key], nil
 	}
 	name, err := i.r.probe(ctx, key, offset)
@@ -240,14 +242,14 @@ func (i *Inspector) firstFault(v *inventory, s archive.Span) *protocol.Failure {
 // chunk reads a header with its Recipient. It returns the zero value for a chunk with a fault.
 func (i *Inspector) chunk(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
 	key := archive.ChunkKey(w, n)
-	if i.faults[key] != nil {
+	if i.faulty(key) {
 		return archive.Chunk{}, nil
 	}
 	c, body, err := i.r.head(ctx, w, n)
 	if err == nil && c.Recipient == "" {
 		c.Recipient, err = i.recipient(ctx, key, body)
 	}
-	if err = i.note(key, err); err != nil || i.faults[key] != nil {
+	if err = i.note(key, err); err != nil || i.faulty(key) {
 		return archive.Chunk{}, err
 	}
 	return c, nil

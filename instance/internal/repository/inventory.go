@@ -57,18 +57,20 @@ func (v *inventory) add(o store.Object) {
 	if o.Modified.After(v.newest) {
 		v.newest = o.Modified
 	}
+	if strings.HasSuffix(o.Key, ".json") {
+		v.documents[o.Key] = o
+	}
+	if id, n, ok := archive.ParsePartKey(o.Key); ok {
+		if total := v.parts[id]; total != nil && n < total.expected {
+			total.count, total.size = total.count+1, total.size+o.Size
+		}
+	}
 	if w, n, ok := archive.ParseChunkKey(o.Key); ok {
 		if runs := v.chunks[w]; len(runs) > 0 && runs[len(runs)-1].last == n-1 {
 			runs[len(runs)-1].last = n
 		} else {
 			v.chunks[w] = append(runs, numbers{n, n})
 		}
-	} else if id, n, ok := archive.ParsePartKey(o.Key); ok {
-		if total := v.parts[id]; total != nil && n < total.expected {
-			total.count, total.size = total.count+1, total.size+o.Size
-		}
-	} else if strings.HasSuffix(o.Key, ".json") {
-		v.documents[o.Key] = o
 	}
 }
 

@@ -24,12 +24,13 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	}
 	var warnings []string
 	listed, err := r.index(ctx)
-	if protocol.CauseOf(err) == protocol.CauseUnknownFormat {
+	switch {
+	case protocol.CauseOf(err) == protocol.CauseUnknownFormat:
 		return result, err
-	} else if err != nil {
+	case err != nil:
 		listed = nil
 		warnings = append(warnings, "no archived binary logs were deleted: "+err.Error())
-	} else if listed != nil {
+	case listed != nil:
 		c.Index = new(*listed)
 		c.Index.Drop(c.Expired)
 		c = c.Named()
