@@ -190,6 +190,12 @@ func (w *world) checkRetention(prune func()) {
 	q := w.queryAt(time.Now().Add(-pick(w, retention, retention, retention/2, 2*day+time.Second)), false)
 	q.request.ArchiveID = w.production.info.ID
 	before := w.expect(q)
+	if w.damaged {
+		// A later backup can happen to have the data of a time whose own backup is lost. That time is in no window.
+		if r, _ := w.recover(q.request); r.plan.Base.ConsistentAt.After(q.request.Target.Time) {
+			before = nil
+		}
+	}
 	prune()
 	if before != nil && w.expect(q) == nil {
 		w.violate(prunedTooMuch, "the target was recoverable before retention ran")

@@ -128,7 +128,7 @@ func (w *world) take(s step) {
 
 // minimize removes the steps that a violation does not need.
 func (h history) minimize(host *host, c code) history {
-	for i := len(h.steps) - 1; i >= 0; i-- {
+	for i := range slices.Backward(h.steps) {
 		shorter := history{h.seed, slices.Delete(slices.Clone(h.steps), i, i+1)}
 		if v := shorter.run(host, nil); v != nil && v.code == c {
 			h = shorter
