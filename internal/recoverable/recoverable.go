@@ -37,7 +37,8 @@ func Judge(report *protocol.Archive) Verdict {
 		return Verdict{Known: true, Reason: string(failure.Cause), Message: failure.Message}
 	}
 	v := remedy(failure, state)
-	v.FromPrimary = state != nil && !state.HistoryStartedAt.IsZero() && state.Bases == 0 || report.Check.OtherVersion
+	v.FromPrimary = state != nil && !state.HistoryStartedAt.IsZero() && state.Bases == 0 ||
+		report.Check.OtherVersion || failure.Cause == protocol.CauseIncompatibleServer
 	return v
 }
 

@@ -28,6 +28,12 @@ func Lineage(all []Catalog) ([]Catalog, error) {
 		return len(c.Bases) == 0 && len(c.Unreadable) == 0 && len(c.Index.AllSpans()) == 0
 	})
 	slices.SortStableFunc(line, func(a, b Catalog) int { return len(ancestors(b)) - len(ancestors(a)) })
+	// A rehearsal must not stand in for a source that has lost its backups.
+	for _, source := range all {
+		if len(line) == 1 && slices.Contains(ancestors(line[0]), source.Info.ID) && source.Info.Namespace != "" && source.Info.Namespace != line[0].Info.Namespace {
+			return nil, Ambiguous([]Catalog{line[0], source}, "Clusters of this name in different namespaces wrote to the store")
+		}
+	}
 	for n := 1; n < len(line); n++ {
 		child, parent := line[n-1], line[n]
 		switch {

@@ -28,6 +28,10 @@ func (h history) kept(retention time.Duration, now time.Time) []Manifest {
 		if retention == 0 || base.ConsistentAt.After(now.Add(-retention)) {
 			break
 		}
+		// After a reverted upgrade, the Cluster cannot open the bases of the other version.
+		if newest := h.bases[len(h.bases)-1].Server; base.Server.Version != h.bases[first].Server.Version && newest.Restores(base.Server) != nil {
+			continue
+		}
 		// Without an index, a dead branch shows only in that the newest base lacks it.
 		if (h.catalog.Index != nil || h.bases[len(h.bases)-1].GTIDs.Contains(base.GTIDs)) && !h.overtakes(h.bases[first], base) {
 			first = n

@@ -159,7 +159,9 @@ func (a *Archiver) judge(ctx context.Context) error {
 	catalog.Index.Drop(catalog.Expired)
 	catalog.Index.Disowned = catalog.Disown(t.server.Executed, t.server.UUID)
 	vanished := slices.ContainsFunc(known.Bases, func(m archive.Manifest) bool { return !catalog.Has(m.ID) && !catalog.Expired.HasBase(m.ID) })
-	if vanished || t.verdict.Failure != nil && len(known.Bases) > 0 {
+	// A lost expired.json brings back bases that no check has covered.
+	returned := slices.ContainsFunc(catalog.Bases, func(m archive.Manifest) bool { return known.Expired.HasBase(m.ID) })
+	if vanished || returned || t.verdict.Failure != nil && len(known.Bases) > 0 {
 		a.checker.recheck()
 	}
 	t.adopt(catalog)

@@ -196,6 +196,10 @@ func (w *world) checkRetention(prune func()) {
 			before = nil
 		}
 	}
+	// Retention knows the Cluster's version only from the newest backup.
+	if n := len(w.backups); n > 0 && w.backups[n-1].release != w.production.primary.release {
+		before = nil
+	}
 	prune()
 	if before != nil && w.expect(q) == nil {
 		w.violate(prunedTooMuch, "the target was recoverable before retention ran")

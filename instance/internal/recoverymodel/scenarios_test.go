@@ -115,6 +115,41 @@ var scenarios = []scenario{
 		q.request.ArchiveID = w.production.info.ID
 		w.expect(q)
 	}},
+	{"a backup from a reverted upgrade does not displace an older one", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.servers[1].release.series++
+		c.backUp(c.servers[1])
+		time.Sleep(retention + day)
+		c.backUp(c.primary)
+		w.observe()
+		c.prune()
+		w.expect(w.queryAt(time.Now().Add(-retention), true))
+	}},
+	{"a rehearsal does not stand in for a source without backups", false, func(w *world, c *cluster) {
+		begin(w, c)
+		rehearsal := w.newCluster(clusterSpec{namespace: "staging", parent: c.info.ID, instances: 1, data: w.tip()})
+		rehearsal.insert()
+		rehearsal.backUp(rehearsal.primary)
+		c.lose(archive.ManifestKey(w.backups[0].manifest.ID))
+		w.rehearsed = true
+		w.expect(query{request: protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetLatest}}})
+	}},
+	{"a damaged backup that a lost expired.json brings back is in no window", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		time.Sleep(retention + day)
+		c.insert()
+		c.backUp(c.primary)
+		c.prune()
+		w.observe()
+		c.lose(archive.ExpiredKey)
+		time.Sleep(checkInterval)
+		w.observe()
+		for _, window := range w.observe().windows {
+			w.expect(w.queryAt(window.From, true))
+		}
+	}},
 	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
 		begin(w, c)
 		c.insert()
