@@ -76,7 +76,7 @@ func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protoco
 		if found == nil {
 			found = older
 		} else {
-			all := append(older.Matches, found.Matches...)
+			all := slices.Concat(older.Matches, found.Matches)
 			found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
 		}
 		if found.More {
