@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -100,8 +101,10 @@ func (c *cluster) expectRecovery(r *repository.Repository, want gtid.Set) {
 	}
 }
 
-func (c *cluster) putBase(r *repository.Repository, set gtid.Set) {
-	_, err := r.PutManifest(c.t.Context(), archive.Manifest{Format: archive.Format, Method: archive.MethodClone, ID: "b", GTIDs: set, ConsistentAt: time.Now()})
+func (c *cluster) putBase(r *repository.Repository, donor *member, set gtid.Set) {
+	_, err := r.PutManifest(c.t.Context(), archive.Manifest{
+		Method: archive.MethodClone, ID: "b", GTIDs: set, ConsistentAt: time.Now(), Server: archive.ServerOf(donor.reporter.Report().Server.Version),
+	})
 	c.must(err)
 	c.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
 }
@@ -129,7 +132,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	if !strings.HasSuffix(cnf(), "binlog_expire_logs_seconds = 0\nmax_binlog_size = 1048576\n") {
 		t.Errorf("the next start would purge:\n%s", cnf())
 	}
-	c.putBase(r, m.commit("CREATE DATABASE d", "CREATE TABLE d.t (v LONGBLOB)"))
+	c.putBase(r, m, m.commit("CREATE DATABASE d", "CREATE TABLE d.t (v LONGBLOB)"))
 	executed := m.commit("INSERT INTO d.t VALUES (REPEAT('larger than a chunk', 300000))")
 	m.await("archived", time.Minute, covering(executed))
 	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
@@ -156,13 +159,25 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 
 	c.setArchiving(api.ContinuousArchiving{})
 	m.awaitRetention("604800 1073741824")
-	report := m.await("without an archiver", time.Minute, func(protocol.Report) bool { return m.archiver.Running() == nil })
-	if report.Archive != nil || cnf() != plain {
-		t.Errorf("archiving is off again: %+v\n%s", report.Archive, cnf())
+	checked := func(cause protocol.Cause) func(protocol.Report) bool {
+		return func(r protocol.Report) bool {
+			a := r.Archive
+			return a != nil && a.State == nil && a.Check != nil && a.Check.Done && cmp.Or(a.Check.Failure, &protocol.Failure{}).Cause == cause
+		}
 	}
+	if m.await("only checking the store", time.Minute, checked("")); cnf() != plain {
+		t.Errorf("archiving is off again:\n%s", cnf())
+	}
+	mount := c.destination()
+	mount.Store.Path = "elsewhere"
+	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, mount)
+	m.await("finding no backup in another store", time.Minute, checked(protocol.CauseBackupNotFound))
+	c.archiveTo()
+	c.api.Change(func(o *api.Cluster) { o.Spec.Backup = nil })
+	m.await("without an archiver", time.Minute, func(r protocol.Report) bool { return m.archiver.Running() == nil && r.Archive == nil })
 
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600})
-	report = m.await("archiving again", time.Minute, covering(executed))
+	report := m.await("archiving again", time.Minute, covering(executed))
 	if report.Server.Outdated() || m.supervisor.State().Pid != pid {
 		t.Errorf("a restart was needed: %+v", report.Server)
 	}
@@ -177,7 +192,7 @@ func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, false)
 	r, first := c.archiveTo(), c.bootstrap()
-	c.putBase(r, first.commit("CREATE DATABASE d", "CREATE TABLE d.t (v BLOB)"))
+	c.putBase(r, first, first.commit("CREATE DATABASE d", "CREATE TABLE d.t (v BLOB)"))
 	// 40 MB that do not compress, in one transaction. The clone has them in no binary log.
 	first.commit("INSERT INTO d.t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT RANDOM_BYTES(1000) FROM n a, n b")
 	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2"} })

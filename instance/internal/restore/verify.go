@@ -23,11 +23,18 @@ import (
 // newest, it restores the newest.
 func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
 	progress.Start(protocol.StepPlanning, 0)
+	c, err := repo.Catalog(ctx)
+	if err == nil && len(c.Bases) == 0 {
+		_, err = c.Latest() // It names the cause, and needs no server.
+	}
+	if err != nil {
+		return protocol.VerifyResult{}, err
+	}
 	w, err := scratch.Prepare(ctx, job.Server)
 	if err != nil {
 		return protocol.VerifyResult{}, err
 	}
-	plan, newest, err := planVerification(ctx, repo, w.Server)
+	plan, newest, err := planVerification(ctx, repo, repo.Opening(c, w.Server))
 	if err != nil {
 		return protocol.VerifyResult{}, err
 	}
@@ -43,12 +50,7 @@ func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.S
 }
 
 // planVerification plans a recovery to the latest point that passes through the newest base.
-func planVerification(ctx context.Context, repo *repository.Repository, server archive.Server) (plan archive.Plan, newest archive.Manifest, err error) {
-	c, err := repo.Catalog(ctx)
-	if err != nil {
-		return plan, newest, err
-	}
-	c = repo.Opening(c, server)
+func planVerification(ctx context.Context, repo *repository.Repository, c archive.Catalog) (plan archive.Plan, newest archive.Manifest, err error) {
 	latest := protocol.Target{Kind: protocol.TargetLatest}
 	if plan, err = repo.Plan(ctx, c, "", latest); err != nil {
 		return plan, newest, err
