@@ -82,6 +82,8 @@ func withoutRoutine(s *api.ClusterStatus) *api.ClusterStatus {
 }
 
 func (p *pass) announce(before, after *api.ClusterStatus) {
+	// One fault of the store can change several conditions.
+	announced := map[string]bool{}
 	for _, c := range conditions {
 		was, is := meta.FindStatusCondition(before.Conditions, c.kind), meta.FindStatusCondition(after.Conditions, c.kind)
 		if is == nil || is.Status == metav1.ConditionUnknown || is.Reason == api.ReasonProvisioning {
@@ -91,8 +93,10 @@ func (p *pass) announce(before, after *api.ClusterStatus) {
 		if c.kind == api.ConditionBackupVerified { // every run is reported
 			changed = changed || !verification(before).StoppedAt.Equal(verification(after).StoppedAt) && verification(after).StoppedAt != nil
 		}
+		repeated := announced[is.Reason] && c.kind != api.ConditionBackupVerified
+		announced[is.Reason] = repeated || changed
 		switch {
-		case !changed, was == nil && is.Reason == api.ReasonArchiveLinear:
+		case !changed, repeated, was == nil && is.Reason == api.ReasonArchiveLinear:
 		case is.Reason == api.ReasonOldVersionsKept:
 			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)
 		case is.Status == c.healthy, is.Reason == api.ReasonNoBaseBackup && after.Backup.LastSuccessful == nil:
