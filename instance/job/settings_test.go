@@ -57,7 +57,8 @@ func TestReplayFollowsTheSettingsOfTheSourceAndHoldsItsEvents(t *testing.T) {
 		"CREATE TABLE d.keyless (i int, n decimal(20, 10), KEY (i))", "CREATE USER weak IDENTIFIED BY 'x'",
 		"SET binlog_format = STATEMENT", "INSERT INTO d.keyless VALUES (1, ROUND(1 / 3, 10)), (2, LENGTH(CONCAT(1 / 3)))")
 	s.session(t, byFlavor(t, []string{
-		"SET restrict_fk_on_non_standard_key = OFF", "CREATE TABLE d.child (i int PRIMARY KEY, FOREIGN KEY (i) REFERENCES d.keyless (i))",
+		"SET foreign_key_checks = ON /*!80400 , restrict_fk_on_non_standard_key = OFF */",
+		"CREATE TABLE d.child (i int PRIMARY KEY, FOREIGN KEY (i) REFERENCES d.keyless (i))",
 		"SET GLOBAL partial_revokes = ON", "GRANT SELECT ON *.* TO weak", "REVOKE SELECT ON d.* FROM weak",
 	}, []string{
 		"SET system_versioning_alter_history = KEEP", "CREATE TABLE d.versioned (i int PRIMARY KEY) WITH SYSTEM VERSIONING",

@@ -14,7 +14,7 @@ import (
 // Localhost matches the socket. It matches no TCP client unless the server resolves names.
 const Localhost = "localhost"
 
-// loopbackOwner marks a copy of an account at Localhost. The copy belongs to whoever owns the original.
+// loopbackOwner marks a copy of an account at Localhost. The copy has the owner of the original.
 const loopbackOwner = "localhost"
 
 // addressPattern is a host with wildcards that can match an IPv4 or an IPv6 address.

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// checkKeyring refuses a copy that nobody could decrypt. A clone encrypts the tablespace keys with a master key of the
+// checkKeyring refuses a copy that cannot be decrypted. A clone encrypts the tablespace keys with a master key of the
 // Job's own keyring, and a keyring file is lost with the Job's Pod.
 func (b *taker) checkKeyring(ctx context.Context, s *isolated.Server) error {
 	f := b.work.Dialect.Replay()
