@@ -238,6 +238,10 @@ func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) er
 		}
 		// What a person asked for while there was no operator is still to come: until then the status says what was.
 		asked := c.Status.TargetPrimary != "" && c.Status.TargetPrimary != c.Status.CurrentPrimary
+		// The same holds for a force-deleted primary, whose server runs until its kubelet notices.
+		if err := r.labelled(ctx); err != nil {
+			return false, "", err
+		}
 		done := now.Sub(repaired) >= calm && max(service, direct) < calmPause && framework.Ready(c) && !asked
 		_, last := r.clients.service.Errors()
 		return done, fmt.Sprintf("%s; pauses of %s and %s; the last error: %v", framework.Describe(c), service, direct, last), nil

@@ -149,9 +149,12 @@ func TestMonitoringFollowsTheSpecAndTheFiles(t *testing.T) {
 		return []any{sent, b.cluster.ResourceVersion, b.pod.ResourceVersion, podMonitor.GetResourceVersion()}
 	}
 	passes := func() int { _, asked := b.manager.counts(); return asked }
-	before := state()
-	g.Eventually(passes, awaitTimeout).Should(BeNumerically(">", passes()+5))
-	g.Expect(state()).To(Equal(before), "nothing is written or sent at rest")
+	// A pass on a stale cache may repeat the last write, so rest begins some passes later.
+	g.Eventually(func(at Gomega) {
+		before := state()
+		at.Eventually(passes, awaitTimeout).Should(BeNumerically(">", passes()+5))
+		at.Expect(state()).To(Equal(before), "nothing is written or sent at rest")
+	}, awaitTimeout).Should(Succeed())
 
 	patch(configMap, `{"data":{"k":"["}}`)
 	g.Eventually(condition, awaitTimeout).Should(HaveField("Reason", api.ReasonQueryInvalid))
