@@ -49,7 +49,25 @@ type MySQLConfiguration struct {
 	// SemiSync configures semi-synchronous replication.
 	// +optional
 	SemiSync *SemiSyncConfiguration `json:"semiSync,omitempty"`
+
+	// Tuning selects the defaults for the replication applier and InnoDB's I/O. "v1" derives them from the instance's
+	// resources. "none" keeps the server's own. Parameters always take precedence. A change is rolled out like a change
+	// of parameters. Absent means "none". New Clusters store "v1".
+	// +kubebuilder:validation:Enum=none;v1
+	// +optional
+	Tuning Tuning `json:"tuning,omitempty"`
 }
+
+// Tuning is a set of my.cnf defaults. A released set never changes, so an operator upgrade does not change my.cnf.
+type Tuning string
+
+// The sets of defaults.
+const (
+	// TuningNone keeps the server's own defaults.
+	TuningNone Tuning = "none"
+	// TuningV1 derives the applier's and InnoDB's settings from the instance's resources.
+	TuningV1 Tuning = "v1"
+)
 
 // SemiSyncConfiguration configures semi-synchronous replication: a commit returns only after minSyncReplicas replicas
 // have written it to their relay logs.
@@ -75,7 +93,28 @@ type SemiSyncConfiguration struct {
 	// +kubebuilder:validation:Enum=preferred;required
 	// +optional
 	DataDurability DataDurability `json:"dataDurability,omitempty"`
+
+	// RelayLogFlush is when a replica flushes its relay log to disk. With "everyEvent", it flushes each event before it
+	// acknowledges, so the volume's flush latency limits the commit rate. With "background", the instance manager
+	// flushes every 100 ms. An acknowledged commit can then be lost only if the primary never returns and the
+	// acknowledging replica's node crashes at the same time; a failover reports that risk or is blocked. An explicit
+	// sync_relay_log parameter takes precedence, and any value but 1 counts as "background". A change needs no restart.
+	// Absent means "everyEvent". New Clusters store "background", unless dataDurability is "required".
+	// +kubebuilder:validation:Enum=background;everyEvent
+	// +optional
+	RelayLogFlush RelayLogFlush `json:"relayLogFlush,omitempty"`
 }
+
+// RelayLogFlush is when a semi-sync replica flushes its relay log to disk.
+type RelayLogFlush string
+
+// The relay log flush settings.
+const (
+	// FlushBackground leaves the flush to the instance manager, after the acknowledgement.
+	FlushBackground RelayLogFlush = "background"
+	// FlushEveryEvent flushes each event before the acknowledgement (sync_relay_log=1).
+	FlushEveryEvent RelayLogFlush = "everyEvent"
+)
 
 // DataDurability chooses between availability and durability when a failover could lose an acknowledged commit.
 type DataDurability string

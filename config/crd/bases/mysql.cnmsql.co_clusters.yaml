@@ -3136,6 +3136,18 @@ spec:
                         description: 'Enabled turns semi-synchronous replication on.
                           Default: false.'
                         type: boolean
+                      relayLogFlush:
+                        description: |-
+                          RelayLogFlush is when a replica flushes its relay log to disk. With "everyEvent", it flushes each event before it
+                          acknowledges, so the volume's flush latency limits the commit rate. With "background", the instance manager
+                          flushes every 100 ms. An acknowledged commit can then be lost only if the primary never returns and the
+                          acknowledging replica's node crashes at the same time; a failover reports that risk or is blocked. An explicit
+                          sync_relay_log parameter takes precedence, and any value but 1 counts as "background". A change needs no restart.
+                          Absent means "everyEvent". New Clusters store "background", unless dataDurability is "required".
+                        enum:
+                        - background
+                        - everyEvent
+                        type: string
                       timeoutMillis:
                         description: |-
                           TimeoutMillis is how long a commit waits for acknowledgements before the primary falls back to asynchronous
@@ -3146,6 +3158,15 @@ spec:
                         minimum: 100
                         type: integer
                     type: object
+                  tuning:
+                    description: |-
+                      Tuning selects the defaults for the replication applier and InnoDB's I/O. "v1" derives them from the instance's
+                      resources. "none" keeps the server's own. Parameters always take precedence. A change is rolled out like a change
+                      of parameters. Absent means "none". New Clusters store "v1".
+                    enum:
+                    - none
+                    - v1
+                    type: string
                 type: object
               nodeMaintenanceWindow:
                 description: 'NodeMaintenanceWindow lets several nodes be drained
