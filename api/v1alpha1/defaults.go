@@ -91,7 +91,17 @@ func (c *Cluster) Default() {
 // field that is empty in before stays empty: it was stored without defaults, and some such fields are immutable.
 func (c *Cluster) DefaultStored(before *Cluster) {
 	defaultVerification(c, before)
+	defaultTuning(c, before)
 	defaultPersisted(c, before)
+}
+
+// defaultTuning is no part of Default: a Cluster that was stored without tuning keeps its my.cnf.
+func defaultTuning(c, before *Cluster) {
+	tuning := TuningV1
+	if before != nil {
+		tuning = before.Spec.MySQL.Tuning
+	}
+	orDefault(&c.Spec.MySQL.Tuning, tuning)
 }
 
 func defaultPersisted(c, before *Cluster) {

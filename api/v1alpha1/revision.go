@@ -57,6 +57,7 @@ type configInputs struct {
 	Plugins      []string          `json:"plugins,omitempty"`
 	Components   []string          `json:"components,omitempty"`
 	Group        groupInputs       `json:"groupReplication,omitzero"`
+	Tuning       Tuning            `json:"tuning,omitempty"`
 }
 
 // groupInputs are the settings of Group Replication that can change.
@@ -160,7 +161,7 @@ func (c *Cluster) WithInputs(encoded string) (_ *Cluster, ok bool) {
 	m := &out.Spec.MySQL
 	m.Parameters, m.AdditionalConfigFiles = in.Config.Parameters, in.Config.Files
 	m.Plugins, m.Components = in.Config.Plugins, in.Config.Components
-	m.BinlogFormat = cmp.Or(in.Config.BinlogFormat, DefaultBinlogFormat)
+	m.BinlogFormat, m.Tuning = cmp.Or(in.Config.BinlogFormat, DefaultBinlogFormat), in.Config.Tuning
 	in.Config.Group.applyTo(&out.Spec.Replication)
 	return &out, true
 }
@@ -207,7 +208,7 @@ func (c *Cluster) inputs() *revisionInputs {
 		Config: configInputs{
 			Parameters: s.MySQL.Parameters, BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),
 			Files: s.MySQL.AdditionalConfigFiles, Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
-			Group: groupInputsOf(c),
+			Group: groupInputsOf(c), Tuning: unless(s.MySQL.Tuning, TuningNone),
 		},
 	}
 }

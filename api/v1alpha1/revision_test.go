@@ -41,6 +41,7 @@ var revisionInputs = map[string]func(*api.ClusterSpec){
 	"MySQL.Parameters":            func(s *api.ClusterSpec) { s.MySQL.Parameters = map[string]string{"a": "1"} },
 	"MySQL.BinlogFormat":          func(s *api.ClusterSpec) { s.MySQL.BinlogFormat = "MIXED" },
 	"MySQL.AdditionalConfigFiles": func(s *api.ClusterSpec) { s.MySQL.AdditionalConfigFiles = map[string]string{"a.cnf": ""} },
+	"MySQL.Tuning":                func(s *api.ClusterSpec) { s.MySQL.Tuning = api.TuningV1 },
 	"MySQL.Plugins":               func(s *api.ClusterSpec) { s.MySQL.Plugins = []string{"a"} },
 	"MySQL.Components":            func(s *api.ClusterSpec) { s.MySQL.Components = []string{"a"} },
 }
@@ -128,7 +129,10 @@ func TestRevisionsAreTheSameInEveryRelease(t *testing.T) {
 	for _, change := range revisionInputs {
 		change(&full.Spec)
 	}
-	if got, want := revisionCluster().Revision()+" "+full.Revision(), "v1-1bdefa8f6f-44136fa355 v1-e792ebf5fe-40c381b047"; got != want {
+	tuned := full.Revision()
+	full.Spec.MySQL.Tuning = ""
+	got := revisionCluster().Revision() + " " + full.Revision() + " " + tuned
+	if want := "v1-1bdefa8f6f-44136fa355 v1-e792ebf5fe-40c381b047 v1-e792ebf5fe-b4999c5482"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -151,6 +155,32 @@ func TestOnlyANewClusterIsUnsupervised(t *testing.T) {
 	replaced.DefaultStored(created)
 	if old.Spec.PrimaryUpdateStrategy != "" || created.UpdateStrategy() != api.UpdateUnsupervised || replaced.UpdateStrategy() != api.UpdateUnsupervised {
 		t.Errorf("old %q, created %q, replaced %q", old.Spec.PrimaryUpdateStrategy, created.UpdateStrategy(), replaced.UpdateStrategy())
+	}
+}
+
+func TestOnlyANewClusterIsTuned(t *testing.T) {
+	with := func(tuning api.Tuning) *api.Cluster {
+		return &api.Cluster{Spec: api.ClusterSpec{MySQL: api.MySQLConfiguration{Tuning: tuning}}}
+	}
+	for name, tc := range map[string]struct {
+		stored        *api.Cluster
+		written, want api.Tuning
+	}{
+		"new":                   {nil, "", api.TuningV1},
+		"new, opted out":        {nil, api.TuningNone, api.TuningNone},
+		"stored without tuning": {with(""), "", ""},
+		"opted in":              {with(""), api.TuningV1, api.TuningV1},
+		"replaced":              {with(api.TuningV1), "", api.TuningV1},
+		"opted out":             {with(api.TuningV1), api.TuningNone, api.TuningNone},
+	} {
+		c := with(tc.written)
+		c.DefaultStored(tc.stored)
+		if c.Default(); c.Spec.MySQL.Tuning != tc.want {
+			t.Errorf("%s: got %q, want %q", name, c.Spec.MySQL.Tuning, tc.want)
+		}
+	}
+	if absent, none := with("").RevisionInputs(), with(api.TuningNone).RevisionInputs(); absent != none || strings.Contains(absent, "tuning") {
+		t.Errorf("inputs without tuning: %s and %s", absent, none)
 	}
 }
 

@@ -21,11 +21,16 @@ const (
 	CapabilityLogins Capability = "logins"
 	// CapabilityStoreCheck: the manager checks its access to the backup store.
 	CapabilityStoreCheck Capability = "storeCheck"
+	// CapabilityTuning: the manager follows spec.mysql.tuning.
+	CapabilityTuning Capability = "tuning"
 )
 
 // Capabilities lists the capabilities of this version's manager.
 func Capabilities() []Capability {
-	return []Capability{CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck}
+	return []Capability{
+		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
+		CapabilityTuning,
+	}
 }
 
 // Can reports whether the manager that sent a report has a capability.

@@ -100,6 +100,8 @@ type Report struct {
 	Queries *Queries `json:"queries,omitempty"`
 	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
+	// BufferPoolLoad is present while the server reloads its buffer pool. Older managers never report it.
+	BufferPoolLoad *BufferPoolLoad `json:"bufferPoolLoad,omitempty"`
 	// Membership is present with Group Replication.
 	Membership *Membership `json:"membership,omitempty"`
 }
