@@ -132,6 +132,9 @@ const (
 	// ReasonSemiSyncLowered: commits wait for fewer acknowledgements than minSyncReplicas, because replicas are
 	// missing.
 	ReasonSemiSyncLowered = "SemiSyncLowered"
+	// ReasonRelayLogLost: a replica may have lost commits that it acknowledged, and has not caught up with the primary
+	// yet. Until then, a failover counts it as unreachable.
+	ReasonRelayLogLost = "RelayLogLost"
 	// ReasonOutsidersAcknowledge: an external replica acknowledges commits, so a failover can lose them.
 	ReasonOutsidersAcknowledge = "OutsidersAcknowledge"
 	// ReasonSemiSyncNotConfigured: semi-synchronous replication is not enabled.
@@ -233,6 +236,8 @@ const (
 	// EventCommitsLetGo: the primary's clients were disconnected to release blocked commits so that a replica can be
 	// cloned; none of those commits was reported as successful.
 	EventCommitsLetGo = "CommitsLetGo"
+	// EventRelayLogLost: a replica may have lost commits that it acknowledged; it fetches them from the primary again.
+	EventRelayLogLost = "RelayLogLost"
 	// EventVolumeNotWritable: the primary's volume is full, read-only, failing or hung.
 	EventVolumeNotWritable = "VolumeNotWritable"
 	// EventFenced: an instance was fenced.

@@ -73,6 +73,10 @@ type PrimaryTransition struct {
 	// set only for MariaDB, and is copied to mariadbTimeline.
 	// +optional
 	Lossless bool `json:"lossless,omitempty"`
+	// ElectedGTIDSet is what the target of a failover held when it was chosen. The target refuses the promotion if it
+	// has lost any of it since, as after a crash of its node.
+	// +optional
+	ElectedGTIDSet string `json:"electedGTIDSet,omitempty"`
 }
 
 // PendingTransition is the change of primary in progress, or nil. A transition is over once its target, or any other

@@ -36,6 +36,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	if t := s.PrimaryTransition; t != nil {
 		i.Transition = &role.Transition{
 			Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(),
+			Elected: t.ElectedGTIDSet,
 		}
 	}
 	// A MariaDB primary has an empty position until the first write.

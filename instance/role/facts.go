@@ -251,6 +251,8 @@ type Transition struct {
 	Generation int64
 	// Unserved tells that clients are not led to the old primary any more, whatever it does.
 	Unserved bool
+	// Elected is the GTID set or position that the target of a failover held when it was chosen.
+	Elected string
 }
 
 // successor is who is to take the role, in words.

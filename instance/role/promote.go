@@ -1,6 +1,10 @@
 package role
 
-import "fmt"
+import (
+	"fmt"
+
+	"cnmsql.co/operator/instance/gtid"
+)
 
 // promote takes the role that the transition gives to this instance. The order is the safety argument:
 // the handoff of a switchover, lease, then everything received is applied, then in a failover the others are compared, then
@@ -52,9 +56,26 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 	return d
 }
 
+// lostSinceElection returns why the election no longer holds, or "". A node crash can drop the end of the relay log, and
+// the next election accounts for that. The check runs under the lease, so that the refusal releases a lease from before
+// the crash; otherwise the operator would consider this instance partitioned.
+func lostSinceElection(f Facts, t *Transition) string {
+	elected, err := gtid.ParseAny(t.Elected)
+	if err != nil {
+		return "status.primaryTransition.electedGTIDSet is not a valid GTID set"
+	}
+	if held := f.MySQL.Held().Position(); !held.Contains(elected) {
+		return fmt.Sprintf("it has lost transactions from its relay log since its election: it held %s and now holds %s", elected, held)
+	}
+	return ""
+}
+
 // compare asks the others whether they hold more. After a switchover nobody need be asked: who hands over says all that it
 // had, and what another holds beyond that was never the primary's.
 func compare(f Facts, t *Transition) (Decision, bool) {
+	if why := lostSinceElection(f, t); why != "" {
+		return refuse(f, t, why), true
+	}
 	if f.Peers == nil || !f.Peers.SinceLease {
 		return do(Replica, AskPeers, "comparing GTID sets with the other instances"), true
 	}

@@ -55,6 +55,19 @@ func TestThePromotionGoesInOrder(t *testing.T) {
 	})
 }
 
+func TestTargetMustStillHoldWhatItWasElectedWith(t *testing.T) {
+	elected := func(set string) func(*scenario) { return func(s *scenario) { s.i.Transition.Elected = set } }
+	runCases(t, []ruleCase{
+		{"it holds the same", promotable, elected(uuidA + ":1-100"), role.Claim, nil},
+		{"it has received more", promotable, elected(uuidA + ":1-90"), role.Claim, nil},
+		{"the rest is in its relay log", promotable, func(s *scenario) {
+			s.i.Transition.Elected, s.f.MySQL.Replication.Received = uuidA+":1-120", s.set(uuidA+":50-120")
+		}, role.StartApplier, nil},
+		{"it has lost a transaction", promotable, elected(uuidA + ":1-101"), role.ReleaseLease, refused},
+		{"the set is unreadable", promotable, elected("no set"), role.ReleaseLease, refused},
+	})
+}
+
 func TestAPromotionIsRefusedAndTheLeaseGivenBack(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"when another holds more", promotable, func(s *scenario) { s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-101") }, role.ReleaseLease, refused},

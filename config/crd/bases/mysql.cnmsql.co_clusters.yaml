@@ -6960,6 +6960,11 @@ spec:
                       has not completed.
                     format: date-time
                     type: string
+                  electedGTIDSet:
+                    description: |-
+                      ElectedGTIDSet is what the target of a failover held when it was chosen. The target refuses the promotion if it
+                      has lost any of it since, as after a crash of its node.
+                    type: string
                   from:
                     description: From is the old primary; empty for the first promotion.
                     type: string

@@ -107,6 +107,9 @@ func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCaus
 		deadline := metav1.NewMicroTime(p.Snapshot.Now.Add(p.MaxSwitchoverDelay()))
 		t.Deadline = &deadline
 	}
+	if i := p.Instance(to); kind == api.TransitionFailover && i.Running() {
+		t.ElectedGTIDSet = i.Report.MySQL.Held().Position().String()
+	}
 	// The timer for an unroutable primary restarts after the transition.
 	p.Status.PrimaryTransition, p.Status.PrimaryUnroutedSince = t, nil
 	if to != "" {
