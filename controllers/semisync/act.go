@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,10 +33,15 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 		}
 		return ctrl.Result{RequeueAfter: later}, nil
 	}
+	before := meta.FindStatusCondition(c.Status.Conditions, api.ConditionSemiSyncReady)
+	newLoss := d.Condition.Reason == api.ReasonRelayLogLost && (before == nil || before.Reason != api.ReasonRelayLogLost)
 	_, err := status.Apply(ctx, r.Client, Manager, c, status.Owns{SemiSync: true},
 		status.Fields{Conditions: []metav1.Condition{d.Condition}, SemiSync: d.Status, Unchanged: true})
 	if err != nil {
 		return ctrl.Result{}, err
+	}
+	if newLoss {
+		r.Events.Eventf(c, nil, corev1.EventTypeWarning, api.EventRelayLogLost, "CheckReplicas", "%s", d.Condition.Message)
 	}
 	r.remember(key, d.Memory)
 	if d.Settings != nil {

@@ -99,7 +99,27 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	if deaf := f.deaf(); len(deaf) > 0 {
 		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "replica-side semi-sync is off on %s", strings.Join(deaf, ", "))
 	}
-	return say(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s", api.Acknowledgements(want))
+	if lost := f.lostRelayLogs(); len(lost) > 0 {
+		return say(metav1.ConditionFalse, api.ReasonRelayLogLost, "%s may have lost acknowledged commits from the relay log; the primary "+
+			"still has them. A failover counts such a replica as unreachable until it has caught up or is re-cloned", strings.Join(lost, ", "))
+	}
+	flush := ""
+	if slices.ContainsFunc(ackers, func(name string) bool { return f.Reports[name].MySQL.SemiSync.RelayLogUnsynced }) {
+		flush = "; replicas acknowledge before they flush the relay log to disk"
+	}
+	return say(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), flush)
+}
+
+// lostRelayLogs returns the replicas that may have acknowledged commits which they no longer have.
+func (f Facts) lostRelayLogs() []string {
+	var names []string
+	for name, report := range f.Reports {
+		if name != f.Cluster.Status.CurrentPrimary && report.MySQL.RelayLogLost {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // outsidersCost is what comes of their acknowledgements in a failover.

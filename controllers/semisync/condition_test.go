@@ -52,3 +52,22 @@ func TestANumberThatCannotBeMetStaysAnnounced(t *testing.T) {
 		t.Errorf("%+v, %+v", d.Status, d.Condition)
 	}
 }
+
+func TestALostRelayLogIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
+	_, m, reconcile := newBench(t, func(f *Facts) { f.Reports["c1-3"].MySQL.RelayLogLost = true })
+	for range 2 {
+		if _, err := reconcile(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := len(m.events.Events); n != 1 || strings.Fields(<-m.events.Events)[1] != api.EventRelayLogLost {
+		t.Errorf("%d events, want one %s", n, api.EventRelayLogLost)
+	}
+	for instance, want := range map[string]string{"c1-3": api.ReasonRelayLogLost, "c1-1": api.ReasonHealthy} {
+		f := healthy(t)
+		f.Reports[instance].MySQL.RelayLogLost = true
+		if d := Decide(f); d.Condition.Reason != want || len(d.Status.Ackers) != 2 {
+			t.Errorf("%s: %+v, ackers %v", instance, d.Condition, d.Status.Ackers)
+		}
+	}
+}

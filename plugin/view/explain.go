@@ -189,6 +189,9 @@ func (e Explained) prospectsText(b *strings.Builder, on Screen) {
 		if p.Errant != "" {
 			fmt.Fprintf(b, "  errant transactions on %s: %s\n", p.Instance, p.Errant)
 		}
+		if p.RelayLogLost {
+			fmt.Fprintf(b, "  %s may have lost acknowledged commits from its relay log\n", p.Instance)
+		}
 		if p.Error != "" {
 			fmt.Fprintf(b, "  replication error on %s: %s\n", p.Instance, p.Error)
 		}

@@ -181,6 +181,8 @@ func (s Status) activeSemiSync() string {
 		return fmt.Sprintf("COMMITS BLOCKED: each needs %s, and too few arrive from: %s", needed, ackers)
 	case s.hasReason(api.ReasonOutsidersAcknowledge):
 		ackers = strings.Join(append(slices.Clone(y.Ackers), "external replicas"), ", ")
+	case s.hasReason(api.ReasonRelayLogLost):
+		ackers += "; a replica may have lost acknowledged commits and has not caught up yet"
 	}
 	return fmt.Sprintf("each commit waits for %d of: %s", y.WaitFor, ackers)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -177,6 +178,9 @@ func TestAMarkOutlivesTheReuseOfItsGTID(t *testing.T) {
 
 func TestOnlyAFailoverWithEveryAckerIsLossless(t *testing.T) {
 	preferred := func(w *world) { w.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }
+	background := func(w *world) {
+		w.Cluster.Spec.MySQL.SemiSync.RelayLogFlush, w.i(2).Report.MySQL.SemiSync.RelayLogUnsynced = api.FlushBackground, true
+	}
 	for name, c := range map[string]struct {
 		change             func(*world)
 		promoted, lossless bool
@@ -184,9 +188,14 @@ func TestOnlyAFailoverWithEveryAckerIsLossless(t *testing.T) {
 		"all are read":         {func(*world) {}, true, true},
 		"one is unreachable":   {func(w *world) { w.silence(3) }, false, false},
 		"one lost a relay log": {func(w *world) { w.i(3).Report.MySQL.RelayLogLost = true }, false, false},
-		"that, and preferred":  {func(w *world) { w.i(3).Report.MySQL.RelayLogLost = true; preferred(w) }, true, false},
-		"a semi-sync timeout":  {func(w *world) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000 }, true, false},
-		"asynchronous":         {func(w *world) { w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync = nil, nil }, true, false},
+		"that, and preferred":  {func(w *world) { w.i(3).Report.MySQL.RelayLogLost = true; preferred(w); w.i(1).Unread = time.Hour }, true, false},
+		"the background flush": {background, true, true},
+		"sync_relay_log=0": {func(w *world) {
+			background(w)
+			w.Cluster.Spec.MySQL.Parameters = map[string]string{"sync_relay_log": "0"}
+		}, true, false},
+		"a semi-sync timeout": {func(w *world) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000 }, true, false},
+		"asynchronous":        {func(w *world) { w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync = nil, nil }, true, false},
 	} {
 		w := mariadb().crash(1).free()
 		c.change(w)
@@ -197,6 +206,9 @@ func TestOnlyAFailoverWithEveryAckerIsLossless(t *testing.T) {
 		}
 		if next == nil {
 			continue
+		}
+		if next.ElectedGTIDSet != "0-1-100" {
+			t.Errorf("%s: elected with %q", name, next.ElectedGTIDSet)
 		}
 		st := &w.then(d).claimed().Cluster.Status
 		st.CurrentPrimaryServerUUID, st.PromotionGTIDExecuted = "2", "0-1-100"
@@ -227,6 +239,20 @@ func TestALostStatusDoesNotCompareMariaDBPositionsByNumber(t *testing.T) {
 		w.Cluster.Status = api.ClusterStatus{}
 		if d := w.resolved(t); d.Status.TargetPrimary != want {
 			t.Errorf("c1-2 at %s: promotes %q: %s", fork, d.Status.TargetPrimary, d.Status.PhaseReason)
+		}
+	}
+}
+
+func TestALostStatusBlocksIfThePrimaryIsGoneAndARelayLogWasLost(t *testing.T) {
+	for lost, want := range map[bool]string{false: "c1-2", true: ""} {
+		w := mariadb().lose(1).free()
+		w.Instances = w.Instances[1:]
+		for n := range w.Instances {
+			w.Instances[n].Volumes[0].Ours = true
+		}
+		w.i(3).Report.MySQL.RelayLogLost, w.Cluster.Status = lost, api.ClusterStatus{}
+		if d := w.resolved(t); d.Status.TargetPrimary != want {
+			t.Errorf("lost %t: promotes %q: %s", lost, d.Status.TargetPrimary, d.Status.PhaseReason)
 		}
 	}
 }

@@ -30,6 +30,8 @@ type Prospect struct {
 	Held      *uint64 `json:"held,omitempty"`
 	Unapplied *uint64 `json:"unapplied,omitempty"`
 	Missing   *uint64 `json:"missing,omitempty"`
+	// RelayLogLost is set while it may have lost commits that it acknowledged.
+	RelayLogLost bool `json:"relayLogLost,omitempty"`
 	// Errant is what it holds and the primary does not, ErrantCount how many.
 	Errant      string `json:"errant,omitempty"`
 	ErrantCount uint64 `json:"errantCount,omitempty"`
@@ -84,7 +86,7 @@ func prospect(p *plan.Plan, i *snapshot.Instance, by mode) Prospect {
 	count := func(s gtid.Set) *uint64 { return new(s.Count()) }
 	out.Executed, out.Held, out.Unapplied = count(m.Executed), count(m.Held()), count(m.Unapplied())
 	if out.Role != "primary" {
-		out.Missing = count(by.primaryHad(p).Minus(m.Held()))
+		out.Missing, out.RelayLogLost = count(by.primaryHad(p).Minus(m.Held())), m.RelayLogLost
 	}
 	if g := m.Group; g != nil {
 		out.Received, out.MemberState = count(g.Received), g.State

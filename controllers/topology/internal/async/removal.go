@@ -61,7 +61,14 @@ func lastHeld(p *plan.Plan, i *snapshot.Instance, stay []string) (held gtid.Set,
 		primary := p.Primary().Report.MySQL
 		return primary.Executed, i.ExpectedBack(snapshot.ReturnTimeout) == 0 && primary.SemiSync.Clients-len(primary.SemiSync.Outsiders) <= acknowledging(p, stay)
 	}
-	return i.Report.MySQL.Held().Minus(p.Errant(i.Name)), i.ReceiverStopped() || p.Diverged(i.Name) && !i.ReceiverRunning()
+	held, final = i.Report.MySQL.Held().Minus(p.Errant(i.Name)), i.ReceiverStopped() || p.Diverged(i.Name) && !i.ReceiverRunning()
+	if i.Report.MySQL.RelayLogLost {
+		// It may have acknowledged more than it holds. The primary has executed that, unless the commit still waits for
+		// another replica.
+		primary := p.Primary().Report.MySQL
+		return held.Union(primary.Executed), final && !primary.SemiSync.Stalled
+	}
+	return held, final
 }
 
 // acknowledging is how many of these acknowledge commits.

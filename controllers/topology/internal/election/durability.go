@@ -80,7 +80,7 @@ var Holdbacks = []HoldbackRule{
 	},
 	{
 		"With `preferred`: are enough potential semi-sync ackers reachable?",
-		"waits 45 s for those that are expected back, then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", witnessesReturn,
+		"waits 45 s for those that are expected back, and for the primary if a replica [may have lost its relay log](failover.md#a-replica-that-may-have-lost-commits); then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", witnessesReturn,
 	},
 }
 
@@ -90,8 +90,12 @@ func merits(view *plan.View, e *Result, c *candidate) string {
 	if c.missing > 0 {
 		text = fmt.Sprintf("it is missing %d of the primary's last known transactions", c.missing)
 	}
-	if unread := unreadAckers(view, e); len(unread) > 0 {
-		text += "; unreachable and not checked: " + listNames(view, unread)
+	lost, unreachable := splitAckers(view, e)
+	if len(unreachable) > 0 {
+		text += "; unreachable and not checked: " + listNames(view, unreachable)
+	}
+	if len(lost) > 0 {
+		text += "; " + describeLost(lost)
 	}
 	if e.Risk.Unacknowledged {
 		text += fmt.Sprintf("; %s, so the commits of its last seconds may be lost", describeLapse(view))
@@ -103,6 +107,8 @@ func merits(view *plan.View, e *Result, c *candidate) string {
 		return text + ", but it committed every acknowledged transaction of this generation itself"
 	case authorRead(view, e, c):
 		return text + ", but it holds all transactions of " + view.Status.CurrentPrimary + ", which committed every acknowledged transaction of this generation"
+	case len(lost) > 0:
+		return text + ", so an acknowledged commit may exist only on " + strings.Join(append(unreachable, view.Status.CurrentPrimary), ", ") + " and may be lost"
 	}
 	return text + ", so an acknowledged commit may exist only there"
 }
@@ -147,11 +153,11 @@ func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
 		return nil
 	}
 	unread := unreadAckers(view, e)
-	if slices.ContainsFunc(unread, func(name string) bool { return lostRelayLog(view, name) }) {
+	if lost, _ := splitAckers(view, e); len(lost) > 0 {
 		old := view.Status.CurrentPrimary
 		return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
-			"an acknowledged commit may exist only on %s, because these replicas cannot rule that out: %s; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
-			old, listNames(view, unread), old, c.name, view.AcceptLossCommand(c.name))}
+			"an acknowledged commit may exist only on %s, because %s; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
+			old, describeAckers(view, e), old, c.name, view.AcceptLossCommand(c.name))}
 	}
 	return &holdback{reason: api.ReasonWitnessesMissing, whom: listNames(view, unread), verdict: fmt.Sprintf(
 		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
@@ -170,6 +176,10 @@ func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
 	who, left := awaited(view, e, bound)
 	if who == "" {
 		return nil
+	}
+	if lost, _ := splitAckers(view, e); len(lost) > 0 {
+		return &holdback{reason: api.ReasonWitnessesAwaited, whom: who, left: left, bound: bound, verdict: fmt.Sprintf(
+			"%s; waiting up to %d s for %s, which may have the only copy", describeLost(lost), int(bound.Seconds()), who)}
 	}
 	return &holdback{reason: api.ReasonWitnessesAwaited, whom: who, left: left, bound: bound, verdict: fmt.Sprintf(
 		"an acknowledged commit may exist only on instances that are not reachable yet (%s); they %s; waiting up to %d s for them",
@@ -211,14 +221,19 @@ func witnessesMissing(view *plan.View, e *Result) bool {
 const OutageTimeout = 10 * time.Minute
 
 // awaited returns the unread instances that could have acknowledged a commit and are expected back, or "" if there are
-// none or the wait is over. left is when to check again.
+// none or the wait is over. left is when to check again. What a replica lost from its relay log is still on the primary,
+// so the primary is awaited in its place.
 func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left time.Duration) {
 	if left = waitLeft(view, bound); left <= 0 {
 		return "", 0
 	}
+	lost, unreachable := splitAckers(view, e)
+	if len(lost) > 0 && !view.Primary().Running() {
+		unreachable = append(unreachable, view.Status.CurrentPrimary)
+	}
 	var names []string
-	for _, name := range unreadAckers(view, e) {
-		if more := view.Instance(name).ExpectedBack(bound); more > 0 && !view.Fenced(name) && !lostRelayLog(view, name) {
+	for _, name := range unreachable {
+		if more := view.Instance(name).ExpectedBack(bound); more > 0 && !view.Fenced(name) {
 			names = append(names, name)
 			left = min(left, more)
 		}
@@ -239,9 +254,12 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	unread, old := unreadAckers(view, e), view.Status.CurrentPrimary
 	h := &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf("%s is missing %d transactions that %s had, and ", c.name, c.missing, old)}
 	way := "unfence " + old
-	if alone {
+	switch lost, _ := splitAckers(view, e); {
+	case alone:
 		h.verdict += "commits did not wait for a replica's acknowledgement; "
-	} else {
+	case len(lost) > 0:
+		h.verdict += describeAckers(view, e) + "; "
+	default:
 		h.whom = listNames(view, unread)
 		h.verdict += fmt.Sprintf("an acknowledged commit among them may exist only on unreachable instances (%s); ", h.whom)
 		way += fmt.Sprintf(", or bring back %s of them", atLeast(len(unread)-health.AckCount(view)+1))
@@ -347,14 +365,37 @@ func lostRelayLog(view *plan.View, name string) bool {
 	return name != view.Status.CurrentPrimary && i.Running() && i.Report.MySQL.RelayLogLost
 }
 
-// listNames lists instances and marks the fenced ones and those that lost their relay log.
+// splitAckers divides the unread ackers into those that may have lost their relay log and those that were not read.
+func splitAckers(view *plan.View, e *Result) (lost, unreachable []string) {
+	for _, name := range unreadAckers(view, e) {
+		if lostRelayLog(view, name) {
+			lost = append(lost, name)
+		} else {
+			unreachable = append(unreachable, name)
+		}
+	}
+	return lost, unreachable
+}
+
+func describeLost(names []string) string {
+	return strings.Join(names, ", ") + " may have lost acknowledged commits from the relay log"
+}
+
+// describeAckers describes the unread ackers, when at least one of them may have lost its relay log.
+func describeAckers(view *plan.View, e *Result) string {
+	lost, unreachable := splitAckers(view, e)
+	if len(unreachable) == 0 {
+		return describeLost(lost)
+	}
+	return describeLost(lost) + ", and " + listNames(view, unreachable) + " could not be checked"
+}
+
+// listNames lists instances and marks the fenced ones.
 func listNames(view *plan.View, names []string) string {
 	all := make([]string, 0, len(names))
 	for _, name := range names {
 		if view.Fenced(name) {
 			name += " (fenced)"
-		} else if lostRelayLog(view, name) {
-			name += " (relay log lost)"
 		}
 		all = append(all, name)
 	}

@@ -138,6 +138,8 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 		return "", strings.Join(append([]string{"they hold different transactions"}, barred...), "; ")
 	case all == "":
 		return "", strings.Join(barred, "; ")
+	case last != "" && !slices.Contains(names, last) && slices.ContainsFunc(names, func(name string) bool { return p.Instance(name).Report.MySQL.RelayLogLost }):
+		return "", "the last primary " + last + " is gone, and a replica may have lost acknowledged commits from its relay log"
 	}
 	return all, ""
 }
