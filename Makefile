@@ -163,9 +163,9 @@ test-sim: ## A short run of make sim
 	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
 	@$(MAKE) sim MODE=groupReplication FLAVOR=mysql SCHEDULES=500 DURATION=5s
 
-sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR= MODE= MUTANT=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
+sim: ## Random schedules of faults against the rules, in a modelled world (SEED= SCHEDULES= DURATION= FLAVOR= MODE= MUTANT=; PAIRS=1 for every pair; LASTING=1 with a cut that is never repaired; RAISING=1 while acknowledgements are raised; ROLLING=1 during a rollout; FLUSHING=1 with node crashes and unflushed relay logs; BACKGROUND=1 with relayLogFlush: background; REPLAY=1 tells the story of SEED, FILE= that of a written schedule)
 	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
-	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(MUTANT),-mutant "$(MUTANT)")
+	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
 
 sim-recovery: ## Random histories of backups, archiving and recoveries against an oracle (SEED= HISTORIES=)
 	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/recoverymodel -seed $(SEED) -histories $(HISTORIES)

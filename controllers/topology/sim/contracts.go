@@ -32,6 +32,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 		o.w.chosen(&s, &d.Status)
 	}
 	o.w.routed(&s, &d)
+	o.w.countElection(&s, &d.Status)
 	return d
 }
 

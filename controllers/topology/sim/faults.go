@@ -139,6 +139,8 @@ func (w *World) strike(f Fault) (repair func()) {
 		i.srv.hangs = i.srv.hangs || f.Kind == HangDisk
 		i.srv.fill()
 		return func() { w.inst[f.A].srv.empty() }
+	case LosePower:
+		return w.losePower(f.A)
 	case Hibernate:
 		return w.hibernate()
 	case AdmitOutsider:
@@ -152,7 +154,7 @@ func (w *World) strike(f Fault) (repair func()) {
 	case CollectPod:
 		return w.collect(f)
 	case StopContainer, DeletePod, MakeReadOnly, AskSwitchover, CancelAsked, FenceInstance, MoveClock, ScaleDown, ScaleUp, FlushTables, ReplayLog, SwitchAcksOff, CordonNode, HurryCommits,
-		ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
+		ChangeFlush, ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
 		return w.meddle(f)
 	default:
 		return w.strikeNetwork(f)
@@ -238,6 +240,8 @@ func (w *World) meddle(f Fault) (repair func()) {
 		w.scaleUp()
 	case SwitchAcksOff:
 		return w.switchAcksOff()
+	case ChangeFlush:
+		return w.changeFlush()
 	case HurryCommits:
 		return w.hurryCommits()
 	case CordonNode:
@@ -349,53 +353,6 @@ func (w *World) fence(n int, on bool) {
 		slices.Sort(st.FencedInstances)
 	}
 	w.api.putCluster(w.api.cluster, st, "a person")
-}
-
-// crashMachine ends everything on a machine. Of the binary log only what nobody was sent may be lost: it is
-// on disk before it is sent.
-func (w *World) crashMachine(n, torn int) func() {
-	i := w.inst[n]
-	if w.nodes[n].down {
-		return nil
-	}
-	node := &w.nodes[n]
-	pods := w.on(n)
-	for _, p := range pods {
-		lost := torn
-		for lost < p.srv.waiting && w.chance(50) && !w.sent(n, p.srv.log[len(p.srv.log)-1-lost].id) {
-			lost++
-		}
-		node.down, node.paused = true, false
-		p.srv.crash(lost)
-		p.mgr.p.kill()
-		p.watchdog.kill()
-		p.armed = false
-		w.op.streamLost(p)
-		w.forget(p)
-	}
-	i.kubelet.kill()
-	w.gone(n)
-	return func() {
-		if node.lost {
-			return
-		}
-		node.down = false
-		i.kubelet.start()
-		w.say(name(n), "the machine starts")
-		w.inst[n].stopping = false
-		w.after(i.kubelet, w.between(time.Second, 5*time.Second), func() { w.inst[n].list() })
-	}
-}
-
-// gone lets the node controller mark the Pod of a machine that says nothing.
-func (w *World) gone(n int) {
-	w.after(nil, nodeSilent, func() {
-		if w.nodes[n].down || w.nodes[n].paused || !w.net.kubelet(n) {
-			if p := w.api.pods[n]; p != nil {
-				w.api.patchPod(n, p.uid, func(p *podObject) { p.ready = false })
-			}
-		}
-	})
 }
 
 func (w *World) pause(n int, p *proc) func() {

@@ -185,7 +185,9 @@ func (m *manager) bootServer() {
 		return
 	}
 	m.say("starts mysqld")
+	m.prepareFlush()
 	m.srv().boot(func() {
+		m.tuneFlush()
 		m.answered()
 		m.w.after(m.p, m.w.hop(), func() { m.publish(m.decision); m.wake() })
 	})
@@ -220,6 +222,7 @@ func (i *instance) startContainer() {
 	i.mgr.boot()
 	i.status(func(p *podObject) { p.running = true })
 	i.lock(func() {
+		i.checkBoot()
 		// It waits a while for the Cluster, and starts all the same when that is not to be had.
 		if i.w.net.both(i.n, i.w.net.api) && slices.Contains(i.w.api.cluster.c.Status.FencedInstances, name(i.n)) {
 			i.mgr.say("is fenced, and does not start mysqld")
@@ -430,6 +433,7 @@ func (m *manager) until(deadline time.Duration, so func() bool, then func()) {
 // stopServer ends the server, cleanly where it takes no writes, and then the manager.
 func (i *instance) stopServer() {
 	i.w.say(name(i.n), "the server is stopped")
+	i.srv.flushAtStop()
 	i.srv.kill(0)
 	i.mgr.wake()
 	deadline := i.mgr.now() + pace.HandoffBound

@@ -120,14 +120,15 @@ func (w *World) awaited(st *api.ClusterStatus) {
 	}
 }
 
-// holders is how many of a Cluster's replicas hold a transaction.
+// holders is how many of a Cluster's replicas hold a transaction. One that lost it in a node crash counts until it stops
+// reporting that, because elections do not rely on it meanwhile.
 func (w *World) holders(id txn, st *api.ClusterStatus) int {
 	n := 0
 	for _, i := range w.inst {
 		if name(i.n) == st.CurrentPrimary || !slices.Contains(st.InstanceNames, name(i.n)) {
 			continue
 		}
-		if held := i.srv.contents(); held.has(id) {
+		if held := i.srv.contents(); held.has(id) || i.srv.forgot.has(id) {
 			n++
 		}
 	}

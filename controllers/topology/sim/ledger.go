@@ -18,6 +18,8 @@ type ledger struct {
 	alone   content
 	told    [maxTxns]time.Duration
 	watched time.Duration
+	// forgotten is what node crashes dropped from relay logs.
+	forgotten content
 	// lineage is what the current primary had when it was promoted and everything that it had since.
 	lineage content
 	// openedIn is the generation in which each instance last opened for writes.

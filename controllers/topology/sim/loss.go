@@ -50,12 +50,15 @@ func (w *World) away(st *api.ClusterStatus) (all [MaxInstances]bool) {
 }
 
 // forgiven is what was acknowledged and may be missing from the next primary: nobody but the primary before it holds it, and
-// those that were rightly given up.
+// those that were rightly given up. If a replica lost it in a node crash, the primary must have been given up as well.
 func (w *World) forgiven(before int, held *content) content {
 	lost := w.led.acked.minus(held)
 	for n, i := range w.inst {
 		if n != before && !w.led.givenUp[n] {
 			theirs := i.srv.contents()
+			if !w.led.givenUp[before] {
+				theirs = theirs.plus(i.srv.forgot)
+			}
 			lost = lost.minus(&theirs)
 		}
 	}

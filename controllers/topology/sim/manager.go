@@ -83,6 +83,8 @@ type manager struct {
 	timeline   gtid.Timeline
 	recovering bool
 	config     configuration
+	// tuningFlush is set while a step of tuneFlush is due.
+	tuningFlush bool
 }
 
 // moment is what one decision is made from.
@@ -130,6 +132,7 @@ func (m *manager) sawCluster(c *stored) {
 	}
 	m.cluster, m.gotAt = c, m.now()
 	m.reload()
+	m.tuneFlush()
 	m.wake()
 }
 
@@ -290,7 +293,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()
 	}
 	if t := s.PrimaryTransition; t != nil {
-		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved()}
+		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(), Elected: t.ElectedGTIDSet}
 	}
 	i.PromotionExecuted, i.Timeline = c.promoted, c.timeline
 	return i

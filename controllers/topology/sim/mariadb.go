@@ -78,12 +78,6 @@ type mariadbVolume struct {
 	// unclean is set after a crash. Crash recovery can then truncate the last tail transactions of the binary log.
 	unclean bool
 	tail    int
-	// owed is what the instance may have acknowledged and must hold again. If owesUnknown, it must reach goal, which is
-	// what the primary goalOf had after the loss.
-	owed        gtid.Set
-	owesUnknown bool
-	goal        int
-	goalOf      *server
 }
 
 // serverID is what identifies the server of an instance in GTIDs.
@@ -110,7 +104,6 @@ func (s *server) heldSet() gtid.Set {
 func (s *server) mariadbFacts(m *protocol.MySQL) {
 	sets := s.w.sets
 	m.ServerUUID, m.Executed, m.Replicated = s.w.serverID(s.n), sets.at(positionOf(s.log)), sets.at(s.applied)
-	m.RelayLogLost = s.relayLogLost()
 	r := m.Replication
 	if r == nil {
 		return
@@ -124,23 +117,6 @@ func (s *server) mariadbFacts(m *protocol.MySQL) {
 	}
 	if s.ioErrno == errNotInBinlog {
 		r.IOCause = protocol.ReceiverForked
-	}
-}
-
-// relayLogLost reports whether the instance may lack something that it acknowledged.
-func (s *server) relayLogLost() bool { return s.owesUnknown || !s.heldSet().Contains(s.owed) }
-
-// catchUp clears the record of a loss once the instance holds what a writable primary had after it.
-func (s *server) catchUp() {
-	if !s.owesUnknown && s.owed.IsEmpty() {
-		return
-	}
-	if s.receives() && s.upstream.accepting() && s.goalOf != s.upstream {
-		s.goalOf, s.goal = s.upstream, len(s.upstream.log)
-	}
-	reached := s.connected > 0 && s.goalOf == s.upstream && s.queued.number >= s.goal
-	if reached || s.accepting() || !s.owesUnknown && s.w.sets.at(positionOf(s.log)).Contains(s.owed) {
-		s.owed, s.owesUnknown, s.goalOf = gtid.Set{}, false, nil
 	}
 }
 

@@ -43,7 +43,7 @@ func FindMutant(name string) (Mutant, bool) {
 }
 
 // Mutants is all of them.
-var Mutants = slices.Concat(sharedMutants, mariadbMutants, rolloutMutants)
+var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants)
 
 var sharedMutants = []Mutant{
 	{Name: "held is compared, not executed", change: executedOnly, scene: unapplied},

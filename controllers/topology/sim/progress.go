@@ -30,6 +30,8 @@ func (w *World) lacks() string {
 		return "a transition is pending: " + transition(st)
 	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed():
 		return "no transaction was acknowledged although enough replicas could"
+	case w.indebted(n) != "":
+		return w.indebted(n) + " still reports that it may have lost its relay log"
 	case w.undrained(n):
 		return name(n) + " has the role on a cordoned node, and another could take it"
 	case w.removable(n):
@@ -147,6 +149,9 @@ func (w *World) excused() bool {
 		}
 		held := i.srv.contents()
 		lost, errant, behind := w.led.acked.minus(&held), held.minus(&w.led.lineage), kept.minus(&held)
+		if w.cfg.Preferred {
+			lost = lost.minus(&w.led.forgotten)
+		}
 		if errant.empty() && behind.empty() && (lost.empty() || w.cfg.SemiSync == 0) && !w.lacksLapse(i.srv) {
 			return false
 		}

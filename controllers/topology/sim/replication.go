@@ -129,6 +129,7 @@ func (s *server) receive() {
 				got++
 			}
 		}
+		s.queuedUnflushed(got)
 		s.heard = w.t
 		s.acknowledge(source)
 		if got > 0 {

@@ -56,6 +56,12 @@ type Rules struct {
 	Impatient bool
 	// HideRelayLogLoss does not report a damaged relay log. KillWaiters kills sessions while commits wait on MariaDB.
 	HideRelayLogLoss, KillWaiters bool
+	// IgnoreBootID reports no possible loss after a node crash. ForgetDebt stops reporting one when the manager restarts,
+	// and ClearDebtEarly when the replica reconnects.
+	IgnoreBootID, ForgetDebt, ClearDebtEarly bool
+	// MarkLate stores the record of an unflushed relay log after the server stops flushing. UnmarkEarly removes it before
+	// the last flush.
+	MarkLate, UnmarkEarly bool
 	// PresentSpec builds every instance from the present spec, whatever the rollout lists.
 	PresentSpec bool
 }

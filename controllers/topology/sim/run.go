@@ -48,6 +48,8 @@ type Result struct {
 	Took       time.Duration
 	// LetGo is how many acknowledged transactions were lost where that is allowed and was said.
 	LetGo int
+	// Flush is which cases of the background flush the run reached.
+	Flush FlushCases
 	// Excused tells that nobody may be promoted any more, so rightly nobody was.
 	Excused bool
 	// Recovery is how long it took from the repair of everything until clients could write.
@@ -91,7 +93,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		w.finishRollout(p)
 	}
 	r := Result{
-		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo,
+		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
 	}
 	if recovered {

@@ -26,6 +26,9 @@ func (c Config) String() string {
 	if c.Preferred {
 		text += ", durability preferred"
 	}
+	if c.Background {
+		text += ", background flush"
+	}
 	if c.Unwaited {
 		text += ", not waiting yet"
 	}
@@ -129,6 +132,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 	for part := range strings.SplitSeq(config, ", ") {
 		c.Preferred = c.Preferred || part == "durability preferred"
 		c.MariaDB = c.MariaDB || part == "MariaDB"
+		c.Background = c.Background || part == "background flush"
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
 		c.Archiving = c.Archiving || part == "archiving"
 		c.Kept = c.Kept || part == "lease not renewed"
@@ -167,7 +171,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog}), f.Kind) {
+	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog, ChangeFlush, LosePower}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

@@ -36,6 +36,7 @@ type volume struct {
 	// ever is all content that was in this log at any time.
 	ever content
 	mariadbVolume
+	flushVolume
 }
 
 // server is an instance's mysqld with its volume.
@@ -72,6 +73,8 @@ type server struct {
 	lapsed   bool
 	movedAt  time.Duration
 	done     uint64
+	// skipsFlush is set while sync_relay_log is not 1.
+	skipsFlush bool
 	// bare tells that it has no plugins of semi-synchronous replication.
 	bare bool
 	// attached is when the receiver was last started on purpose.
@@ -107,6 +110,8 @@ func (s *server) established() {
 	}
 	waits := w.cfg.SemiSync > 0 && !w.cfg.Unwaited
 	s.waitFor, s.timeout = max(1, w.cfg.SemiSync), ackTimeout(w.api.cluster.c)
+	s.background = w.cfg.Background
+	s.pod.mgr.prepareFlush()
 	if s.n == 0 {
 		s.sourceOn = waits
 		return
@@ -268,8 +273,9 @@ func (s *server) facts() *protocol.MySQL {
 	if s.configured {
 		m.Replication = s.replication()
 	}
+	s.catchUp()
+	m.RelayLogLost = s.relayLogLost()
 	if w.cfg.MariaDB {
-		s.catchUp()
 		s.mariadbFacts(m)
 	}
 	return m

@@ -13,8 +13,11 @@ type Totals struct {
 	// Excused are the schedules that left nobody who may be promoted.
 	Excused    int
 	Promotions int64
-	Faults     map[FaultKind]int
-	Violations map[string]int
+	// Background are the schedules that start with the background flush. Forgot, Elected and TargetForgot count those that
+	// reached each of the FlushCases, and LetGo those with a loss that an election reported.
+	Background, Forgot, Elected, TargetForgot, LetGo int
+	Faults                                           map[FaultKind]int
+	Violations                                       map[string]int
 	// Slowest is the longest time from the repair of everything until clients could write, and Seed whose.
 	Slowest time.Duration
 	Seed    uint64
@@ -33,6 +36,11 @@ func (t *Totals) Add(p Plan, r Result) {
 	for _, f := range p.Faults {
 		t.Faults[f.Kind]++
 	}
+	t.Background += oneIf(p.Config.Background)
+	t.Forgot += oneIf(r.Flush.Forgot)
+	t.Elected += oneIf(r.Flush.Elected)
+	t.TargetForgot += oneIf(r.Flush.TargetForgot)
+	t.LetGo += oneIf(r.LetGo > 0)
 	if r.Excused {
 		t.Excused++
 	}
@@ -41,6 +49,13 @@ func (t *Totals) Add(p Plan, r Result) {
 	} else if r.Recovery > t.Slowest {
 		t.Slowest, t.Seed = r.Recovery, p.Seed
 	}
+}
+
+func oneIf(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 // String is a report for people.
@@ -54,10 +69,12 @@ func (t *Totals) String() string {
 		violations += n
 	}
 	fmt.Fprintf(&b, "schedules %d, faults injected %d, violations %d\n", t.Schedules, faults, violations)
-	for _, k := range slices.Concat(Kinds, RolloutKinds) {
+	for _, k := range slices.Concat(Kinds, RolloutKinds, []FaultKind{ChangeFlush, LosePower}) {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
+	fmt.Fprintf(&b, "schedules with the background flush %d; a replica lost an acknowledged commit in %d, an election ran while no replica had it in %d, "+
+		"the target of a promotion lost transactions in %d; a failover reported and caused a loss in %d\n", t.Background, t.Forgot, t.Elected, t.TargetForgot, t.LetGo)
 	fmt.Fprintf(&b, "longest from the repair of everything to a writable primary: %s (seed %d); schedules that left nobody who may be promoted: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

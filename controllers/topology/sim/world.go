@@ -24,6 +24,8 @@ type Config struct {
 	// Preferred has commits wait for fewer while there are fewer replicas, and goes on with a failover that may lose an
 	// acknowledged commit, and says so.
 	Preferred bool
+	// Background starts with relayLogFlush: background.
+	Background bool
 	// Lossless has every loss of what a client was told of count, also where commits wait for nobody.
 	Lossless bool
 	// Unwaited has semi-synchronous replication just been asked for: no commit waits yet, and no replica acknowledges.
@@ -80,6 +82,7 @@ type World struct {
 	turns    int
 	// letGo counts acknowledged transactions that a promotion did without, and said so.
 	letGo int
+	flush FlushCases
 	// replays is the server through which a person replays the log of another, until it ends or is not the primary any more; nil
 	// while nobody does. What is written then has the numbers of that other. replayBoot is its life.
 	replays    *proc
@@ -96,6 +99,8 @@ type node struct {
 	// awake is when it last went on after a pause, until when its processes have the time to notice.
 	awake time.Duration
 	down  bool
+	// boots counts its crashes, and so is its boot ID.
+	boots int
 	// lost tells that it never comes back.
 	lost bool
 	// cordoned tells that it takes no more Pods.
@@ -226,6 +231,9 @@ func specOf(cfg Config) *api.Cluster {
 		c.Spec.MinSyncReplicas = int32(cfg.SemiSync) // #nosec G115 -- at most five
 		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: api.DurabilityRequired}
 		c.Spec.MySQL.SemiSync.TimeoutMillis = int64(cfg.AckTimeout) * 1000
+		if cfg.Background {
+			c.Spec.MySQL.SemiSync.RelayLogFlush = api.FlushBackground
+		}
 		if cfg.Preferred {
 			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred
 		}

@@ -27,6 +27,8 @@ func main() {
 	lasting := flag.Bool("lasting", false, "leave one cut in place in each schedule")
 	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
 	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
+	flushing := flag.Bool("flushing", false, "crash nodes in each schedule while replicas have unflushed relay logs")
+	background := flag.Bool("background", false, "run the schedules with relayLogFlush: background")
 	file := flag.String("file", "", "tell the story of the schedule in this file, or of the first of its seeds that shows a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
 	flavor := flag.String("flavor", "mysql", "the server to model: mysql or mariadb")
@@ -52,6 +54,13 @@ func main() {
 	case *rolling:
 		plan = func(seed uint64) sim.Plan { return sim.Rolling(seed, rules) }
 		again += " ROLLING=1"
+	case *flushing:
+		plan = func(seed uint64) sim.Plan { return sim.Flushing(seed, rules) }
+		again += " FLUSHING=1"
+	}
+	if inner := plan; *background {
+		plan = func(seed uint64) sim.Plan { return inner(seed).InBackground() }
+		again += " BACKGROUND=1"
 	}
 	plan, again = onFlavor(*flavor, plan, again)
 	if *file != "" {

@@ -1,0 +1,52 @@
+package sim
+
+import "time"
+
+// crashMachine ends everything on a machine. Of the binary log only what nobody was sent may be lost: it is
+// on disk before it is sent.
+func (w *World) crashMachine(n, torn int) func() {
+	i := w.inst[n]
+	if w.nodes[n].down {
+		return nil
+	}
+	node := &w.nodes[n]
+	pods := w.on(n)
+	for _, p := range pods {
+		lost := torn
+		for lost < p.srv.waiting && w.chance(50) && !w.sent(n, p.srv.log[len(p.srv.log)-1-lost].id) {
+			lost++
+		}
+		node.down, node.paused = true, false
+		p.srv.crash(lost)
+		p.mgr.p.kill()
+		p.watchdog.kill()
+		p.armed = false
+		w.op.streamLost(p)
+		w.forget(p)
+	}
+	node.boots++
+	i.srv.dropUnflushed()
+	i.kubelet.kill()
+	w.gone(n)
+	return func() {
+		if node.lost {
+			return
+		}
+		node.down = false
+		i.kubelet.start()
+		w.say(name(n), "the machine starts")
+		w.inst[n].stopping = false
+		w.after(i.kubelet, w.between(time.Second, 5*time.Second), func() { w.inst[n].list() })
+	}
+}
+
+// gone lets the node controller mark the Pod of a machine that says nothing.
+func (w *World) gone(n int) {
+	w.after(nil, nodeSilent, func() {
+		if w.nodes[n].down || w.nodes[n].paused || !w.net.kubelet(n) {
+			if p := w.api.pods[n]; p != nil {
+				w.api.patchPod(n, p.uid, func(p *podObject) { p.ready = false })
+			}
+		}
+	})
+}

@@ -1,0 +1,217 @@
+package sim
+
+import (
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// This file models relayLogFlush: background. The manager's periodic flush has no timer here. Instead a node crash keeps
+// any prefix of what the server did not flush itself, which covers every timing, including a flush that never runs.
+
+// Faults that concern the relay log flush. They are not in Kinds.
+const (
+	ChangeFlush FaultKind = "the user changes relayLogFlush"
+	LosePower   FaultKind = "all nodes lose power"
+)
+
+// flushVolume is the state of the relay log flush that outlives a server.
+type flushVolume struct {
+	// unflushed is how many transactions at the end of the relay log a node crash may drop.
+	unflushed int
+	// marked is the record "the relay log may be unflushed", and markedBoot the node's boot ID in it.
+	marked     bool
+	markedBoot int
+	// background is the setting in my.cnf.
+	background bool
+	// owed is what the instance may have acknowledged and must hold again. If owesUnknown, it must reach goal, which is
+	// what the primary goalOf had after the loss: a position on MariaDB, and goalNumbers on MySQL.
+	owed        gtid.Set
+	owesUnknown bool
+	goal        int
+	goalNumbers numbers
+	goalOf      *server
+	// forgot is what node crashes dropped since the instance last caught up. Only the checks read it.
+	forgot content
+}
+
+func inBackground(c *api.Cluster) bool {
+	s := c.Spec.MySQL.SemiSync
+	return s != nil && s.RelayLogFlush == api.FlushBackground
+}
+
+// changeFlush switches the field to its other value, and returns what switches it back.
+func (w *World) changeFlush() (repair func()) {
+	if w.cfg.SemiSync == 0 {
+		return nil
+	}
+	toggle := func() {
+		next := api.FlushBackground
+		if inBackground(w.api.cluster.c) {
+			next = api.FlushEveryEvent
+		}
+		w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.RelayLogFlush = next })
+	}
+	toggle()
+	return toggle
+}
+
+// losePower crashes every node, and in half of the runs the operator. The nodes boot in any order, and the one of the
+// instance last at least five seconds after the others.
+func (w *World) losePower(last int) (repair func()) {
+	const spread = 10 * time.Second
+	boots := make([]func(), len(w.inst))
+	for n := range boots {
+		boots[n] = w.crashMachine(n, 0)
+	}
+	if w.chance(50) && w.op.p.alive && !w.op.p.paused {
+		w.op.p.kill()
+		w.after(nil, w.between(time.Second, 2*spread), w.startOperator)
+	}
+	return func() {
+		for n, boot := range boots {
+			delay := w.between(0, spread)
+			if n == last {
+				delay += spread + 5*time.Second
+			}
+			if boot != nil {
+				w.after(nil, delay, boot)
+			}
+		}
+	}
+}
+
+// queuedUnflushed accounts for n transactions that were just added to the relay log. A flush of the newest file does not
+// cover older ones, so it protects nothing while an earlier transaction is unflushed.
+func (s *server) queuedUnflushed(n int) {
+	if s.unflushed = min(s.unflushed, len(s.relay)-n); s.skipsFlush || s.unflushed > 0 {
+		s.unflushed += n
+	}
+}
+
+// dropUnflushed is what a node crash does to the relay log.
+func (s *server) dropUnflushed() {
+	n := min(s.unflushed, len(s.relay))
+	if s.unflushed = 0; n == 0 {
+		return
+	}
+	if s.w.chance(30) {
+		n = s.w.rng.IntN(n + 1)
+	}
+	if t := s.w.api.cluster.c.Status.PendingTransition(); n > 0 && t != nil && t.To == name(s.n) {
+		s.w.flush.TargetForgot = true
+	}
+	kept := len(s.relay) - n
+	for _, e := range s.relay[kept:] {
+		s.w.say(name(s.n), "loses transaction %d from its relay log", e.id)
+		s.forgot.add(e.id)
+		s.w.led.forgotten.add(e.id)
+		s.w.flush.Forgot = s.w.flush.Forgot || s.w.led.acked.has(e.id)
+		s.received[e.source] = min(s.received[e.source], e.number-1)
+	}
+	s.relay = s.relay[:kept:kept]
+	if kept == 0 {
+		s.queued = s.applied
+	} else {
+		s.queued = position{s.relay[kept-1].source, s.queued.number - n}
+	}
+}
+
+// checkBoot runs when a manager has locked its volume. A record from another boot of the node becomes a debt.
+func (i *instance) checkBoot() {
+	s, boot := i.srv, i.w.nodes[i.n].boots
+	if i.w.rules.ForgetDebt {
+		s.owesUnknown = false
+	}
+	if s.marked && s.markedBoot != boot && !i.w.rules.IgnoreBootID {
+		i.mgr.say("may have lost the end of its relay log: its node has restarted")
+		s.owesUnknown, s.goalOf = true, nil
+	}
+	s.markedBoot = boot
+}
+
+// mark stores the record.
+func (s *server) mark() { s.marked, s.markedBoot = true, s.w.nodes[s.n].boots }
+
+// prepareFlush runs before a server starts.
+func (m *manager) prepareFlush() {
+	s := m.srv()
+	if m.cluster != nil {
+		s.background = inBackground(m.cluster.c)
+	}
+	if s.skipsFlush = s.background; s.background {
+		s.mark()
+	}
+}
+
+// flushAtStop is part of a clean stop.
+func (s *server) flushAtStop() {
+	if s.p.alive && !s.p.paused && !s.full {
+		s.unflushed, s.marked = 0, false
+	}
+}
+
+// tuneFlush brings a running server to the spec's setting, one step at a time, so that faults can strike between them.
+func (m *manager) tuneFlush() {
+	if m.tuningFlush || m.flushStep() == nil {
+		return
+	}
+	m.tuningFlush = true
+	m.w.after(m.p, m.w.between(time.Millisecond, 2*time.Second), func() {
+		m.tuningFlush = false
+		if step := m.flushStep(); step != nil && !m.srv().p.paused && !m.srv().full {
+			step()
+		}
+		m.tuneFlush()
+	})
+}
+
+// flushStep returns the next step toward the spec's setting, or nil. The record is stored first and removed last.
+func (m *manager) flushStep() func() {
+	s, rules := m.srv(), m.w.rules
+	if m.cluster == nil || !s.p.alive || !s.ready {
+		return nil
+	}
+	switch background := inBackground(m.cluster.c); {
+	case background && !s.marked && (s.skipsFlush || !rules.MarkLate):
+		return s.mark
+	case background != s.skipsFlush:
+		return func() {
+			m.say("sets the relay log flush: background=%t", background)
+			s.skipsFlush, s.background = background, background
+		}
+	case background:
+		return nil
+	case s.marked && rules.UnmarkEarly:
+		return func() { s.marked = false }
+	case s.unflushed > 0:
+		return func() { s.unflushed = 0 }
+	case s.marked:
+		return func() { s.marked = false }
+	}
+	return nil
+}
+
+// relayLogLost reports whether the instance may lack something that it acknowledged.
+func (s *server) relayLogLost() bool {
+	return s.owesUnknown || !s.owed.IsEmpty() && !s.heldSet().Contains(s.owed)
+}
+
+// catchUp clears the record of a loss once the instance holds what a writable primary had in its binary log after it.
+func (s *server) catchUp() {
+	if !s.owesUnknown && s.owed.IsEmpty() {
+		return
+	}
+	if s.receives() && s.upstream.accepting() && s.goalOf != s.upstream {
+		s.goalOf, s.goal, s.goalNumbers = s.upstream, len(s.upstream.log), s.numbers(s.upstream.log)
+	}
+	holds := s.held().contains(s.goalNumbers)
+	if s.w.cfg.MariaDB {
+		holds = s.queued.number >= s.goal
+	}
+	reached := s.connected > 0 && s.goalOf == s.upstream && (holds || s.w.rules.ClearDebtEarly)
+	if reached || s.accepting() || !s.owesUnknown && s.w.sets.at(positionOf(s.log)).Contains(s.owed) {
+		s.owed, s.owesUnknown, s.goalOf, s.forgot = gtid.Set{}, false, nil, content{}
+	}
+}
