@@ -203,7 +203,8 @@ func Partitioned(view *plan.View, i *snapshot.Instance) bool {
 	case !knows(i, t), i.Pod != nil && view.Snapshot.Lease.Expired() && view.Snapshot.Lease.Holder == api.LeaseHolder(i.Name, i.Pod.UID):
 		return true
 	}
-	free := t.Kind == api.TransitionFailover || HandedOver(view, t)
+	// A target that refuses leaves the lease free on purpose, and may win the next election.
+	free := !i.RefusesPromotion(t) && (t.Kind == api.TransitionFailover || HandedOver(view, t))
 	// After confirming the old primary's lease, it must not acquire the lease for a while.
 	return t.To == i.Name && free && view.Snapshot.Lease.Free() && min(d, view.Snapshot.Lease.Unchanged) >= NoticeTimeout+api.PrimaryLeaseTTL
 }
