@@ -17,6 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/sysbench"
 )
 
 // options are what the flags say.
@@ -32,6 +33,9 @@ type options struct {
 	group     bool
 	archiving bool
 	flavor    framework.Flavor
+	sysbench  bool
+	rate      int
+	flush     api.RelayLogFlush
 }
 
 func main() {
@@ -45,6 +49,9 @@ func main() {
 	flag.IntVar(&o.dry, "dry-run", 0, "print this many rounds and do nothing")
 	flag.BoolVar(&o.async, "async", false, "disable semi-sync: count the writes that failovers lose; a partitioned primary acknowledges writes until it self-fences")
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
+	flag.BoolVar(&o.sysbench, "sysbench", false, "run sysbench's oltp_write_only through the -rw Service, beside the ledger")
+	flag.IntVar(&o.rate, "sysbench-rate", 100, "sysbench's `transactions` a second")
+	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
@@ -55,7 +62,7 @@ func main() {
 		err = o.setMode(*mode)
 	}
 	if err == nil {
-		err = o.choose(*kinds)
+		err = errors.Join(o.choose(*kinds), o.validate())
 	}
 	if err == nil {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -66,6 +73,18 @@ func main() {
 		fmt.Fprintf(os.Stderr, "\nchaos: %v\n", err)
 		os.Exit(1)
 	}
+}
+
+func (o *options) validate() error {
+	switch {
+	case o.flush != api.FlushBackground && o.flush != api.FlushEveryEvent:
+		return fmt.Errorf("unknown -relay-log-flush %q: use %s or %s", o.flush, api.FlushBackground, api.FlushEveryEvent)
+	case o.rate < 1:
+		return fmt.Errorf("-sysbench-rate is %d: use 1 or more", o.rate)
+	case o.sysbench:
+		return sysbench.Check()
+	}
+	return nil
 }
 
 func (o *options) setMode(mode string) (err error) {

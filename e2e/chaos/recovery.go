@@ -32,23 +32,6 @@ func (r *runner) enableArchiving(ctx context.Context, c *api.Cluster) error {
 	return r.bucket.Grant(ctx, namespace)
 }
 
-// awaitFirstBackup returns the ID of the backup that the operator takes when archiving starts.
-func (r *runner) awaitFirstBackup(ctx context.Context) (string, error) {
-	id := ""
-	err := framework.Await(ctx, "the first backup", recoveredWithin, func(ctx context.Context) (bool, string, error) {
-		list := &api.BackupList{}
-		err := r.e.Client.List(ctx, list, client.InNamespace(namespace))
-		now := "no Backup"
-		for _, b := range list.Items {
-			if now = fmt.Sprintf("%s is %s %s", b.Name, b.Status.Phase, b.Status.Error); b.Status.Phase == api.BackupCompleted {
-				id = b.Status.BackupID
-			}
-		}
-		return id != "", now, err
-	})
-	return id, err
-}
-
 // recoverAndCompare recovers a new Cluster from the first backup, so that the whole run is replayed. It must hold the
 // same rows as the source's primary and every acknowledged write. The clients have stopped.
 func (r *runner) recoverAndCompare(ctx context.Context) error {
@@ -63,7 +46,8 @@ func (r *runner) recoverAndCompare(ctx context.Context) error {
 	if err := r.e.Client.Create(ctx, c); err != nil {
 		return fmt.Errorf("creating the Cluster to recover: %w", err)
 	}
-	if err := r.e.AwaitReady(ctx, key, recoveredWithin, func(now string) { r.say("  %s", now) }); err != nil {
+	// The replay may take as long as the run did.
+	if err := r.e.AwaitReady(ctx, key, recoveredWithin+r.duration, func(now string) { r.say("  %s", now) }); err != nil {
 		return err
 	}
 	if err := r.e.AwaitCondition(ctx, key, api.ConditionRecovered, metav1.ConditionTrue, time.Minute); err != nil {
@@ -74,6 +58,7 @@ func (r *runner) recoverAndCompare(ctx context.Context) error {
 		return err
 	}
 	return errors.Join(
+		r.identicalLoad(ctx, []server{{r.db, clusterName + "-rw"}, {db, c.ServiceName("rw")}}),
 		r.compareTable(ctx, db, c.ServiceName("rw"), serviceTable, r.clients.service),
 		r.compareTable(ctx, db, c.ServiceName("rw"), directTable, r.clients.direct))
 }

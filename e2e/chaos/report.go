@@ -22,6 +22,9 @@ func (r *result) print(out io.Writer) {
 	}
 	_, _ = fmt.Fprintf(out, "           => %s; longest pause %s through the Service (from %s), %s directly; after the last repair writable in %s, healthy in %s\n",
 		primary, seconds(r.service), r.since.UTC().Format("15:04:05.0"), seconds(r.direct), seconds(r.writable), seconds(r.ready))
+	if r.load.Commits > 0 {
+		_, _ = fmt.Fprintf(out, "              %s\n", describeLoad(r.load))
+	}
 	for _, d := range r.recloned {
 		_, _ = fmt.Fprintf(out, "              %s had diverged (%s) and was re-cloned\n", d.Instance, d.GTIDSet)
 	}
@@ -115,6 +118,9 @@ func (s *summary) print(out io.Writer, r *runner) {
 	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d diverged instances re-cloned\n", s.rounds, s.faults, s.promotions, s.recloned)
 	_, _ = fmt.Fprintf(out, "%d writes acknowledged through the Service, %d directly; missing %d, invented %d, two-writer time %s\n",
 		r.clients.service.Count(), r.clients.direct.Count(), s.last.missing, s.last.invented, seconds(s.last.overlap))
+	if r.sysbench {
+		_, _ = fmt.Fprintln(out, describeLoad(r.load.totals))
+	}
 	_, _ = fmt.Fprintf(out, "longest pause %s; healthy at most %s after the last repair; a label outlived its role for at most %s\n\n",
 		seconds(s.longest), seconds(s.slowest), seconds(s.stale))
 }

@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/sysbench"
 )
 
 // Limits of a round.
@@ -111,6 +112,7 @@ type result struct {
 	ready      time.Duration // and until all was well
 	recloned   []api.Divergence
 	took       time.Duration
+	load       sysbench.Totals
 	found      findings
 	broken     error
 }
@@ -118,7 +120,12 @@ type result struct {
 // round does the faults of a round, repairs them, waits until all is well, and judges.
 func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	res := &result{plan: p}
-	s, err := r.look(ctx)
+	defer r.load.pause()
+	var s *scene
+	err := r.resumeLoad(ctx)
+	if err == nil {
+		s, err = r.look(ctx)
+	}
 	if err != nil {
 		res.broken = err
 		return res, err
@@ -134,6 +141,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 		}
 	}
 	end := time.Now()
+	res.load = r.load.pause()
 	res.took = end.Sub(s.began)
 	res.since, res.service = r.clients.service.Pause(s.began, end)
 	res.direct = r.clients.direct.Gap(s.began, end)

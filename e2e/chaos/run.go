@@ -17,6 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/sysbench"
 )
 
 // Where the Cluster is. Both are made anew for each run.
@@ -42,6 +43,7 @@ type runner struct {
 	begin   time.Time
 	history *history
 	clients *clients
+	load    load
 	db      *framework.Database
 
 	// With archiving: where to, and the ID of the backup from before the first fault.
@@ -74,6 +76,9 @@ func (r *runner) run(ctx context.Context) (err error) {
 	err = r.rounds(ctx, sum)
 	r.clients.stop()
 	sum.print(r.out, r)
+	if err == nil && r.sysbench && r.load.totals.Commits == 0 {
+		err = sysbench.ErrNoCommits
+	}
 	if err == nil && r.archiving {
 		err = r.recoverAndCompare(ctx)
 	}
@@ -127,7 +132,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	r.history.record(recording)
-	c := theCluster(r.flavor, r.key, r.async)
+	c := theCluster(r.flavor, r.key, r.async, r.flush)
 	if r.group {
 		c = framework.AsGroup(c)
 	}
@@ -143,11 +148,18 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	if r.archiving {
-		if r.firstBackup, err = r.awaitFirstBackup(ctx); err != nil {
+		if r.firstBackup, err = r.e.AwaitFirstBackup(ctx, namespace, recoveredWithin); err != nil {
 			return err
 		}
 	}
-	return r.startClients(ctx)
+	if err := r.startClients(ctx); err != nil {
+		return err
+	}
+	if err := r.prepareLoad(ctx); err != nil {
+		r.clients.stop()
+		return err
+	}
+	return nil
 }
 
 func (r *runner) startClients(ctx context.Context) error {
@@ -174,9 +186,12 @@ func (r *runner) startClients(ctx context.Context) error {
 }
 
 // theCluster is one of three on three nodes, which loses nothing that was acknowledged and rather waits; unless its commits wait for nobody.
-func theCluster(f framework.Flavor, key client.ObjectKey, async bool) *api.Cluster {
+func theCluster(f framework.Flavor, key client.ObjectKey, async bool, flush api.RelayLogFlush) *api.Cluster {
 	c := f.SmallCluster(key, instances)
 	c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
+	// With "required" the default is everyEvent. No fault loses a page cache or a volume, so with either setting no
+	// acknowledged write may be missing.
+	c.Spec.MySQL.SemiSync.RelayLogFlush = flush
 	if async {
 		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
 	}
@@ -217,6 +232,12 @@ func (r *runner) only() string {
 	}
 	if r.archiving {
 		text += " with -archiving"
+	}
+	if r.sysbench {
+		text += fmt.Sprintf(" with -sysbench -sysbench-rate %d", r.rate)
+	}
+	if r.flush != api.FlushBackground {
+		text += " with -relay-log-flush " + string(r.flush)
 	}
 	if slices.Equal(r.kinds, r.defaultKinds()) {
 		return text

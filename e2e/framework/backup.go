@@ -70,6 +70,24 @@ func (e *Environment) AwaitArchived(ctx context.Context, d *Database, limit time
 	})
 }
 
+// AwaitFirstBackup returns the ID of the backup that the operator takes when archiving starts. The namespace must have
+// only one Cluster.
+func (e *Environment) AwaitFirstBackup(ctx context.Context, namespace string, limit time.Duration) (string, error) {
+	id := ""
+	err := Await(ctx, "the first backup", limit, func(ctx context.Context) (bool, string, error) {
+		list := &api.BackupList{}
+		err := e.Client.List(ctx, list, client.InNamespace(namespace))
+		now := "no Backup"
+		for _, b := range list.Items {
+			if now = fmt.Sprintf("%s is %s %s", b.Name, b.Status.Phase, b.Status.Error); b.Status.Phase == api.BackupCompleted {
+				id = b.Status.BackupID
+			}
+		}
+		return id != "", now, err
+	})
+	return id, err
+}
+
 // AwaitCondition waits until a condition of a Cluster has a status.
 func (e *Environment) AwaitCondition(ctx context.Context, key client.ObjectKey, kind string, want metav1.ConditionStatus, limit time.Duration) error {
 	what := fmt.Sprintf("condition %s of Cluster %s to be %s", kind, key, want)
