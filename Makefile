@@ -217,6 +217,11 @@ bench-failover: build image bin/kubectl ## How long writes stand still, beside a
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(BENCH)
 
+.PHONY: bench-load
+bench-load: build image bin/kubectl ## Commit rate beside plain servers, replica lag and write gaps under sysbench, for both flavors (BENCH=-quick or BENCH="-flavors mysql -disks slow"; needs sysbench and gcc)
+	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
+	@bin/bench load -archive bin/operator.tar $(BENCH)
+
 .PHONY: bench-backup
 bench-backup: ## Backup, restore, replay and archiving beside the standard tools, on real mysqld and MinIO without Kubernetes (SIZE=2GiB; needs zstd)
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }

@@ -58,4 +58,8 @@
 // pause. API changes have the time at which a watch told of them, log lines the
 // time in the line. To follow all that takes time of the machine, too: figures
 // are better taken without.
+//
+// "bench load", or `make bench-load`, measures commit rates, replica lag and write
+// gaps under sysbench instead. Its files are load*.go, and docs/benchmarks.md
+// describes its method.
 package main

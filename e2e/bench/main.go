@@ -34,6 +34,21 @@ var (
 )
 
 func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	var err error
+	if len(os.Args) > 1 && os.Args[1] == "load" {
+		err = startLoad(ctx, os.Args[2:])
+	} else {
+		err = startFailover(ctx)
+	}
+	stop()
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "\nThe benchmark failed: %v\n", err)
+		os.Exit(1)
+	}
+}
+
+func startFailover(ctx context.Context) error {
 	o := options{}
 	flag.StringVar(&o.archive, "archive", "bin/operator.tar", "the `file` with the operator's image")
 	flag.IntVar(&o.nodes, "nodes", 3, "how many nodes a lab gets that is made for this")
@@ -45,16 +60,10 @@ func main() {
 	flag.StringVar(&o.results, "results", "", "a `file` to which every result is added at once; the table has those of earlier runs, too")
 	flag.Parse()
 	o.ways, o.sides = strings.Split(*chosenWays, ","), strings.Split(*chosenSides, ",")
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := errors.Join(allOf("way", o.ways, ways), allOf("side", o.sides, sides))
-	if err == nil {
-		err = start(ctx, o)
+	if err := errors.Join(allOf("way", o.ways, ways), allOf("side", o.sides, sides)); err != nil {
+		return err
 	}
-	stop()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "\nThe benchmark failed: %v\n", err)
-		os.Exit(1)
-	}
+	return start(ctx, o)
 }
 
 // allOf refuses what there is not: a misspelt name would measure nothing.

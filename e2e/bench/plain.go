@@ -33,6 +33,11 @@ func (b *bench) plainServers(ctx context.Context, k kind) (*plain, error) {
 	if err != nil {
 		return nil, err
 	}
+	return b.createPlain(ctx, k, objects)
+}
+
+// createPlain creates the objects of a kind, and waits until each server answers.
+func (b *bench) createPlain(ctx context.Context, k kind, objects []client.Object) (*plain, error) {
 	for _, o := range objects {
 		err := b.e.Client.Create(ctx, o)
 		if err != nil && (!b.keep || !apierrors.IsAlreadyExists(err)) {

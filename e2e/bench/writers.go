@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -22,8 +23,10 @@ const (
 type application struct {
 	table  string
 	ledger *framework.Ledger
-	pools  []*sql.DB
-	done   sync.WaitGroup
+	// every is the pause between two writes; 0 is writeEvery.
+	every time.Duration
+	pools []*sql.DB
+	done  sync.WaitGroup
 }
 
 // writers are the applications of a run. service is nil where there is no Service.
@@ -112,7 +115,7 @@ func (a *application) open(ctx context.Context, connect func(host string) (*sql.
 func (a *application) write(ctx context.Context, db *sql.DB, seen *outcomes) {
 	insert := "INSERT INTO " + a.table + " (id) VALUES (?)"
 	for ctx.Err() == nil {
-		key, wait, sent := a.ledger.Next(), writeEvery, time.Now()
+		key, wait, sent := a.ledger.Next(), cmp.Or(a.every, writeEvery), time.Now()
 		_, err := db.ExecContext(ctx, insert, key)
 		now := time.Now()
 		if err != nil {
