@@ -87,8 +87,14 @@ func (s *scanner) file(dir fs.FS, name string) error {
 	case !errors.Is(err, errTorn):
 		return err
 	}
+	// The open transaction is cut too. Otherwise the next scan would complete it with the end of a later one.
+	if s.open != nil {
+		s.tails = append(s.tails, s.began)
+	}
+	if s.open == nil || s.began.file != name {
+		s.tails = append(s.tails, location{name, e.start})
+	}
 	s.interrupt()
-	s.tails = append(s.tails, location{name, e.start})
 	return nil
 }
 
@@ -114,7 +120,9 @@ func (s *scanner) event(e *events, name string) error {
 		}
 		s.open, s.began = &g, location{name, e.start}
 	default:
-		if s.open != nil && s.open.EndsWith(head, e.checksummed) {
+		if s.open == nil {
+			s.interrupt() // The transaction's beginning was purged or cut.
+		} else if s.open.EndsWith(head, e.checksummed) {
 			s.complete(*s.open, location{name, e.end})
 			s.open = nil
 		}

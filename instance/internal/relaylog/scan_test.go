@@ -139,14 +139,16 @@ func TestAFileTornAtAnyByteKeepsItsCompleteTransactions(t *testing.T) {
 func FuzzScan(f *testing.F) {
 	f.Add(log(trx(5, 6), begin(0, 7)), log(commit, trx(8)))
 	f.Add(log(trx(6), flipped(trx(7))), log(trx(7))[:150])
+	// The end of a lost transaction must not complete the damaged one.
+	f.Add(log(trx(6), flipped(begin(0, 7)), commit, begin(0, 8)), log(commit, trx(9)))
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		contents := map[string][]byte{"0": first, "1": second}
 		b := scanned(t, "0-1-5", first, second)
 		for _, tail := range b.tails {
 			contents[tail.file] = contents[tail.file][:tail.offset]
 		}
-		if cut := scanned(t, "0-1-5", contents["0"], contents["1"]); !cut.received.Contains(b.received) {
-			t.Errorf("cutting the tails reduced %s to %s", b.received, cut.received)
+		if cut := scanned(t, "0-1-5", contents["0"], contents["1"]); !cut.received.Equal(b.received) {
+			t.Errorf("cutting the tails changed %s to %s", b.received, cut.received)
 		}
 		if b.received.IsEmpty() {
 			return
