@@ -93,6 +93,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	defaultVerification(c, before)
 	defaultTuning(c, before)
 	defaultPersisted(c, before)
+	defaultRelayLogFlush(c, before)
 }
 
 // defaultTuning is no part of Default: a Cluster that was stored without tuning keeps its my.cnf.
@@ -241,4 +242,25 @@ func (c *Cluster) MaxReadyLag() time.Duration {
 // Established reports whether the Cluster ever had a primary. From then on no instance is initialized empty.
 func (c *Cluster) Established() bool {
 	return c.Status.EstablishedAt != nil || c.Status.CurrentPrimary != "" || c.Status.CurrentPrimaryGeneration > 0
+}
+
+// defaultRelayLogFlush stores the value even while semi-sync is disabled. When it is enabled later, nothing else would
+// distinguish this Cluster from one that predates the field.
+func defaultRelayLogFlush(c, before *Cluster) {
+	m, flush := &c.Spec.MySQL, FlushBackground
+	switch {
+	case before != nil && before.Spec.MySQL.SemiSync != nil:
+		flush = before.Spec.MySQL.SemiSync.RelayLogFlush
+	case before != nil, c.UsesGroup():
+		flush = ""
+	case m.SemiSync != nil && m.SemiSync.DataDurability == DurabilityRequired:
+		flush = FlushEveryEvent
+	}
+	if flush == "" {
+		return
+	}
+	if m.SemiSync == nil {
+		m.SemiSync = &SemiSyncConfiguration{}
+	}
+	orDefault(&m.SemiSync.RelayLogFlush, flush)
 }

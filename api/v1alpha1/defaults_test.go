@@ -145,3 +145,35 @@ func TestUsesLeaseDependsOnlyOnTheReplicationMode(t *testing.T) {
 		}
 	}
 }
+
+func TestRelayLogFlushIsStoredInNewClustersOnly(t *testing.T) {
+	type semiSync = api.SemiSyncConfiguration
+	with := func(s *semiSync) *api.Cluster {
+		c := minimal()
+		c.Spec.MySQL.SemiSync = s
+		return c
+	}
+	group := minimal()
+	group.Spec.Replication.Mode = api.ReplicationGroup
+	for name, tc := range map[string]struct {
+		before, after *api.Cluster
+		want          api.RelayLogFlush
+	}{
+		"new":                      {nil, with(&semiSync{Enabled: true}), api.FlushBackground},
+		"new, without semi-sync":   {nil, with(nil), api.FlushBackground},
+		"new, required":            {nil, with(&semiSync{Enabled: true, DataDurability: api.DurabilityRequired}), api.FlushEveryEvent},
+		"new, chosen":              {nil, with(&semiSync{RelayLogFlush: api.FlushEveryEvent}), api.FlushEveryEvent},
+		"new group":                {nil, group, ""},
+		"old, replaced":            {with(&semiSync{Enabled: true}), with(&semiSync{Enabled: true}), ""},
+		"old, enables semi-sync":   {with(nil), with(&semiSync{Enabled: true}), ""},
+		"old, opts in":             {with(&semiSync{}), with(&semiSync{RelayLogFlush: api.FlushBackground}), api.FlushBackground},
+		"replaced without a block": {with(&semiSync{RelayLogFlush: api.FlushBackground}), with(nil), api.FlushBackground},
+		"replaced without a value": {with(&semiSync{RelayLogFlush: api.FlushEveryEvent}), with(&semiSync{Enabled: true}), api.FlushEveryEvent},
+	} {
+		tc.after.DefaultStored(tc.before)
+		tc.after.Default()
+		if got := tc.after.Spec.MySQL.SemiSync.RelayLogFlush; got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}

@@ -32,6 +32,17 @@ func Sets(parameters, files map[string]string, option string) bool {
 	return slices.ContainsFunc(settings(parameters, files), func(s setting) bool { return identity(s.key) == option })
 }
 
+// FlushesEveryEvent reports whether a semi-sync replica is to flush its relay log before it acknowledges. The user's
+// sync_relay_log wins over byDefault.
+func FlushesEveryEvent(parameters, files map[string]string, byDefault bool) bool {
+	key, value := lookup(settings(parameters, files), "sync_relay_log")
+	if key == "" {
+		return byDefault
+	}
+	n, ok := Scalar(value)
+	return ok && n == 1
+}
+
 // settings are the options of the server that a user sets, as they are written: the parameters, then those in additional files. Of
 // several that are the same option the last one wins.
 func settings(parameters, files map[string]string) []setting {

@@ -20,6 +20,7 @@ var advice = []func(*api.Cluster) string{
 	unacknowledged,
 	everyReplicaNeeded,
 	oneAcknowledgement,
+	slowRelayLogFlush,
 	evenGroup,
 	asyncOnlyFields,
 	groupCooldown,
@@ -60,7 +61,8 @@ func Advice(c *api.Cluster) []string {
 // NewAdvice returns what a change gives reason to say.
 func NewAdvice(before, after *api.Cluster) []string {
 	known := Advice(before)
-	return slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
+	all := slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
+	return append(all, keptRelayLogFlush(before, after)...)
 }
 
 func unacknowledged(c *api.Cluster) string {
