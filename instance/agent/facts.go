@@ -6,7 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/kube"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/internal/relaylog"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )
@@ -27,7 +27,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),
-		RelayLogChosen: mycnf.Sets(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles, "sync_relay_log"),
+		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,
 	}
 	if s := c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis = min(s.TimeoutMillis, api.LongestSemiSyncTimeout)

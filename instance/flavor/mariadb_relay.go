@@ -2,8 +2,8 @@ package flavor
 
 import "fmt"
 
-// RelayLogSQL is how to apply a relay log that the server would discard if its threads were simply started. It is empty
-// for a flavor with KeepsRelayLog.
+// RelayLogSQL is how to apply a relay log that the server would discard if its threads were simply started, and how to
+// discard one that it cannot read. A flavor with KeepsRelayLog has only UseGTIDs, Reset and Unusable.
 type RelayLogSQL struct {
 	// SourceFile and ApplierFile are in the data directory while the server is configured as a replica.
 	SourceFile, ApplierFile string

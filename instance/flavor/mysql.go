@@ -21,6 +21,7 @@ var mysqlDialect = Dialect{
 	Variables:    mysqlVariables,
 	Writes:       mysqlWrites,
 	Replication:  mysqlReplication,
+	RelayLog:     mysqlRelayLog,
 	Sessions:     mysqlSessions,
 	Heartbeat:    mysqlHeartbeat,
 	Events:       mysqlEvents,

@@ -7,12 +7,14 @@ import (
 	"strings"
 )
 
-const mysqlReadGlobals = `SELECT @@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
+const mysqlReadGlobals = "SELECT " + mysqlGlobals
+
+const mysqlGlobals = `@@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
  @@global.gtid_executed AS executed, @@global.gtid_purged AS purged`
 
 // mysqlReadFacts reads the executed set before the received set, so that a transaction that is applied in between is
-// in at least one of them.
-const mysqlReadFacts = mysqlReadGlobals + `;
+// in at least one of them. For the same reason, it reads the owned set first.
+const mysqlReadFacts = "SELECT @@global.gtid_owned AS owned, " + mysqlGlobals + `;
 SELECT SERVICE_STATE AS state, RECEIVED_TRANSACTION_SET AS received, COUNT_RECEIVED_HEARTBEATS AS beats,
  LAST_QUEUED_TRANSACTION AS queued, QUEUEING_TRANSACTION <> '' AS queueing,
  LEAST(
@@ -114,6 +116,14 @@ var mysqlReplication = ReplicationSQL{
 		SecondsBehind: "Seconds_Behind_Source",
 		ReplicaHost:   "Host",
 	},
+}
+
+var mysqlRelayLog = RelayLogSQL{
+	UseGTIDs: "CHANGE REPLICATION SOURCE TO SOURCE_AUTO_POSITION = 1",
+	Reset:    "RESET REPLICA",
+	// EE_FILENOTFOUND, ER_CONNECTION_METADATA, ER_RELAY_LOG_FAIL, ER_RELAY_LOG_INIT, ER_REPLICA_AM_INIT_REPOSITORY, and the
+	// applier's: it cannot open the relay log, cannot read an event, or cannot be initialized.
+	Unusable: []uint16{29, 1201, 1371, 1380, 1872, 13117, 13121, 13124},
 }
 
 func mysqlChangeSource(to Source, reposition bool) string {

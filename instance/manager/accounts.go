@@ -39,7 +39,7 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	}
 	if m.relayLog != nil {
 		// An upgrade or an account repair runs a server, which would replace missing files with empty ones.
-		if err := m.relayLog.RecordMissingFiles(); err != nil {
+		if err := m.relayLog.CheckFiles(); err != nil {
 			return command, err
 		}
 	}

@@ -72,7 +72,7 @@ type manager struct {
 	purger    *archiving.Purger
 	access    *storecheck.Checker
 	copies    *copies
-	relayLog  *relaylog.Guard // nil if the flavor keeps its relay log
+	relayLog  *relaylog.Guard // nil with Group Replication
 	recovered atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
@@ -253,7 +253,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	err := parts.Wait()
 	if m.volume != nil && m.instance.Gone() {
-		m.volume.Release()
+		m.releaseVolume()
 	}
 	if err != nil {
 		return err

@@ -2,6 +2,8 @@ package manager
 
 import (
 	"context"
+	"os"
+	"strings"
 
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/peers"
@@ -9,17 +11,63 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// assembleRelayLog creates the guard for a flavor that would discard its relay log.
+// bootIDFile changes with every boot of the node, and is the same in all its containers.
+const bootIDFile = "/proc/sys/kernel/random/boot_id"
+
+// assembleRelayLog creates the guard. Group Replication has its own relay logs and recovery.
 func (m *manager) assembleRelayLog(others peers.Asker) {
-	if m.server.Dialect().KeepsRelayLog {
+	if m.usesGroup() {
 		return
 	}
 	layout := m.configurer.layout()
 	m.relayLog = relaylog.NewGuard(relaylog.Options{
-		Server: m.server, StateDir: layout.State, DataDir: layout.Data, LogDir: layout.Binlog,
+		Server: m.server, StateDir: layout.State, DataDir: layout.Data, LogDir: layout.Binlog, Cache: m.pageCache(),
 		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
-		Log:     m.log.WithName("relaylog"),
+		Policy: func() (relaylog.Policy, bool) {
+			if c := m.watcher.Cluster(); c != nil && m.instance.Running() {
+				return relaylog.PolicyOf(c), true
+			}
+			return relaylog.Policy{}, false
+		},
+		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
+		Log:       m.log.WithName("relaylog"),
 	})
+}
+
+// pageCache identifies where the volume's unflushed writes are. They survive the container. They do not survive the
+// node's boot, and may not survive the Pod: a volume that has failed is unmounted without them.
+func (m *manager) pageCache() string {
+	id, err := os.ReadFile(bootIDFile)
+	if err != nil {
+		m.log.Info("cannot read the node's boot ID; a killed container will count as a crash of the node", "reason", err.Error())
+		return m.boot
+	}
+	return strings.TrimSpace(string(id)) + "/" + m.PodUID
+}
+
+// pauseForReload implements reload.Options.PauseRole. A reload may set the user's sync_relay_log.
+func (m *manager) pauseForReload(ctx context.Context) (func(), error) {
+	resume, err := m.mode.Pause(ctx)
+	c := m.watcher.Cluster()
+	if err != nil || m.relayLog == nil || c == nil || relaylog.PolicyOf(c.ForInstance(m.Instance)).EveryEvent {
+		return resume, err
+	}
+	done, err := m.relayLog.BeforeReload(ctx)
+	if err != nil {
+		resume()
+		return nil, err
+	}
+	return func() { done(); resume() }, nil
+}
+
+// releaseVolume is called once the server is gone for good.
+func (m *manager) releaseVolume() {
+	if m.relayLog != nil {
+		if err := m.relayLog.AfterStop(); err != nil {
+			m.log.Error(err, "the next Pod will report that it may have lost its relay log")
+		}
+	}
+	m.volume.Release()
 }
 
 // guarded returns the server for all code that reports positions or starts replication.

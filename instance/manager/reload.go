@@ -16,7 +16,7 @@ func (m *manager) newReloader() *reload.Reloader {
 	return reload.New(reload.Options{
 		Files: optionFiles{m.configurer}, Server: m.server, Dialect: m.Dialect, Record: m.configurer.reloadRecord(),
 		Settled:   func() bool { return m.settledInRole() && m.timeZones.Knows(m.wantedTimeZone()) },
-		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
+		PauseRole: m.pauseForReload,
 		Applied:   func(variables []string) { m.settings.Reloaded(variables) },
 		Changed:   func() { m.reporter.Wake() },
 		Log:       m.log.WithName("reload"),

@@ -11,12 +11,8 @@
 //     its source: docs/benchmarks.md has the experiment, crash_test.go the part of it that every test run repeats.
 //     relay_log_recovery is OFF, since ON throws away what was received and not yet applied. Against a crash of the
 //     machine the relay log must be on disk at the time of the acknowledgement, so with semi-sync sync_relay_log is 1
-//     unless the user chooses otherwise. That has its price: the server flushes after each event, six times (measured
-//     on 9.7) for a small transaction, one after the other, so the receiver takes no more than some hundreds of
-//     transactions a second from a disk that needs 0.4 ms for a flush. Who sets it otherwise loses acknowledged
-//     transactions when the primary is lost for good while a replica that acknowledged them is back from a crash of its
-//     machine; and that replica's applier stops with an error at the torn relay log. The way out is RESET REPLICA, to be
-//     taken only while a source that holds everything is there.
+//     unless the user chooses otherwise. relayLogFlush: background does not change the file: the instance manager lowers
+//     the variable at run time, once it can report a loss. See docs/adr/0005-relay-log.md.
 //   - What the file configures exists: no managed option carries the prefix loose-, so a server that lacks one
 //     does not start, instead of running without it. mysqld --initialize, too, refuses what it does not know, and it
 //     loads no plugins: who initialises with the file makes options loose in a copy of it.

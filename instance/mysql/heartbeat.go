@@ -86,6 +86,7 @@ func (h *heartbeat) split(m *protocol.MySQL) {
 	h.seen = seen
 	h.mu.Unlock()
 	m.Executed, m.Purged = m.Executed.WithoutSource(flavor.HeartbeatSource), m.Purged.WithoutSource(flavor.HeartbeatSource)
+	m.Committing = m.Committing.WithoutSource(flavor.HeartbeatSource)
 	if m.Replication != nil {
 		m.Replication.Received = m.Replication.Received.WithoutSource(flavor.HeartbeatSource)
 	}

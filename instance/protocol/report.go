@@ -310,6 +310,9 @@ type MySQL struct {
 	// Executed is gtid_executed, Purged gtid_purged.
 	Executed gtid.Set `json:"executed"`
 	Purged   gtid.Set `json:"purged"`
+	// Committing is what a writable server has in its binary log, or is about to, and has not executed yet. Replicas may
+	// have acknowledged it. It is empty on MariaDB, where Executed includes it.
+	Committing gtid.Set `json:"committing,omitzero"`
 	// Replicated is MariaDB's gtid_slave_pos. What Executed has beyond it was written on this server.
 	Replicated gtid.Set `json:"replicated,omitzero"`
 	// History identifies the numbering of these GTIDs. It grows when the primary's binary log is reset, and is 0 if unknown.
@@ -319,8 +322,8 @@ type MySQL struct {
 	SemiSync    SemiSync     `json:"semiSync"`
 	// Group is present with Group Replication. Replication is then nil.
 	Group *Group `json:"group,omitempty"`
-	// RelayLogLost reports whether the server discarded received transactions before it applied them, and has not caught
-	// up with a primary since. It may have acknowledged more than it holds.
+	// RelayLogLost reports whether the server may have lost received transactions before it applied them, and has not
+	// caught up with a primary since. It may have acknowledged more than it holds.
 	RelayLogLost bool `json:"relayLogLost,omitempty"`
 	// ReadOnlyBypassedBy lists the accounts and roles, other than the control account, that can write despite read_only.
 	ReadOnlyBypassedBy []string `json:"readOnlyBypassedBy,omitempty"`
@@ -372,7 +375,7 @@ func (m *MySQL) Coarse() *MySQL {
 	}
 	out := *m.Steady()
 	out.Executed, out.Purged, out.Replicated = m.Strays(), gtid.Set{}, gtid.Set{}
-	out.SemiSync.Waiting, out.Group = 0, m.Group.coarse()
+	out.Committing, out.SemiSync.Waiting, out.Group = gtid.Set{}, 0, m.Group.coarse()
 	if out.Replication != nil {
 		r := *out.Replication
 		r.Received = gtid.Set{}

@@ -228,7 +228,7 @@ type Intent struct {
 	AcksBeginWith int
 	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.
 	Timeline gtid.Timeline `json:"-"`
-	// RelayLogChosen tells that the user has chosen when a relay log is written to disk.
+	// RelayLogChosen is true if the user has chosen a background flush, by relayLogFlush or a sync_relay_log other than 1.
 	RelayLogChosen bool
 }
 

@@ -199,3 +199,16 @@ func appendSource(text, uuid []byte, tag string) []byte {
 	}
 	return text
 }
+
+// ParseGTID decodes a whole event of type GTIDEvent or TaggedGTIDEvent and verifies its checksum.
+func ParseGTID(event []byte, checksummed bool) (Transaction, error) {
+	h, err := ParseHeader(event)
+	if err != nil {
+		return Transaction{}, err
+	}
+	fields, err := body(event, checksummed)
+	if err != nil {
+		return Transaction{}, err
+	}
+	return decodeGTID(h, fields)
+}

@@ -2,36 +2,61 @@ package relaylog
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // catchUpInterval is how often an instance with a record checks whether it has caught up.
 const catchUpInterval = 500 * time.Millisecond
 
-// goal is what a writable primary had executed at some time after the loss. That includes every acknowledged
-// transaction that the cluster still has. The goal stays fixed, so that a replica reaches it under constant load.
+// goal is what a writable primary had in its binary log at some time after the loss. That includes every acknowledged
+// transaction that the cluster still has. The goal does not grow, so that a replica reaches it under constant load.
 type goal struct {
 	serverUUID string
 	epoch      uint64
-	executed   gtid.Set
+	logged     gtid.Set
 }
 
-// Run clears the record once the instance has caught up. It returns when ctx ends.
+// Run flushes the relay log, follows the policy, and clears the debt once the instance has caught up. It returns when
+// ctx ends.
 func (g *Guard) Run(ctx context.Context) error {
-	ticker := time.NewTicker(catchUpInterval)
-	defer ticker.Stop()
-	var target goal
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
+	var (
+		target  goal
+		applied bool
+		loops   sync.WaitGroup
+	)
+	loops.Go(func() {
+		g.repeat(ctx, flushInterval, "cannot flush the relay log; reporting it as lost", g.flushInBackground)
+	})
+	loops.Go(func() {
+		g.repeat(ctx, policyInterval, "cannot change how the relay log is flushed", func() error { return g.followPolicy(ctx, &applied) })
+	})
+	g.repeat(ctx, catchUpInterval, "cannot check whether the instance has caught up", func() error { return g.catchUp(ctx, &target) })
+	loops.Wait()
+	return nil
+}
+
+// repeat calls do at an interval, or after errorPause if it failed. It logs the first of consecutive errors.
+func (g *Guard) repeat(ctx context.Context, interval time.Duration, failure string, do func() error) {
+	const errorPause = time.Second
+	failing := false
+	for pause := interval; ; {
+		if wake.Sleep(ctx, pause); ctx.Err() != nil {
+			return
 		}
-		if err := g.catchUp(ctx, &target); err != nil {
-			g.o.Log.V(1).Info("cannot check whether the instance has caught up", "error", err.Error())
+		if !g.checked.Load() {
+			continue
+		}
+		err := do()
+		if err != nil && !failing && ctx.Err() == nil {
+			g.o.Log.Info(failure, "error", err.Error())
+		}
+		if failing, pause = err != nil, interval; failing {
+			pause = errorPause
 		}
 	}
 }
@@ -47,25 +72,36 @@ func (g *Guard) catchUp(ctx context.Context, target *goal) error {
 		return err
 	case !d.Unknown && m.Executed.Contains(d.Position):
 		return g.record.clear(epoch)
-	case !m.RelayLogLost:
+	case !m.RelayLogLost, g.unreadable(m), g.flushFailed.Load():
 		return nil
 	}
 	primary := g.o.Primary(ctx)
 	if primary == nil {
 		return nil
 	}
-	if target.serverUUID != primary.ServerUUID || target.epoch != epoch {
-		*target = goal{serverUUID: primary.ServerUUID, epoch: epoch, executed: primary.Executed}
-	}
-	if !target.reachedBy(m) {
+	target.update(primary, epoch)
+	if !target.reachedBy(m, d.Damaged) {
 		return nil
 	}
 	g.o.Log.Info("caught up with the primary after the loss of the relay log")
 	return g.record.clear(epoch)
 }
 
+// update sets the goal for a new primary or loss, and again if a session reserved a GTID of it and never committed.
+func (t *goal) update(primary *protocol.MySQL, epoch uint64) {
+	switch logged := primary.Executed.Union(primary.Committing); {
+	case t.serverUUID != primary.ServerUUID || t.epoch != epoch:
+		*t = goal{serverUUID: primary.ServerUUID, epoch: epoch, logged: logged}
+	case !logged.Contains(t.logged):
+		t.logged = logged
+	}
+}
+
 // reachedBy requires a connection to that primary: sequence numbers are comparable only within one history.
-func (t goal) reachedBy(m *protocol.MySQL) bool {
-	r := m.Replication
-	return m.ServerUUID == t.serverUUID || r != nil && r.Connected && r.SourceUUID == t.serverUUID && m.Held().Contains(t.executed)
+func (t *goal) reachedBy(m *protocol.MySQL, damaged bool) bool {
+	r, has := m.Replication, m.Held()
+	if damaged {
+		has = m.Executed
+	}
+	return m.ServerUUID == t.serverUUID || r != nil && r.Connected && r.SourceUUID == t.serverUUID && has.Contains(t.logged)
 }

@@ -49,6 +49,9 @@ type instance struct {
 	// options are added to every start. truncations counts the starts with the Guard's option.
 	options     []string
 	truncations atomic.Int32
+	// boots counts the losses of the page cache.
+	boots      int
+	background atomic.Bool
 }
 
 func newInstance(t *testing.T, name string, o mysqltest.Options, onDisk bool) *instance {
@@ -82,6 +85,10 @@ func (i *instance) start(t *testing.T) {
 	log := mysqltest.Log(t, i.Name)
 	i.guard = relaylog.NewGuard(relaylog.Options{
 		Server: i.SQL, StateDir: i.Layout.State, DataDir: i.Layout.Data, LogDir: i.Layout.Binlog, Log: log,
+		Cache: fmt.Sprint("boot ", i.boots), PauseRole: func(context.Context) (func(), error) { return func() {}, nil },
+		Policy: func() (relaylog.Policy, bool) {
+			return relaylog.Policy{SemiSync: true, Background: i.background.Load()}, true
+		},
 		Primary: func(ctx context.Context) *protocol.MySQL {
 			if i.primary == nil {
 				return nil
@@ -93,6 +100,9 @@ func (i *instance) start(t *testing.T) {
 	i.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: i.SQL.Dialect(), Reaper: i.Reaper, Log: log,
 		Prepare: func(ctx context.Context) (mysqld.Command, error) {
+			if err := i.guard.CheckFiles(); err != nil {
+				return mysqld.Command{}, err
+			}
 			extra, err := i.guard.BeforeStart(ctx, i.Name, func() *api.Cluster { return i.cluster })
 			i.truncations.Add(int32(len(extra)))
 			c := i.Command()
@@ -111,6 +121,17 @@ func (i *instance) start(t *testing.T) {
 	check(t, i.SQL.AdmitClients(t.Context()))
 }
 
+// run runs the Guard until stop is called.
+func (i *instance) run(t *testing.T) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error)
+	go func() { done <- i.guard.Run(ctx) }()
+	stop = sync.OnceFunc(func() { cancel(); check(t, <-done) })
+	t.Cleanup(stop)
+	return stop
+}
+
 // kill sends SIGKILL and waits until the server is gone.
 func (i *instance) kill() {
 	i.Supervisor.Hold(0)
@@ -127,6 +148,7 @@ func (i *instance) crash(t *testing.T) {
 	i.disk.CutPower(t)
 	i.kill()
 	i.disk.Remount(t)
+	i.boots++
 }
 
 func (i *instance) read(t *testing.T) *protocol.MySQL {
@@ -194,13 +216,20 @@ func (i *instance) follow(t *testing.T, source *instance) {
 func newPair(t *testing.T, onDisk string) (primary, replica *instance) {
 	t.Helper()
 	mysqltest.OnlyMariaDB(t, "relay log that a restart discards")
-	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{
-		"slave_parallel_threads": "4", "max_relay_log_size": "64K", "enforce_storage_engine": "",
-	}}
+	return newPairOfAnyFlavor(t, onDisk)
+}
+
+func newPairOfAnyFlavor(t *testing.T, onDisk string) (primary, replica *instance) {
+	t.Helper()
+	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{"max_relay_log_size": "64K"}}
+	if !mysqltest.IsMySQL(t) {
+		o.Parameters["slave_parallel_threads"], o.Parameters["enforce_storage_engine"] = "4", ""
+	}
 	primary, replica = newInstance(t, "primary", o, onDisk == "primary"), newInstance(t, "replica", o, onDisk == "replica")
 	check(t, primary.SQL.OpenWrites(t.Context()))
 	primary.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill LONGBLOB)")
 	replica.follow(t, primary)
+	check(t, replica.SQL.SetSemiSync(t.Context(), false, true, 0))
 	check(t, primary.SQL.SetSemiSync(t.Context(), true, true, 1))
 	return primary, replica
 }

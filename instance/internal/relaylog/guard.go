@@ -21,18 +21,33 @@ type Options struct {
 	StateDir, DataDir, LogDir string
 	// Primary returns the facts of the current primary, which may be this instance; nil if it is unreachable or read-only.
 	Primary func(context.Context) *protocol.MySQL
-	Log     logr.Logger
+	// Cache identifies the page cache that holds the volume's unflushed writes. It must not be empty.
+	Cache string
+	// Policy returns the Cluster's policy. known is false before the Cluster is read and while the server is not running.
+	Policy func() (p Policy, known bool)
+	// PauseRole waits for the role's running step and blocks the next one until resume is called.
+	PauseRole func(context.Context) (resume func(), err error)
+	Log       logr.Logger
 }
 
 // Guard is a Server whose facts include the relay log on the volume, and whose steps do not discard it.
 type Guard struct {
 	*mysql.Server
 
-	o      Options
-	record record
-	// turn is held for a scan and for a step, so that no thread starts during a scan. It protects files.
+	o       Options
+	record  record
+	flusher flusher
+	// turn is held for a scan, a step and a change of the mark, so that none overlaps another. It protects files and failedAt.
 	turn  *semaphore.Weighted
 	files files
+	// failedAt is the executed set when the applier last failed to read the relay log; nil if it has not.
+	failedAt *gtid.Set
+	// flushFailed is the result of the last flush.
+	flushFailed atomic.Bool
+	// checked is set by the first CheckFiles. Until then another manager may own the volume.
+	checked atomic.Bool
+	// last has the channel and the semi-sync state of the last read; nil before the first.
+	last atomic.Pointer[protocol.MySQL]
 	// replay is the end of the backlog from when the channel leaves GTID mode until it returns.
 	replay atomic.Pointer[gtid.Set]
 	// seen is the received position at the last read; nil if it was executed.
@@ -46,6 +61,7 @@ func NewGuard(o Options) *Guard {
 	return &Guard{
 		Server: o.Server, o: o, turn: semaphore.NewWeighted(1),
 		record: record{path: filepath.Join(o.StateDir, recordFile)}, files: files{dir: o.LogDir},
+		flusher: flusher{dir: o.LogDir, sync: syncFile},
 	}
 }
 
@@ -53,11 +69,14 @@ func stopped(m *protocol.MySQL) bool {
 	return m.Replication != nil && !m.Replication.IORunning && !m.Replication.SQLRunning
 }
 
+// hidesBacklog reports whether only the files show what the server has received.
+func (g *Guard) hidesBacklog(m *protocol.MySQL) bool { return !g.Dialect().KeepsRelayLog && stopped(m) }
+
 // Read reads the server's facts. While a scan takes longer than ctx allows, it fails rather than report too little.
 func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
 	seen := g.seen.Load()
 	m, err := g.readRunning(ctx)
-	if err == nil && stopped(m) {
+	if err == nil && g.hidesBacklog(m) {
 		m, err = g.readStopped(ctx)
 	}
 	if err != nil {
@@ -76,6 +95,10 @@ func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
 	if err != nil {
 		return nil, err
 	}
+	if g.unreadable(m) && !d.Damaged {
+		d = debt{Unknown: true, Damaged: true}
+		g.lose(d, fmt.Sprintf("the applier stopped with error %d", m.Replication.SQLErrno))
+	}
 	m.RelayLogLost = d.Unknown || !m.Held().Contains(d.Position)
 	return m, nil
 }
@@ -87,6 +110,7 @@ func (g *Guard) readRunning(ctx context.Context) (*protocol.MySQL, error) {
 	if err != nil {
 		return nil, err
 	}
+	g.last.Store(&protocol.MySQL{Replication: m.Replication, SemiSync: m.SemiSync})
 	r := m.Replication
 	if r == nil || r.Connected {
 		g.replay.CompareAndSwap(end, nil) // A user may have reconfigured the channel.
@@ -126,7 +150,7 @@ func (g *Guard) readStopped(ctx context.Context) (*protocol.MySQL, error) {
 // inspect returns complete facts, and the backlog if both threads are stopped. The caller holds turn.
 func (g *Guard) inspect(ctx context.Context) (*protocol.MySQL, backlog, error) {
 	m, err := g.readRunning(ctx)
-	if err != nil || !stopped(m) {
+	if err != nil || !g.hidesBacklog(m) {
 		return m, backlog{}, err
 	}
 	b, fresh, err := g.files.backlog(m.Executed)

@@ -2,7 +2,6 @@ package relaylog_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -146,10 +145,7 @@ func TestALossIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
 
 			primary.start(t)
 			replica.primary = primary
-			ctx, cancel := context.WithCancel(t.Context())
-			done := make(chan error)
-			go func() { done <- replica.guard.Run(ctx) }()
-			defer func() { cancel(); check(t, <-done) }()
+			defer replica.run(t)()
 			replica.catchUp(t, primary)
 			eventually(t, "the record is removed", func() bool {
 				left, err := os.ReadDir(replica.Layout.State)

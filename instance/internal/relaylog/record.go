@@ -21,18 +21,31 @@ type debt struct {
 	Position gtid.Set `json:"position,omitzero"`
 	// Unknown is set if it may have held more. Only catching up with a primary clears that.
 	Unknown bool `json:"unknown,omitempty"`
+	// Damaged is set with Unknown if the present relay log cannot be trusted. Only executed transactions count then.
+	Damaged bool `json:"damaged,omitempty"`
+}
+
+// stored is the content of the file.
+type stored struct {
+	debt
+
+	// Unflushed is the mark: the Options.Cache that may have the only copy of the relay log's end.
+	Unflushed string `json:"unflushed,omitempty"`
 }
 
 func (d debt) none() bool { return !d.Unknown && d.Position.IsEmpty() }
 
-// record keeps a debt on the volume.
+// record keeps a debt and the mark on the volume.
 type record struct {
 	path string
 
+	// saving is held for a change, and mu only for access to the fields below: a slow volume must not block a report.
+	saving sync.Mutex
+
 	mu     sync.Mutex
 	loaded bool
-	debt   debt
-	// unsaved is set while the file lacks a part of debt. epoch counts the calls of add.
+	stored stored
+	// unsaved is set while the file lacks a part of the debt. epoch counts the calls of add.
 	unsaved bool
 	epoch   uint64
 }
@@ -45,8 +58,8 @@ func (r *record) loadLocked() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("reading the relay log record: %w", err)
 	}
-	if err == nil && json.Unmarshal(text, &r.debt) != nil {
-		r.debt = debt{Unknown: true}
+	if err == nil && json.Unmarshal(text, &r.stored) != nil {
+		r.stored = stored{debt: debt{Unknown: true, Damaged: true}}
 	}
 	r.loaded = true
 	return nil
@@ -57,47 +70,85 @@ func (r *record) get() (debt, uint64, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := r.loadLocked()
-	return r.debt, r.epoch, err
+	return r.stored.debt, r.epoch, err
+}
+
+// mark returns the mark that is on the volume; none before the record is loaded.
+func (r *record) mark() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.stored.Unflushed
 }
 
 // add returns once the debt is on the volume, with any that an earlier call could not save. get returns it either way.
 func (r *record) add(d debt) error {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.loadLocked(); err != nil {
+	err := r.loadLocked()
+	if was := r.stored.debt; err == nil && !d.none() {
+		r.epoch++
+		r.unsaved = r.unsaved || d.Unknown && !was.Unknown || d.Damaged && !was.Damaged || !was.Position.Contains(d.Position)
+		r.stored.debt = debt{Position: was.Position.Union(d.Position), Unknown: was.Unknown || d.Unknown, Damaged: was.Damaged || d.Damaged}
+	}
+	r.mu.Unlock()
+	if err != nil {
 		return err
 	}
-	if !d.none() {
-		r.epoch++
+	return r.save(func(*stored, uint64) bool { return false })
+}
+
+// setMark returns once the mark is on the volume. An empty one removes it.
+func (r *record) setMark(cache string) error {
+	return r.save(func(s *stored, _ uint64) bool {
+		was := s.Unflushed
+		s.Unflushed = cache
+		return was != cache
+	})
+}
+
+// clear removes the debt, unless something was added since get returned epoch.
+func (r *record) clear(epoch uint64) error {
+	return r.save(func(s *stored, now uint64) bool {
+		if now == epoch {
+			s.debt = debt{}
+		}
+		return now == epoch
+	})
+}
+
+// save writes the record if change alters it or a debt is unsaved. The change takes effect only once it is written.
+func (r *record) save(change func(s *stored, epoch uint64) bool) error {
+	r.saving.Lock()
+	defer r.saving.Unlock()
+	r.mu.Lock()
+	err := r.loadLocked()
+	next, epoch, unsaved := r.stored, r.epoch, r.unsaved
+	r.mu.Unlock()
+	if err != nil || !change(&next, epoch) && !unsaved {
+		return err
 	}
-	if d.Unknown && !r.debt.Unknown || !r.debt.Position.Contains(d.Position) {
-		r.debt, r.unsaved = debt{Position: r.debt.Position.Union(d.Position), Unknown: r.debt.Unknown || d.Unknown}, true
-	}
-	if !r.unsaved {
-		return nil
-	}
-	text, err := json.Marshal(r.debt)
-	if err == nil {
-		err = file.Replace(r.path, append(text, '\n'), 0o640)
-	}
-	if err != nil {
+	if err := r.write(next); err != nil {
 		return fmt.Errorf("writing the relay log record: %w", err)
 	}
-	r.unsaved = false
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stored.Unflushed = next.Unflushed
+	if r.unsaved = r.epoch != epoch; !r.unsaved {
+		r.stored.debt = next.debt
+	}
 	return nil
 }
 
-// clear removes the debt, unless something was added since get returned epoch. The removal need not be durable: a
-// record that reappears after a power loss is cleared again.
-func (r *record) clear(epoch uint64) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if epoch != r.epoch {
+// write removes an empty record. That need not be durable: one that reappears after a power loss is cleared again.
+func (r *record) write(s stored) error {
+	if s.none() && s.Unflushed == "" {
+		if err := os.Remove(r.path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 		return nil
 	}
-	if err := os.Remove(r.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing the relay log record: %w", err)
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
 	}
-	r.debt, r.unsaved = debt{}, false
-	return nil
+	return file.Replace(r.path, append(text, '\n'), 0o640)
 }

@@ -26,6 +26,9 @@ const (
 // BeforeStart returns the extra options for the next start of the server, which must not be running. It can wait for
 // role.SuccessorWait. cluster returns the Cluster as last seen, or nil.
 func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func() *api.Cluster) ([]string, error) {
+	if g.Dialect().RelayLog.TruncateOption == "" {
+		return nil, nil
+	}
 	replica, err := g.checkChannel()
 	if err != nil {
 		return nil, fmt.Errorf("checking the replication files: %w", err)

@@ -15,16 +15,24 @@ import (
 
 // StartReplica starts receiver and applier. If both are stopped and transactions are unapplied, it starts only the
 // applier; call it again once Replication.Replaying is false.
-func (g *Guard) StartReplica(ctx context.Context) error { return g.start(ctx, g.Server.StartReplica) }
+func (g *Guard) StartReplica(ctx context.Context) error {
+	return g.start(ctx, true, g.Server.StartReplica)
+}
 
 // StartReplicaSQL starts the applier only.
 func (g *Guard) StartReplicaSQL(ctx context.Context) error {
-	return g.start(ctx, g.Server.StartReplicaSQL)
+	return g.start(ctx, false, g.Server.StartReplicaSQL)
 }
 
 // Follow is mysql.Server.Follow, which does not see what the relay log held before a restart.
 func (g *Guard) Follow(ctx context.Context, source mysql.Source, known gtid.Set) error {
 	return g.step(ctx, func(m *protocol.MySQL, _ backlog) error {
+		if err := g.markIfUnsynced(m); err != nil {
+			return err
+		}
+		if g.Dialect().KeepsRelayLog {
+			return g.Server.Follow(ctx, source, known)
+		}
 		if rest := m.Unapplied(); !rest.IsEmpty() && (stopped(m) || m.Replication.Replaying) {
 			return fmt.Errorf("changing the replication source: %w: %s", mysql.ErrReceivedMore, rest)
 		}
@@ -42,8 +50,16 @@ func (g *Guard) ResetReplicaAll(ctx context.Context) error {
 	return g.step(ctx, func(*protocol.MySQL, backlog) error { return g.Server.ResetReplicaAll(ctx) })
 }
 
-// step first records what is unapplied: the one running thread can stop with an error just before the other starts,
-// and the server then discards the relay log.
+// markIfUnsynced precedes every start of the receiver.
+func (g *Guard) markIfUnsynced(m *protocol.MySQL) error {
+	if !m.SemiSync.RelayLogUnsynced {
+		return nil
+	}
+	return g.record.setMark(g.o.Cache)
+}
+
+// step first records what is unapplied on MariaDB: the one running thread can stop with an error just before the other
+// starts, and the server then discards the relay log.
 func (g *Guard) step(ctx context.Context, run func(*protocol.MySQL, backlog) error) error {
 	if err := g.turn.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("waiting for the relay log to be read: %w", err)
@@ -53,32 +69,60 @@ func (g *Guard) step(ctx context.Context, run func(*protocol.MySQL, backlog) err
 	if err != nil {
 		return err
 	}
+	if g.Dialect().KeepsRelayLog {
+		return run(m, b)
+	}
 	if err := g.record.add(debt{Position: m.Unapplied()}); err != nil {
 		return err
 	}
 	return errors.Join(run(m, b), g.syncChannel())
 }
 
-func (g *Guard) start(ctx context.Context, threads func(context.Context) error) error {
+func (g *Guard) start(ctx context.Context, receives bool, threads func(context.Context) error) error {
 	return g.step(ctx, func(m *protocol.MySQL, b backlog) error {
-		r := m.Replication
-		switch {
-		case r == nil, !stopped(m) && g.replay.Load() == nil:
-			return threads(ctx)
-		case !stopped(m) && !m.Unapplied().IsEmpty():
-			return nil
-		case !b.received.IsEmpty():
-			err := g.applyBacklog(ctx, r, b)
-			if !g.unusable(err) {
+		if receives {
+			if err := g.markIfUnsynced(m); err != nil {
 				return err
 			}
-			g.o.Log.Error(err, "discarding a relay log that the server cannot read", "received", b.received.String())
 		}
-		if err := g.useGTIDs(ctx); err != nil {
+		if g.Dialect().KeepsRelayLog {
+			return g.startKept(ctx, m, receives, threads)
+		}
+		return g.startScanned(ctx, m, b, threads)
+	})
+}
+
+// startScanned starts threads on a server that would discard its relay log. It applies the backlog first.
+func (g *Guard) startScanned(ctx context.Context, m *protocol.MySQL, b backlog, threads func(context.Context) error) (err error) {
+	if g.unreadable(m) && m.Replication.IORunning {
+		if err := g.StopReplica(ctx); err != nil {
 			return err
 		}
+		if m, b, err = g.inspect(ctx); err != nil {
+			return err
+		}
+		// This starts a new epoch, after the last acknowledgement of what may be discarded.
+		if err := g.record.add(debt{Unknown: true}); err != nil {
+			return err
+		}
+	}
+	r := m.Replication
+	switch {
+	case r == nil, !stopped(m) && g.replay.Load() == nil:
 		return threads(ctx)
-	})
+	case !stopped(m) && !m.Unapplied().IsEmpty():
+		return nil
+	case !b.received.IsEmpty():
+		err := g.applyBacklog(ctx, r, b)
+		if !g.unusable(err) {
+			return err
+		}
+		g.o.Log.Error(err, "discarding a relay log that the server cannot read", "received", b.received.String())
+	}
+	if err := g.useGTIDs(ctx); err != nil {
+		return err
+	}
+	return threads(ctx)
 }
 
 // applyBacklog starts the applier on the first run of unapplied transactions. The server keeps gtid_slave_pos outside

@@ -4,11 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
+
+var (
+	ownedSource = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+	ownerThread = regexp.MustCompile(`#\d+`)
+)
+
+// parseOwned parses gtid_owned. A thread ID follows each number, and nothing separates it from the next UUID.
+func parseOwned(text string) (gtid.Set, error) {
+	return gtid.Parse(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
+}
 
 // sets reads the results of a flavor with GTID sets.
 func (f *Reader) sets(results [][]map[string]string) (*protocol.MySQL, error) {
@@ -18,6 +30,11 @@ func (f *Reader) sets(results [][]map[string]string) (*protocol.MySQL, error) {
 	m, err := Globals(f.Dialect, results[0][0])
 	if err != nil {
 		return nil, err
+	}
+	if m.Writable() {
+		if m.Committing, err = parseOwned(results[0][0]["owned"]); err != nil {
+			return nil, fmt.Errorf("gtid_owned: %w", err)
+		}
 	}
 	channel := defaultChannel(f.Dialect.Replication.Columns, results[2])
 	switch {

@@ -1,0 +1,4 @@
+package relaylog
+
+// FlushInBackground is one round of the background flush.
+func (g *Guard) FlushInBackground() error { return g.flushInBackground() }
