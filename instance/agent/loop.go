@@ -28,9 +28,10 @@ import (
 
 const (
 	// closeWait is the pause while clients are waiting for this server. closeFor is how long the pause stays that
-	// short.
-	closeWait = 20 * time.Millisecond
-	closeFor  = 10 * time.Second
+	// short, and closeLater the longest pause after that: a long backlog must not end with seconds of idle downtime.
+	closeLater = 200 * time.Millisecond
+	closeWait  = 20 * time.Millisecond
+	closeFor   = 10 * time.Second
 )
 
 // LoopOptions configure a Loop.
@@ -245,6 +246,8 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 		return d.Again
 	case clientsWait(m, l.o.Name) && waited < closeFor:
 		return closeWait
+	case clientsWait(m, l.o.Name) && !m.facts.MySQL.Unapplied().IsEmpty():
+		return closeLater
 	case waited > pace.LongWait:
 		pause = pace.RestPause
 	}

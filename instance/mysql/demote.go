@@ -14,7 +14,7 @@ import (
 // DemoteOptions bound the parts of a step-down.
 type DemoteOptions struct {
 	// DrainAfter is how long client transactions that keep the server from becoming read-only may take to
-	// finish by themselves before their connections are killed.
+	// finish by themselves before their connections are killed. It is cut short if none of them can finish.
 	DrainAfter time.Duration
 	// Admit lets clients begin sessions again once theirs have ended: to read, where nobody else is going to take
 	// their writes.
@@ -49,11 +49,7 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 		return err
 	}
 	defer c.end()
-	select {
-	case <-c.done:
-	case <-time.After(o.DrainAfter):
-	case <-ctx.Done():
-	}
+	c.drain(ctx, o.DrainAfter)
 	if s.d.KillEndsAckWait {
 		if err := c.withoutReleasing(ctx, o); err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	driver "github.com/go-sql-driver/mysql"
@@ -32,8 +31,7 @@ func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 	}
 	rows, err := s.sessions.IDs(ctx, "row lock waits", s.d.Sessions.WaitingForRows)
 	return slices.ContainsFunc(list, func(c processlist.Session) bool {
-		locked := strings.HasPrefix(c.State, "Waiting for ") && strings.HasSuffix(c.State, " lock")
-		return c.User == s.d.Sessions.ApplierUser && (locked || slices.Contains(rows, c.ID))
+		return c.User == s.d.Sessions.ApplierUser && (waitsForLock(c) || slices.Contains(rows, c.ID))
 	}), err
 }
 
