@@ -171,7 +171,8 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		Configuration: m.configurer.configuration, Volumes: m.Paths.volumes(), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
-		Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
+		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
+		Changed:        func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
 }
 

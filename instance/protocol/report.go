@@ -238,7 +238,7 @@ func (r *Report) NoRoom() string {
 func CoarseVolumes(list []Volume) []Volume {
 	out := make([]Volume, 0, len(list))
 	for _, v := range list {
-		out = append(out, Volume{Name: v.Name, ReadOnly: v.ReadOnly, Full: v.Full, Hangs: v.Hangs, Error: v.Error})
+		out = append(out, Volume{Name: v.Name, ReadOnly: v.ReadOnly, Full: v.Full, Hangs: v.Hangs, Stalled: v.Stalled, Error: v.Error})
 	}
 	return out
 }

@@ -13,6 +13,9 @@ type Volume struct {
 	Full     bool `json:"full,omitempty"`
 	// Hangs reports whether what was written some seconds ago is not on the disk yet.
 	Hangs bool `json:"hangs,omitempty"`
+	// Stalled reports whether the volume was full and has space again, but mysqld still waits to retry a write to its
+	// binary log. It does that once a minute, and commits nothing meanwhile.
+	Stalled bool `json:"stalled,omitempty"`
 	// Error is how the disk fails when something is written; empty when it takes it. See JudgeVolumes.
 	Error string `json:"error,omitempty"`
 
@@ -77,6 +80,8 @@ func (v Volume) Trouble() string {
 		return "its " + v.Name + " volume does not answer"
 	case v.Error != "":
 		return "its " + v.Name + " volume fails: " + v.Error
+	case v.Stalled:
+		return "its " + v.Name + " volume was full, and mysqld has not resumed writing"
 	}
 	return ""
 }

@@ -68,6 +68,8 @@ type Options struct {
 	// Volumes each probe one file system by writing to it. They run independently, once a second, and block if the disk
 	// hangs.
 	Volumes []func() []protocol.Volume
+	// AwaitBinaryLog returns once mysqld does not wait to retry a write to its binary log; nil disables Volume.Stalled.
+	AwaitBinaryLog func(ctx context.Context) error
 	// Acknowledgements reads the semi-sync counters; nil disables stall detection.
 	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
 	// Heartbeat returns Report.Heartbeat; nil for none.

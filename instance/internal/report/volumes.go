@@ -11,8 +11,9 @@ import (
 
 // volumeProbe is the last result for a volume, and how long the next probe has been running.
 type volumeProbe struct {
-	read    []protocol.Volume
-	pending clock.Since
+	read       []protocol.Volume
+	pending    clock.Since
+	resumption resumption
 }
 
 // measure probes a volume repeatedly until ctx is done, also while mysqld is stopped. Nothing waits for it, because the
@@ -24,7 +25,8 @@ func (r *Reporter) measure(ctx context.Context, n int) {
 		r.mu.Unlock()
 		read := r.o.Volumes[n]()
 		r.mu.Lock()
-		r.volumes[n] = volumeProbe{read: protocol.JudgeVolumes(read, r.volumes[n].read)}
+		r.volumes[n] = volumeProbe{read: protocol.JudgeVolumes(read, r.volumes[n].read), resumption: r.volumes[n].resumption}
+		r.trackResumption(ctx, n)
 		r.mu.Unlock()
 		wake.Sleep(ctx, pace.FactsEvery)
 	}
@@ -37,14 +39,14 @@ func (r *Reporter) measured() (all []protocol.Volume) {
 		g := &r.volumes[n]
 		hangs := g.pending.Elapsed(now) >= pace.HangBound
 		for _, v := range g.read {
-			v.Hangs = hangs
+			v.Hangs, v.Stalled = hangs, !v.Full && g.resumption.stalls(r.facts)
 			all = append(all, v)
 		}
 	}
 	return all
 }
 
-// NoRoom reports whether a volume is known to be full, read-only, failing or hung.
+// NoRoom reports whether a volume is known to be full, read-only, failing or hung, or mysqld has not resumed since.
 func (r *Reporter) NoRoom() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
