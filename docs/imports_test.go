@@ -33,7 +33,7 @@ var pure = []string{
 	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
 	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
 	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
-	"controllers/topology/internal/timeline",
+	"controllers/topology/internal/timeline", "controllers/topology/internal/catchup",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
 	"controllers/topology/internal/decide", "controllers/topology/internal/quorum", "controllers/topology/internal/group",
 	"controllers/internal/claims", "controllers/internal/upgrade",

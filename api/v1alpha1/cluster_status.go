@@ -87,6 +87,10 @@ type ClusterStatus struct {
 	// PrimaryTransition is the change of primary in progress. There is at most one.
 	// +optional
 	PrimaryTransition *PrimaryTransition `json:"primaryTransition,omitempty"`
+	// CatchUp is the progress of the next primary while a switchover or a promotion waits for its backlog. It is
+	// refreshed after 3 s, then at growing intervals of up to 30 s.
+	// +optional
+	CatchUp *CatchUpStatus `json:"catchUp,omitempty"`
 
 	// PrimaryFailingSince is when the current primary was first observed as failed. Only a healthy, writable primary
 	// clears it.

@@ -298,8 +298,8 @@ type ClusterSpec struct {
 	// +optional
 	SmartShutdownTimeout *int32 `json:"smartShutdownTimeout,omitempty"`
 
-	// MaxSwitchoverDelay is how many seconds a switchover may take before it is aborted and the old primary becomes
-	// writable again. Default: 3600.
+	// MaxSwitchoverDelay is how many seconds a switchover waits for its target to catch up, while writes continue, before
+	// it is aborted. The same limit then applies to the handoff. Default: 3600.
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	MaxSwitchoverDelay int32 `json:"maxSwitchoverDelay,omitempty"`

@@ -193,11 +193,13 @@ const (
 	EventInstanceReplaced = "InstanceReplaced"
 	// EventEstablished: all instances of a new Cluster are Ready for the first time.
 	EventEstablished = "Established"
+	// EventSwitchoverWaiting: a switchover is waiting for its target to catch up. Writes continue.
+	EventSwitchoverWaiting = "SwitchoverWaiting"
 	// EventSwitchoverStarted: a switchover started.
 	EventSwitchoverStarted = "SwitchoverStarted"
 	// EventSwitchoverRefused: a requested switchover was not started.
 	EventSwitchoverRefused = "SwitchoverRefused"
-	// EventSwitchoverAborted: a switchover was aborted, and the old primary resumes.
+	// EventSwitchoverAborted: a switchover was aborted, and the old primary continues or resumes.
 	EventSwitchoverAborted = "SwitchoverAborted"
 	// EventFailoverStarted: a replica is being promoted to replace the primary.
 	EventFailoverStarted = "FailoverStarted"

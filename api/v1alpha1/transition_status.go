@@ -95,6 +95,53 @@ func (t *PrimaryTransition) Unserved() bool {
 	return t.Cause == CauseStopping || t.Cause == CauseUnreachable
 }
 
+// CatchUpStatus is the progress of an instance that must apply a backlog before it can be the writable primary.
+type CatchUpStatus struct {
+	// Instance is the instance that is catching up.
+	Instance string `json:"instance"`
+	// Cause is what triggered the switchover that waits for the instance while the primary stays writable. It is absent
+	// if the instance is already being promoted; writes are then blocked.
+	// +optional
+	Cause TransitionCause `json:"cause,omitempty"`
+	// Since is when the wait began.
+	Since metav1.MicroTime `json:"since"`
+	// UpdatedAt is when the other fields were measured.
+	UpdatedAt metav1.MicroTime `json:"updatedAt"`
+	// Transactions is how many transactions the instance has left to apply.
+	Transactions int64 `json:"transactions"`
+	// SecondsBehind is the lag that its server reports; absent if unknown.
+	// +optional
+	SecondsBehind *int64 `json:"secondsBehind,omitempty"`
+	// ApplyRate is how many transactions per second it applied since the previous update; absent before the first.
+	// +optional
+	ApplyRate *int64 `json:"applyRate,omitempty"`
+	// CommitRate is how many transactions per second the primary committed in that time; absent if unknown, or if
+	// writes are blocked.
+	// +optional
+	CommitRate *int64 `json:"commitRate,omitempty"`
+	// SecondsLeft is how long catching up takes at these rates; absent if they are unknown or the gap is not closing.
+	// +optional
+	SecondsLeft *int64 `json:"secondsLeft,omitempty"`
+	// Applied is the instance's count of executed transactions, from which the next applyRate is computed.
+	Applied TransactionCount `json:"applied"`
+	// Committed is the same for the primary.
+	// +optional
+	Committed *TransactionCount `json:"committed,omitempty"`
+}
+
+// TransactionCount is how many transactions a server had executed at one time.
+type TransactionCount struct {
+	// Count is the number of transactions.
+	Count int64 `json:"count"`
+	// At is when it was read, by the clock of the server's node.
+	At metav1.MicroTime `json:"at"`
+}
+
+// Awaits reports whether a switchover with this cause waits for the instance. c may be nil.
+func (c *CatchUpStatus) Awaits(cause TransitionCause, instance string) bool {
+	return c != nil && c.Cause == cause && c.Instance == instance
+}
+
 // PrimaryOpening is one mysqld process of a primary that is not serving.
 type PrimaryOpening struct {
 	// Server identifies the mysqld process; empty while none is running.

@@ -83,6 +83,7 @@ func onTheSharedCluster(t *testing.T) {
 		{"Services are added, disabled and taken back", servicesAreAddedDisabledAndTakenBack, quick(featureCluster)},
 		{"the Role of the manual is enough for the plugin", theRoleOfTheManualIsEnoughForThePlugin, quick(featureSecurity)},
 		{"a client that writes to the former primary is sent away", aClientThatWritesToTheFormerPrimaryIsSentAway, extended(featureFailover)},
+		{"a switchover waits for a lagging replica", aSwitchoverWaitsForALaggingReplica, extended(featureFailover)},
 		{"a fenced primary fails over and keeps its Pod", aFencedPrimaryFailsOverAndKeepsItsPod, extended(featureMaintenance)},
 		{"fences of all instances lose nothing", fencesOfAllInstancesLoseNothing, extended(featureMaintenance)},
 		{"a replica that the primary's binary logs no longer reach is named and made anew", aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew, extended(featureMaintenance)},

@@ -2,12 +2,14 @@ package suite
 
 import (
 	"database/sql"
+	"sync"
 	"testing"
 	"time"
 
 	. "github.com/onsi/gomega"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
 
@@ -50,4 +52,30 @@ func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.En
 	g.Expect(write()).To(MatchError(ContainSubstring("read-only")))
 	g.Eventually(write, "60s", "200ms").Should(MatchError(sql.ErrConnDone))
 	g.Expect(reader.PingContext(ctx)).To(Succeed())
+}
+
+// A switchover to a lagging replica reports its progress, and stops writes only once the replica has caught up.
+func aSwitchoverWaitsForALaggingReplica(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	g, before, late := NewWithT(t), status(t, e, key).Status, replica(t, e, key)
+	current := func() api.ClusterStatus { return status(t, e, key).Status }
+	whileWritingInPeace(t, e, key, func() {
+		resume := sync.OnceValue(blockApplier(t, e, key, late))
+		defer resume()
+		g.Eventually(current, readyWithin, "1s").Should(HaveField("ReplicationLagByInstance", HaveKeyWithValue(late, BeNumerically(">=", 5000))))
+		plugin(t, e, key, "promote", key.Name, late)
+		// The replica's manager ends the lock after 10 s, and the rates are known after 3 s.
+		g.Eventually(current, "60s", "200ms").Should(And(
+			HaveField("CatchUp", Not(BeNil())),
+			HaveField("CatchUp.Instance", late),
+			HaveField("CatchUp.Transactions", BeNumerically(">", 0)),
+			HaveField("CatchUp.CommitRate", HaveValue(BeNumerically(">", 0))),
+			HaveField("PrimaryTransition", BeNil()),
+			HaveField("CurrentPrimary", before.CurrentPrimary)))
+		g.Expect(endpoints(t, e, named(key, status(t, e, key).ServiceName("rw")))).To(ConsistOf(before.CurrentPrimary))
+		_ = resume() // the manager may have closed the connection already
+		g.Eventually(current, readyWithin, "200ms").Should(And(
+			HaveField("CurrentPrimary", late),
+			HaveField("CurrentPrimaryGeneration", before.CurrentPrimaryGeneration+1),
+			HaveField("CatchUp", BeNil())))
+	})
 }

@@ -35,11 +35,11 @@ func (s *standstill) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
 	return s.since.Track(!m.Unapplied().IsEmpty(), now)
 }
 
-// applierLocked checks whether a client's lock blocks the applier while the primary's commits depend on it. It checks
-// only after a long stall, which may also be a large transaction.
+// applierLocked checks whether a client's lock blocks the applier while the primary's commits or a requested switchover
+// depend on it. It checks only after a long stall, which may also be a large transaction.
 func (l *Loop) applierLocked(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
 	promoting := i.Transition != nil && i.Transition.To == l.o.Name && f.Lease.Mine
-	if f.MySQL == nil || !promoting && !role.BacklogDelaysFollow(*f, i) {
+	if f.MySQL == nil || !promoting && !i.Awaited && !role.BacklogDelaysFollow(*f, i) {
 		l.applier = standstill{}
 		return false
 	}

@@ -7,6 +7,17 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
+func TestOnlyTheAwaitedTargetOfASwitchoverDisconnectsClientsThatBlockItsApplier(t *testing.T) {
+	runCases(t, []ruleCase{
+		{"awaited and blocked", healthyReplica, func(s *scenario) {
+			s.i.Awaited, s.f.ApplierLocked = true, true
+			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
+		}, role.EndSessions, nil},
+		{"only awaited", healthyReplica, func(s *scenario) { s.i.Awaited = true }, role.Rest, nil},
+		{"only blocked", healthyReplica, func(s *scenario) { s.f.ApplierLocked = true }, role.Rest, nil},
+	})
+}
+
 func TestAServerThatPurgesItsRelayLogAppliesItBeforeItFollowsANewPrimary(t *testing.T) {
 	backlog := func(s *scenario) {
 		newPrimary(s)

@@ -215,6 +215,8 @@ type Intent struct {
 	Diverged bool
 	// Leaving tells that scaling down takes this instance out, or has: what it holds is to be final.
 	Leaving bool
+	// Awaited is set while a switchover that the user requested waits for this instance to catch up.
+	Awaited bool
 	// Fenced tells that a person took this instance out of service: its server is to be stopped.
 	Fenced bool
 	// FenceAsked tells that the person's own words name this instance, whatever the operator has made of them: a server that

@@ -92,6 +92,8 @@ func keepReplica(f Facts, i Intent) Decision {
 		return wait(Replica, "replicating from "+i.CurrentPrimary+"; clients are admitted once the -rw Service no longer routes here")
 	case f.MySQL.Offline:
 		return do(Replica, AdmitClients, "admitting clients")
+	case i.Awaited && f.ApplierLocked && !f.MySQL.Unapplied().IsEmpty():
+		return do(Replica, EndSessions, "catching up for a switchover: disconnecting clients whose locks block the applier")
 	case f.Misled && MayMislead(f, i):
 		return do(Replica, EndMisled, "disconnecting stale client sessions that write here instead of to "+i.CurrentPrimary)
 	}

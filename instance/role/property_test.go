@@ -164,6 +164,7 @@ func anyIntent(t *rapid.T) role.Intent {
 	i.PromotionExecuted = maybeSet(t, "promotion executed")
 	i.PromotionUnreadable = i.PromotionExecuted == nil && rapid.IntRange(0, 4).Draw(t, "unreadable") == 0
 	i.Diverged = rapid.IntRange(0, 5).Draw(t, "diverged") == 0
+	i.Awaited = rapid.IntRange(0, 5).Draw(t, "awaited") == 0
 	i.Leaving = rapid.IntRange(0, 5).Draw(t, "leaving") == 0
 	i.Fenced = rapid.IntRange(0, 5).Draw(t, "fenced") == 0
 	i.AckCount = rapid.IntRange(1, 2).Draw(t, "acks")
@@ -364,7 +365,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		return ""
 	},
 	role.EndSessions: func(f role.Facts, i role.Intent, _ role.Decision) string {
-		if !(target(f, i) && holds(f) || role.BacklogDelaysFollow(f, i)) || !f.ApplierLocked || !unapplied(f) {
+		if !(target(f, i) && holds(f) || role.BacklogDelaysFollow(f, i) || i.Awaited) || !f.ApplierLocked || !unapplied(f) {
 			return "nobody waits for that"
 		}
 		return ""

@@ -23,6 +23,7 @@ func promoteCommand(o Options) *cobra.Command {
 		Use:   "promote [CLUSTER] INSTANCE",
 		Short: "Make another instance the primary (switchover)",
 		Long: "Make another instance the primary (switchover). No acknowledged write is lost; writes pause for a second or two. " +
+			"A lagging instance first catches up while writes continue, for up to spec.maxSwitchoverDelay. " +
 			"If the primary has failed, this skips failoverDelay and minTimeBetweenFailovers, provided the instance has every transaction that the others have. " +
 			"With Group Replication, the instance must be an ONLINE member of a group with quorum. " +
 			asynchronous + " " + namesInstance + " " + namesCluster,
@@ -158,6 +159,8 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 		return false, "", fmt.Errorf("%s did not become the primary: %s", p.instance, p.reason(ctx, c))
 	case st.PendingTransition() != nil:
 		return false, cmp.Or(st.PhaseReason, "switching over to "+p.instance), nil
+	case st.CatchUp.Awaits(api.CauseAsked, p.instance):
+		return false, cmp.Or(st.PhaseReason, "waiting for "+p.instance+" to catch up"), nil
 	case p.o.Now().Sub(p.started) < usualStart:
 		return false, "waiting for the switchover to start", nil
 	default:

@@ -2964,8 +2964,8 @@ spec:
                 type: integer
               maxSwitchoverDelay:
                 description: |-
-                  MaxSwitchoverDelay is how many seconds a switchover may take before it is aborted and the old primary becomes
-                  writable again. Default: 3600.
+                  MaxSwitchoverDelay is how many seconds a switchover waits for its target to catch up, while writes continue, before
+                  it is aborted. The same limit then applies to the handoff. Default: 3600.
                 format: int32
                 minimum: 1
                 type: integer
@@ -6212,6 +6212,105 @@ spec:
                     description: Series is the series that the catalog declares for
                       the image.
                     type: string
+                type: object
+              catchUp:
+                description: |-
+                  CatchUp is the progress of the next primary while a switchover or a promotion waits for its backlog. It is
+                  refreshed after 3 s, then at growing intervals of up to 30 s.
+                properties:
+                  applied:
+                    description: Applied is the instance's count of executed transactions,
+                      from which the next applyRate is computed.
+                    properties:
+                      at:
+                        description: At is when it was read, by the clock of the server's
+                          node.
+                        format: date-time
+                        type: string
+                      count:
+                        description: Count is the number of transactions.
+                        format: int64
+                        type: integer
+                    required:
+                    - at
+                    - count
+                    type: object
+                  applyRate:
+                    description: ApplyRate is how many transactions per second it
+                      applied since the previous update; absent before the first.
+                    format: int64
+                    type: integer
+                  cause:
+                    description: |-
+                      Cause is what triggered the switchover that waits for the instance while the primary stays writable. It is absent
+                      if the instance is already being promoted; writes are then blocked.
+                    enum:
+                    - bootstrap
+                    - asked
+                    - failed
+                    - unreachable
+                    - fenced
+                    - stopping
+                    - cordoned
+                    - preferred
+                    - restart
+                    - acceptedLoss
+                    - statusLost
+                    type: string
+                  commitRate:
+                    description: |-
+                      CommitRate is how many transactions per second the primary committed in that time; absent if unknown, or if
+                      writes are blocked.
+                    format: int64
+                    type: integer
+                  committed:
+                    description: Committed is the same for the primary.
+                    properties:
+                      at:
+                        description: At is when it was read, by the clock of the server's
+                          node.
+                        format: date-time
+                        type: string
+                      count:
+                        description: Count is the number of transactions.
+                        format: int64
+                        type: integer
+                    required:
+                    - at
+                    - count
+                    type: object
+                  instance:
+                    description: Instance is the instance that is catching up.
+                    type: string
+                  secondsBehind:
+                    description: SecondsBehind is the lag that its server reports;
+                      absent if unknown.
+                    format: int64
+                    type: integer
+                  secondsLeft:
+                    description: SecondsLeft is how long catching up takes at these
+                      rates; absent if they are unknown or the gap is not closing.
+                    format: int64
+                    type: integer
+                  since:
+                    description: Since is when the wait began.
+                    format: date-time
+                    type: string
+                  transactions:
+                    description: Transactions is how many transactions the instance
+                      has left to apply.
+                    format: int64
+                    type: integer
+                  updatedAt:
+                    description: UpdatedAt is when the other fields were measured.
+                    format: date-time
+                    type: string
+                required:
+                - applied
+                - instance
+                - since
+                - transactions
+                - updatedAt
                 type: object
               certificates:
                 description: Certificates describes the certificates in use, both

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// maxSecondsBehind is the lag at which an updated replica counts as caught up, as for a planned switchover.
+// maxSecondsBehind is the lag at which an updated replica counts as caught up. A switchover waits for less.
 const maxSecondsBehind = 10
 
 // hasOldPod reports whether the instance still has the Pod that it had when a step began.

@@ -25,8 +25,7 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 		now     bool // although both are behind
 		says    string
 	}{
-		"asked for": {func(w *world) { w.Cluster.Status.TargetPrimary = "c1-3" }, true,
-			"switching over from c1-1 to c1-3; the target is 1200 s behind, and writes are blocked until it has caught up, for up to maxSwitchoverDelay (3600 s)"},
+		"asked for":                {func(w *world) { w.Cluster.Status.TargetPrimary = "c1-3" }, false, "the switchover to c1-3 starts once it has caught up"},
 		"the Pod is being stopped": {func(w *world) { w.i(1).Pod.Terminating = true }, true, "because the primary's Pod is being stopped"},
 		"clients do not reach it": {func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
@@ -52,7 +51,7 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 				t.Errorf("looks again after %s", d.Recheck)
 			}
 			// The other one has more, and still lacks minutes.
-			w.late(3, 5*time.Second).held(3, "1:1-90", "1:90-100")
+			w.late(3, time.Second).held(3, "1:1-90", "1:90-100")
 			if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Kind != api.TransitionSwitchover {
 				t.Errorf("transition %+v", tr)
 			}
@@ -141,6 +140,7 @@ func TestASwitchoverToALateReplicaEndsInTime(t *testing.T) {
 	w.Cluster.Spec.MaxSwitchoverDelay = 600
 	says(t, Decide(w.Snapshot), "c1-2 cannot become the primary: it is 1200 s behind, more than maxSwitchoverDelay (600 s)")
 	w.Cluster.Spec.MaxSwitchoverDelay = 3600
+	w.i(1).Pod.Ready = false // so that the switchover does not wait
 	w.then(Decide(w.Snapshot)).stepDown("1:1-100")
 	w.Lease.HandoffAttempt = "attempt-new"
 	w.Now = w.Now.Add(time.Hour - time.Second)

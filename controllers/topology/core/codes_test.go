@@ -14,7 +14,7 @@ import (
 func TestRuleCodesAreStable(t *testing.T) {
 	want := strings.Fields(`StatusLost NoPrimary Bootstrapping LossAccepted SwitchoverRunning FailoverRunning Hibernated
 		PrimaryUpdating PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
-		PrimaryStorageFailed PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
+		PrimaryStorageFailed SwitchoverWaiting PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
 
 		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging
 		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks

@@ -43,6 +43,7 @@ var situations = []struct {
 	{"the primary's machine shuts down", "the primary's Pod is being stopped", func() *world { w := sound(); w.i(1).Report.Stopping = true; return w }, api.PhaseSwitchover},
 	{"the primary's Pod is being stopped", "the primary's Pod is being stopped", func() *world { w := sound(); w.i(1).Pod.Terminating = true; return w }, api.PhaseSwitchover},
 	{"a switchover is asked for", "a switchover is asked for", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w }, api.PhaseSwitchover},
+	{"the target of a switchover lags", "a switchover waits for its target", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w.late(3, time.Minute) }, api.PhaseReady},
 	{"the primary's node is cordoned", "the primary's node is cordoned", func() *world { w := sound(); w.i(1).Pod.Cordoned = true; return w }, api.PhaseSwitchover},
 	{"the primary alone is to be restarted", "the primary is to be restarted", func() *world { return sound().with(api.AnnotationRestart, "c1-1@"+order) }, api.PhaseSwitchover},
 	{"a replica is to be restarted", "the primary is healthy", func() *world { return sound().with(api.AnnotationRestart, order) }, api.PhaseReady},

@@ -14,7 +14,7 @@ import (
 // Users search logs for these codes, so none may be renamed.
 func TestGroupRuleCodesAreStable(t *testing.T) {
 	want := strings.Fields(`StatusLost NoPrimary Bootstrapping GroupDown Hibernated SwitchoverRunning NoAgreedView PrimaryStopping
-		PrimaryFenced SwitchoverRequested PrimaryOpening PrimaryUnroutable PrimaryStorageFailed PrimaryCordoned PrimaryRestart Failback PrimaryHealthy`)
+		PrimaryFenced SwitchoverRequested PrimaryOpening PrimaryUnroutable PrimaryStorageFailed SwitchoverWaiting PrimaryCordoned PrimaryRestart Failback PrimaryHealthy`)
 	var got []string
 	for _, r := range GroupRules {
 		got = append(got, r.Code)

@@ -295,7 +295,7 @@ func (s *server) replication() *protocol.Replication {
 		r.HeartbeatAgeMillis = int64((s.w.t - s.heard) / time.Millisecond)
 	}
 	if s.io && s.sql && s.connected > 0 {
-		r.SecondsBehind = notBehind
+		r.SecondsBehind = s.secondsBehind()
 	}
 	return r
 }

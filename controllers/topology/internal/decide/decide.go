@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
@@ -51,6 +52,7 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	if d.Refresh {
 		return plan.Decision{Rule: d.Rule, Code: d.Code, Refresh: true}
 	}
+	catchup.Finish(p)
 	quorum.RefuseRequests(p)
 	lifecycle.Reconcile(p)
 	updateLabels(p)

@@ -22,7 +22,7 @@ func primaryCordoned(p *plan.Plan) bool {
 		return false
 	}
 	to, why := plannedTarget(p, func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready })
-	if why != "" {
+	if to == "" || !primary.MayStart(p, api.CauseCordoned, to) {
 		p.Note = "the primary's node is cordoned; " + why
 		return false
 	}
@@ -35,8 +35,8 @@ func primaryRestarts(p *plan.Plan) bool {
 	if !lifecycle.PrimaryRestartDue(p) {
 		return false
 	}
-	to, why := plannedTarget(p, primary.MayTakeOver(p))
-	if why != "" {
+	to, _ := plannedTarget(p, primary.MayTakeOver(p))
+	if to == "" || !primary.MayStart(p, api.CauseRestart, to) {
 		return false
 	}
 	startSwitchover(p, api.CauseRestart, to, "the primary needs a restart")
@@ -49,7 +49,7 @@ func failBack(p *plan.Plan) bool {
 	if to == "" {
 		return false
 	}
-	if why, left := primary.FailbackWaits(p, to, caughtUp(p.Instance(to))); why != "" {
+	if why, left := primary.FailbackWaits(p, to); why != "" {
 		p.Note = fmt.Sprintf("failback to the preferred instance %s is pending; waiting for %s", to, why)
 		if left > 0 {
 			p.Recheck(left)

@@ -53,7 +53,7 @@ var Rules = []primary.Rule{
 	// The target must be Ready and of the lowest version, and all members ONLINE. A refusal resets targetPrimary, and the
 	// next rule decides.
 	primary.NewRule("SwitchoverRequested", "a switchover is requested", switchoverRequested,
-		"Validates the target, then starts the switchover or refuses it.",
+		"Refuses the target, or starts the switchover once the target has caught up.",
 		api.PhaseSwitchover, api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser),
 	// The group makes a new primary writable once it has applied its backlog.
 	primary.NewRule("PrimaryOpening", "the primary is not writable yet", primaryOpening,
@@ -69,6 +69,9 @@ var Rules = []primary.Rule{
 	primary.NewRule("PrimaryStorageFailed", "the primary cannot write to its volume", primaryStorageFailed,
 		"Reports it, switches over after 15 s, and recreates the primary's Pod if that hangs.",
 		api.PhaseDegraded, api.PhaseSwitchover),
+	primary.NewRule("SwitchoverWaiting", "a switchover waits for its target", primary.SwitchoverWaiting,
+		"Waits for the requested target to catch up while writes continue; aborts after maxSwitchoverDelay.",
+		api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser),
 	// After an aborted switchover it pauses as a failback does.
 	primary.NewRule("PrimaryCordoned", "the primary's node is cordoned", onceRouted(primaryCordoned),
 		"Switches over to a caught-up secondary on another node, unless enableSwitchoverOnDrain is false.",

@@ -115,6 +115,9 @@ func switchoverRequested(p *plan.Plan) bool {
 	}
 	switch why := TargetBlocker(p.View, to); {
 	case why == "":
+		if !primary.RequestMayStart(p) {
+			return false
+		}
 		startSwitchover(p, api.CauseAsked, to, "requested")
 	case p.Instance(to).Settling(p.Snapshot.Now) || awaitsProbe(p.View, to):
 		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "the switchover to %s is waiting for its next status report: %s", to, why)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
@@ -15,12 +16,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const (
-	// maxBacklog is how many transactions the target of a planned switchover may have left to apply. Writes wait for them.
-	maxBacklog = 1000
-	// retryPause is the pause before an urgent switchover is tried again with the same instances.
-	retryPause = 15 * time.Second
-)
+// retryPause is the pause before an urgent switchover is tried again with the same instances.
+const retryPause = 15 * time.Second
 
 // TargetBlocker says why a requested switchover to an instance is refused; empty if it is accepted.
 func TargetBlocker(view *plan.View, name string) string {
@@ -100,7 +97,7 @@ func targets(view *plan.View, may func(*snapshot.Instance) bool) []string {
 	slices.SortStableFunc(all, func(a, b string) int {
 		i, k := view.Instance(a), view.Instance(b)
 		return cmp.Or(trueFirst(i.Pod.Ready, k.Pod.Ready), trueFirst(!i.Pod.Cordoned, !k.Pod.Cordoned),
-			trueFirst(caughtUp(i), caughtUp(k)), election.Rank(view, a)-election.Rank(view, b))
+			trueFirst(catchup.Ready(view, i), catchup.Ready(view, k)), election.Rank(view, a)-election.Rank(view, b))
 	})
 	return all
 }
@@ -115,24 +112,23 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-func caughtUp(i *snapshot.Instance) bool { return seenBy(i).Backlog <= maxBacklog }
-
-// plannedTarget returns the successor of a primary that still serves, or why there is none yet.
+// plannedTarget returns the successor of a primary that still serves, and why it cannot take over yet. The successor is
+// empty if there is none, or switchovers are paused.
 func plannedTarget(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
 	all := targets(p.View, may)
 	if len(all) == 0 {
 		return "", "no secondary can take over"
 	}
-	n := slices.IndexFunc(all, func(name string) bool { return caughtUp(p.Instance(name)) })
-	if n < 0 {
-		p.Recheck(plan.PollInterval)
-		return "", fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(all, " or "))
+	if n := slices.IndexFunc(all, func(name string) bool { return catchup.Ready(p.View, p.Instance(name)) }); n >= 0 {
+		to = all[n]
+	} else {
+		to, why = catchup.Keep(p.View, all, all[0]), fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(all, " or "))
 	}
-	if until, left := primary.FailbackPaused(p, all[n]); until != "" {
+	if until, left := primary.FailbackPaused(p, to); until != "" {
 		p.Recheck(left)
-		return "", fmt.Sprintf("the switchover to %s starts at %s", all[n], until)
+		return "", fmt.Sprintf("the switchover to %s starts at %s", to, until)
 	}
-	return all[n], ""
+	return to, why
 }
 
 // urgentTarget returns the successor of a primary that cannot stay; empty if there is none.

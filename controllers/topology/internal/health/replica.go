@@ -85,15 +85,3 @@ func Receiving(view *plan.View, i *snapshot.Instance) bool {
 	r := i.Report.MySQL.Replication
 	return r != nil && r.IORunning && r.Connected
 }
-
-// MaxSecondsBehind is the lag allowed for the target of a planned promotion. Writes are down until it has applied that
-// backlog.
-const MaxSecondsBehind = 10
-
-// CaughtUp reports whether an eligible replica is within MaxSecondsBehind and has the primary's recorded GTID set. Both
-// are needed, because the server's lag covers only what it has received. The heartbeat covers both, but compares the
-// clocks of two nodes: with clock skew, no replica would ever catch up.
-func CaughtUp(view *plan.View, i *snapshot.Instance) bool {
-	behind := i.Report.MySQL.Replication.SecondsBehind
-	return behind != nil && *behind <= MaxSecondsBehind && HasRecorded(view, i.Name)
-}

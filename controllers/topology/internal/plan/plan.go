@@ -29,6 +29,8 @@ type Plan struct {
 	Note, Waiting string
 	// RecordNow records the executed GTID sets before their interval has passed.
 	RecordNow bool
+	// CatchUpTracked is set once this pass has continued or started status.catchUp.
+	CatchUpTracked bool
 	// Disrupted is set once an action deletes a Pod or a volume: one instance is disrupted at a time.
 	Disrupted bool
 }

@@ -8,7 +8,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/election"
-	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -29,7 +28,7 @@ func failBack(p *plan.Plan) bool {
 	if to == "" {
 		return false
 	}
-	if why, left := FailbackWaits(p, to, health.CaughtUp(p.View, p.Instance(to))); why != "" {
+	if why, left := FailbackWaits(p, to); why != "" {
 		p.Note = fmt.Sprintf("failback to the preferred instance %s is pending; waiting for %s", to, why)
 		if left > 0 {
 			p.Recheck(left)
@@ -62,7 +61,7 @@ func MayStay(p *plan.Plan, i *snapshot.Instance) bool {
 }
 
 // FailbackWaits returns what a failback waits for, and for how long if that is known.
-func FailbackWaits(p *plan.Plan, to string, caughtUp bool) (why string, left time.Duration) {
+func FailbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if h := FailoverCooldown(p); h.Active() {
 		return "the failover cooldown: " + h.String(), h.Left
 	}
@@ -77,10 +76,13 @@ func FailbackWaits(p *plan.Plan, to string, caughtUp bool) (why string, left tim
 			return i.Name + " to be provisioned", 0
 		}
 	}
-	if !caughtUp {
-		return "it to catch up", plan.PollInterval
+	if why, left := FailbackPaused(p, to); why != "" {
+		return why, left
 	}
-	return FailbackPaused(p, to)
+	if !MayStart(p, api.CausePreferred, to) {
+		return "it to catch up", 0
+	}
+	return "", 0
 }
 
 // FailbackPaused returns until when switchovers to an instance are paused because the last one was aborted.

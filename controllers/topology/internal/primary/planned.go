@@ -6,8 +6,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/election"
-	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -25,8 +25,8 @@ func primaryRestarts(p *plan.Plan) bool {
 	if !lifecycle.PrimaryRestartDue(p) {
 		return false
 	}
-	to, why := successor(p, MayTakeOver(p))
-	if why != "" {
+	to, _ := successor(p, MayTakeOver(p))
+	if to == "" || !MayStart(p, api.CauseRestart, to) {
 		return false
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseRestart, to, "the primary needs a restart")
@@ -74,7 +74,7 @@ func primaryCordoned(p *plan.Plan) bool {
 		return false
 	}
 	to, why := successor(p, elsewhere)
-	if why != "" {
+	if to == "" || !MayStart(p, api.CauseCordoned, to) {
 		p.Note = "the primary's node is cordoned; " + why
 		return false
 	}
@@ -84,10 +84,10 @@ func primaryCordoned(p *plan.Plan) bool {
 	return true
 }
 
-// successor returns the switchover target for a primary that is still serving, or why there is none yet. It is the best
-// caught-up replica: any other would have to apply its backlog while writes are blocked.
+// successor returns the switchover target for a primary that is still serving, and why it cannot take over yet. It
+// is the best caught-up replica, or else the one to wait for. It is empty if there is none, or switchovers are paused.
 func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
-	to = election.BestReplica(p.View, func(i *snapshot.Instance) bool { return may(i) && health.CaughtUp(p.View, i) })
+	to = election.BestReplica(p.View, func(i *snapshot.Instance) bool { return may(i) && catchup.Ready(p.View, i) })
 	if to == "" {
 		late := p.Names(func(i *snapshot.Instance) bool {
 			return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
@@ -95,12 +95,12 @@ func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string)
 		if len(late) == 0 {
 			return "", "no replica can take over"
 		}
-		p.Recheck(plan.PollInterval)
-		return "", fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(late, " or "))
+		to = catchup.Keep(p.View, late, election.BestReplica(p.View, may))
+		why = fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(late, " or "))
 	}
 	if until, left := FailbackPaused(p, to); until != "" {
 		p.Recheck(left)
 		return "", fmt.Sprintf("the switchover to %s starts at %s", to, until)
 	}
-	return to, ""
+	return to, why
 }

@@ -15,6 +15,7 @@ func Observe(p *plan.Plan) {
 	trackServerStarts(p)
 	trackRouting(p)
 	trackHealthyPeriod(p)
+	abortWaitOnFailure(p)
 }
 
 // Apply runs the first of the rules that applies, and names it in the decision.
@@ -145,10 +146,11 @@ var Rules = []Rule{
 		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseDegraded},
 	},
 	// Validates the target, then either refuses and resets targetPrimary or writes a switchover transition. Waits a few
-	// seconds for a target that has not reported yet or is connecting to the primary.
+	// seconds for a target that has not reported yet or is connecting to the primary. While the target has a backlog, the
+	// following rules decide.
 	{
 		Code: "SwitchoverRequested", Name: "a switchover is asked for", apply: switchoverRequested,
-		Does:   "Validates the target, then starts the switchover or refuses it.",
+		Does:   "Refuses the target, or starts the switchover once the target has caught up.",
 		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser},
 	},
 	// The primary is writable, but its Pod has not been Ready for 15 s plus failoverDelay, as when its node is
@@ -166,6 +168,12 @@ var Rules = []Rule{
 		Code: "PrimaryStorageFailed", Name: "the primary has no room to write", apply: primaryStorageFailed,
 		Does:   "Reports it, and fails over after 15 s plus failoverDelay if a replica can take over.",
 		Phases: []api.Phase{api.PhaseDegraded},
+	},
+	// The primary is not touched. The request is withdrawn if the primary fails, or one of the rules above replaces it.
+	{
+		Code: "SwitchoverWaiting", Name: "a switchover waits for its target", apply: SwitchoverWaiting,
+		Does:   "Waits for the requested target to catch up while writes continue; aborts after maxSwitchoverDelay.",
+		Phases: []api.Phase{api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser},
 	},
 	// Switches over to the best replica on an uncordoned node once one has caught up, unless enableSwitchoverOnDrain is
 	// false. After an aborted switchover it pauses as a failback does.

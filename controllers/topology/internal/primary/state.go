@@ -104,7 +104,7 @@ func primaryUnreachable(p *plan.Plan) bool {
 		return false
 	}
 	i := p.Primary()
-	if to := p.RequestedPrimary(); to != "" && p.Snapshot.Lease.HeldBy(i.Name) && election.TargetBlocker(p.View, to) == "" {
+	if to := p.RequestedPrimary(); to != "" && p.Snapshot.Lease.HeldBy(i.Name) && election.TargetBlocker(p.View, to) == "" && RequestMayStart(p) {
 		// It reads the Cluster, and can hand over.
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
@@ -228,6 +229,12 @@ func switchoverRequested(p *plan.Plan) bool {
 	}
 	switch why := election.TargetBlocker(p.View, to); {
 	case why == "":
+		if !RequestMayStart(p) {
+			return false
+		}
+	case restartsApplier(p):
+		catchup.Await(p, api.CauseAsked, p.Instance(to))
+		return false
 	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to):
 		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "the switchover to %s is waiting for its next status report: %s", to, why)
 		p.Recheck(time.Second)
@@ -243,11 +250,8 @@ func switchoverRequested(p *plan.Plan) bool {
 		MarkFailing(p)
 	}
 	pause := ""
-	if !health.HasRecorded(p.View, to) {
-		pause = fmt.Sprintf("; the target has not received the primary's last recorded transactions, and writes are blocked until it has, for up to maxSwitchoverDelay (%d s)", p.Cluster.Spec.MaxSwitchoverDelay)
-	}
-	if behind := p.Instance(to).Report.MySQL.Replication.SecondsBehind; behind != nil && *behind > health.MaxSecondsBehind {
-		pause = fmt.Sprintf("; the target is %d s behind, and writes are blocked until it has caught up, for up to maxSwitchoverDelay (%d s)", *behind, p.Cluster.Spec.MaxSwitchoverDelay)
+	if !catchup.Ready(p.View, p.Instance(to)) {
+		pause = fmt.Sprintf("; the target is behind, and writes are blocked until it has caught up, for up to maxSwitchoverDelay (%d s)", p.Cluster.Spec.MaxSwitchoverDelay)
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseAsked, to, "requested")
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s%s", p.Status.CurrentPrimary, to, pause)

@@ -26,6 +26,9 @@ func CorrectTimes(p *plan.Plan) {
 	if e := p.Status.LastElection; e != nil && e.WaitingSince != nil && e.WaitingSince.After(p.Snapshot.Now) {
 		e.WaitingSince = &now
 	}
+	if c := p.Status.CatchUp; c != nil && c.UpdatedAt.After(p.Snapshot.Now) {
+		c.Since, c.UpdatedAt = metav1.NewMicroTime(c.Since.Add(p.Snapshot.Now.Sub(c.UpdatedAt.Time))), now
+	}
 	if t == nil {
 		return
 	}
