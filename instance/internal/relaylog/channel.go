@@ -92,6 +92,9 @@ func (g *Guard) checkChannel() (replica bool, err error) {
 	if _, err := keepUnlessEmpty(filepath.Join(g.o.DataDir, sql.ApplierFile)); err != nil {
 		return false, err
 	}
+	if err := removeStalePosition(filepath.Join(g.o.DataDir, sql.ApplierFile), g.o.LogDir); err != nil {
+		return false, err
+	}
 	configured, err := keepUnlessEmpty(filepath.Join(g.o.DataDir, sql.SourceFile))
 	if err != nil {
 		return false, err
