@@ -25,6 +25,7 @@ spec:
   maxSyncReplicas: 1
   mysql:
     binlogFormat: ROW
+    tuning: v1
     parameters:
       max_connections: "200"
       long_query_time: "0.5"

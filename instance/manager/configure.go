@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -40,7 +41,8 @@ type configurer struct {
 	changed func() // is called when more is known of what is wanted
 	log     logr.Logger
 	looked  sync.Once
-	found   provision.Layout // by layout
+	found   provision.Layout             // by layout
+	volume  atomic.Pointer[mycnf.Volume] // by pinVolume
 
 	reloader *reload.Reloader // nil in a configurer that only starts servers
 	// starting is held while a start is prepared, so that a reload cannot replace my.cnf meanwhile.
@@ -83,6 +85,9 @@ func (c *configurer) prepare(ctx context.Context) (mysqld.Command, error) {
 		return command, err
 	}
 	if err := c.Paths.resetTmpDir(); err != nil {
+		return command, err
+	}
+	if err := c.pinVolume(); err != nil {
 		return command, err
 	}
 	before, err := os.ReadFile(c.file())
@@ -385,7 +390,7 @@ func (c *configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 		SemiSync: mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
 		Mode:     mycnf.Mode(s.Replication.Mode), BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
 		Parameters: s.MySQL.Parameters, AdditionalFiles: s.MySQL.AdditionalConfigFiles,
-		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components, Group: c.groupInput(cluster),
+		Plugins: s.MySQL.Plugins, Components: s.MySQL.Components, Group: c.groupInput(cluster), Tuning: c.tuningInput(cluster),
 	}
 }
 

@@ -36,6 +36,7 @@ type Input struct {
 	BinlogFormat string
 	// MemoryLimitBytes is what the server may use in all, 0 when there is no limit.
 	MemoryLimitBytes uint64
+	Tuning           Tuning
 
 	// Parameters are the user's settings, as Check accepts them.
 	Parameters map[string]string

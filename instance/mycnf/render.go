@@ -45,6 +45,7 @@ func Render(in Input) (string, error) {
 	fmt.Fprintf(&b, "# Options of %s for %s %s. Written by the instance manager before each start: changes here are lost.\n", in.InstanceName, in.Server.Dialect().Name, in.Server.Version)
 	b.WriteString("\n[mysqld]\n")
 	write(&b, section{"Defaults. Parameters override them.", in.defaults()})
+	write(&b, section{"Defaults of spec.mysql.tuning. Parameters override them.", in.tuning()})
 	write(&b, section{parametersComment, settings(in.Parameters, nil)})
 	for _, name := range slices.Sorted(maps.Keys(in.AdditionalFiles)) {
 		// Each file starts in the server's section, whatever the one before ended with.

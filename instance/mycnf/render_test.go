@@ -80,6 +80,7 @@ func TestGoldenFiles(t *testing.T) {
 		"8.4.3":             healthy(t, "8.4.3-3"),
 		"9.7.4":             healthy(t, "9.7.4"),
 		"9.7.4-everything":  healthy(t, "9.7.4", everything),
+		"8.0.42-tuned":      healthy(t, "8.0.42", tuned),
 		"mariadb-11.8.9":    healthy(t, "11.8.9-MariaDB", semiSync, func(in *mycnf.Input) { in.MemoryLimitBytes = 1 << 30 }),
 		"8.4.3-provisional": healthy(t, "8.4.3", func(in *mycnf.Input) { in.TLS = mycnf.TLS{}; in.ErrorLog = "/var/lib/mysql/error.log" }),
 	} {

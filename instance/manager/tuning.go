@@ -1,0 +1,64 @@
+package manager
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/mycnf"
+)
+
+// tuningInput returns the input of spec.mysql.tuning. It does not touch the volume, which may hang.
+func (c *configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
+	r := cluster.Spec.Resources
+	t := mycnf.Tuning{
+		V1:       cluster.Spec.MySQL.Tuning == api.TuningV1,
+		MilliCPU: uint64(max(r.Requests.Cpu().MilliValue(), r.Limits.Cpu().MilliValue(), 0)), // #nosec G115 -- not negative
+	}
+	if v := c.volume.Load(); v != nil {
+		t.Volume = *v
+	}
+	return t
+}
+
+// pinVolume measures the data volume once in the life of the Pod, so that a volume that grows or fills up does not
+// change the wanted my.cnf. A restarted container reads the stored result.
+func (c *configurer) pinVolume() error {
+	if c.volume.Load() != nil {
+		return nil
+	}
+	path := filepath.Join(c.Paths.Run, "volume.json")
+	var v mycnf.Volume
+	if stored, err := os.ReadFile(path); err != nil || json.Unmarshal(stored, &v) != nil {
+		v = measureVolume(c.Paths.Data, filepath.Join(c.layout().Data, flavor.Server{Flavor: c.Dialect.OrDefault().Flavor}.Tunables().RedoFiles))
+		stored, _ = json.Marshal(v) // numbers can be encoded
+		if err := file.Replace(path, stored, 0o640); err != nil {
+			return fmt.Errorf("recording the size of the data volume: %w", err)
+		}
+	}
+	c.volume.Store(&v)
+	return nil
+}
+
+// measureVolume returns the zero value for a volume that cannot be read, which selects the smallest sizes.
+func measureVolume(mount, redoFiles string) mycnf.Volume {
+	var s unix.Statfs_t
+	if unix.Statfs(mount, &s) != nil {
+		return mycnf.Volume{}
+	}
+	block := uint64(max(s.Bsize, 0)) // #nosec G115 -- not negative
+	v := mycnf.Volume{Size: s.Blocks * block, Free: s.Bavail * block}
+	paths, _ := filepath.Glob(redoFiles) // the pattern is valid
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			v.Redo += uint64(max(info.Size(), 0)) // #nosec G115 -- not negative
+		}
+	}
+	return v
+}

@@ -1,0 +1,119 @@
+package mycnf
+
+import (
+	"slices"
+	"strconv"
+)
+
+// Tuning is the input of the defaults of spec.mysql.tuning. The zero value adds none.
+type Tuning struct {
+	// V1 selects the set "v1". Its formulas must not change once it is released.
+	V1 bool
+	// MilliCPU is the larger of the CPU request and limit; 0 without either.
+	MilliCPU uint64
+	Volume   Volume
+}
+
+// Volume describes the data volume, in bytes. All fields are 0 if it is unknown.
+type Volume struct {
+	Size uint64 `json:"size"`
+	Free uint64 `json:"free"`
+	// Redo is the space that the redo log already takes.
+	Redo uint64 `json:"redo"`
+}
+
+const (
+	// Workers mostly wait for flushes, which they share through group commit. So even one CPU keeps many busy.
+	minWorkers    = 16
+	maxWorkers    = 64
+	workersPerCPU = 4
+
+	redoStep = 128 * mebibyte
+	// maxRedo bounds the time of crash recovery.
+	maxRedo = 4 * gibibyte
+
+	minIOCapacity = 200
+	maxIOCapacity = 10000
+	// The slowest SSD classes of the clouds give 3 IOPS per GiB. The bound is for file systems that report no real size.
+	ioPerVolumeGiB = 3
+	maxIOByVolume  = 2000
+	// A busy MySQL server loads innodb_io_capacity pages a second. At this rate a quarter of the pool takes 128 s.
+	ioPerPoolGiB = 128
+
+	// directPool is the buffer pool size from which the server does without the page cache.
+	directPool = gibibyte
+)
+
+// tuned is a default that is left out if the user sets it, or one of its rivals.
+type tuned struct {
+	setting
+	rivals []string
+}
+
+func number(key string, value uint64, rivals ...string) tuned {
+	return tuned{setting{key, strconv.FormatUint(value, 10)}, rivals}
+}
+
+func (in Input) tuning() []setting {
+	if !in.Tuning.V1 {
+		return nil
+	}
+	sets := func(option string) bool { return Sets(in.Parameters, in.AdditionalFiles, identity(option)) }
+	var out []setting
+	for _, t := range slices.Concat(in.applierTuning(), in.innoDBTuning()) {
+		if !sets(t.key) && !slices.ContainsFunc(t.rivals, sets) {
+			out = append(out, t.setting)
+		}
+	}
+	return out
+}
+
+func (in Input) applierTuning() []tuned {
+	own := in.Server.Tunables()
+	workers := min(max(in.Tuning.MilliCPU/(1000/workersPerCPU), minWorkers), maxWorkers)
+	if in.MemoryLimitBytes > 0 {
+		// Further workers may take a quarter of the memory that is left for connections.
+		spare := in.MemoryLimitBytes - min(in.MemoryLimitBytes, in.Server.Dialect().Options.BaseMemory)
+		spare -= min(spare, in.poolSize())
+		workers = min(workers, own.DefaultWorkers+spare/4/own.WorkerMemory)
+	}
+	// Each flavor accepts replica_parallel_workers, in some spelling.
+	out := []tuned{number(own.Workers, workers, "replica_parallel_workers")}
+	// Only row events have a writeset.
+	if own.LegacyDefaults && in.binlogFormat() == "ROW" {
+		out = append(out, tuned{setting{"binlog_transaction_dependency_tracking", "WRITESET"}, []string{"transaction_write_set_extraction"}})
+	}
+	return out
+}
+
+func (in Input) innoDBTuning() []tuned {
+	own, pool, volume := in.Server.Tunables(), in.poolSize(), in.Tuning.Volume
+	var out []tuned
+	// The log keeps the space that it has, and grows only into a quarter of the free space.
+	redo := min(pool/2, maxRedo, volume.Size/16, max(volume.Redo, volume.Free/4)) / redoStep * redoStep
+	if own.Redo != "" && redo > own.DefaultRedo {
+		out = append(out, number(own.Redo, redo, "innodb_dedicated_server", "innodb_log_file_size", "innodb_log_files_in_group"))
+	}
+	capacity := max(min(volume.Size/gibibyte*ioPerVolumeGiB, maxIOByVolume), pool/(gibibyte/ioPerPoolGiB))
+	capacity = min(max(capacity, minIOCapacity), maxIOCapacity)
+	out = append(out,
+		number("innodb_io_capacity", capacity, "innodb_io_capacity_max"),
+		number("innodb_io_capacity_max", max(2*capacity, own.DefaultIOCapacityMax), "innodb_io_capacity"))
+	if own.LegacyDefaults {
+		out = append(out, tuned{setting: setting{"innodb_use_fdatasync", "ON"}})
+		if pool >= directPool {
+			out = append(out, tuned{setting{"innodb_flush_method", "O_DIRECT"}, []string{"innodb_dedicated_server"}})
+		}
+	}
+	return out
+}
+
+// poolSize is the user's buffer pool size, or else the derived one.
+func (in Input) poolSize() uint64 {
+	_, value := lookup(settings(in.Parameters, in.AdditionalFiles), "innodb_buffer_pool_size")
+	if n, ok := size(value); ok {
+		return n
+	}
+	n, _ := bufferPool(in.MemoryLimitBytes, in.Server.Dialect().Options.BaseMemory)
+	return n
+}
