@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/instance/internal/archiving"
 	"cnmsql.co/operator/instance/internal/certs"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/config/bufferpool"
 	"cnmsql.co/operator/instance/internal/config/timezone/loader"
 	"cnmsql.co/operator/instance/internal/declared"
 	"cnmsql.co/operator/instance/internal/kube"
@@ -57,6 +58,7 @@ type manager struct {
 	configurer   *configurer
 	settings     *settings.Watcher
 	timeZones    *loader.Loader
+	bufferPool   *bufferpool.Keeper
 	versions     *upgrade.Guard
 	inspector    *upgrade.Inspector
 	data         *data
@@ -130,7 +132,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
 	m.settings, m.configurer.reloader = m.newSettingsWatcher(), m.newReloader()
-	m.timeZones = m.newTimeZoneLoader()
+	m.timeZones, m.bufferPool = m.newTimeZoneLoader(), m.newBufferPoolKeeper()
 	m.assembleUpgrade()
 	m.instance = agent.NewInstance(m.supervisor, m.wake)
 	m.certificates = certs.New(certs.Options{
@@ -172,7 +174,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
-		Changed:        func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
+		BufferPoolLoad: m.bufferPool.Report, Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
 }
 
@@ -233,7 +235,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.reloader.Run, m.access.Run, m.timeZones.Run)
+			m.runRotation, m.configurer.reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {

@@ -38,6 +38,7 @@ func (m *manager) newCopies(client *http.Client) *copies {
 	}
 	log := m.log.WithName("copy")
 	c := &copies{m: m, client: client, tools: physical.Tools{Dialect: m.Dialect, Reaper: m.reaper, Program: m.Program, Log: log}}
+	c.tools.DataDir = func() string { return m.configurer.layout().Data }
 	c.Donor = physical.Donor{
 		Version: c.runningVersion, Stream: c.stream, Log: log,
 		Size: func() int64 { return physical.Size(m.configurer.layout().Data) },

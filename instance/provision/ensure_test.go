@@ -341,7 +341,7 @@ func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	primary.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT PRIMARY KEY)", "INSERT INTO app.t VALUES (1), (2)")
-	donor := primary.Source(pki.Issue(t, "cnmsql-replication"))
+	donor, dump := primary.Source(pki.Issue(t, "cnmsql-replication")), dumpBufferPool(t, primary)
 
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{PKI: pki})
 	p, told := plan(t, s)
@@ -369,6 +369,7 @@ func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
 	if asked != 3 || commands != 2 {
 		t.Errorf("%d donors, %d initialisations: a refused login needs no new server", asked, commands)
 	}
+	g.Expect(os.ReadFile(filepath.Join(s.Layout.Data, "ib_buffer_pool"))).To(gomega.Equal(dump))
 	clone, donated := read(t, s), read(t, primary)
 	if !clone.Executed.Equal(donated.Executed) || clone.ServerUUID == donated.ServerUUID || clone.Writable() {
 		t.Errorf("the clone: %+v\nthe primary: %+v", clone, donated)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/onsi/gomega"
@@ -39,6 +41,7 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 	s, version := mysqltest.New(t, name, mysqltest.Options{PKI: from.PKI, Parameters: unusualLayout}), mysqltest.Flavor(t).Version
 	p, told := plan(t, s)
 	tools := physical.Tools{Dialect: p.Dialect, Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: p.Log}
+	tools.DataDir = func() string { return from.Layout.Data }
 	control := mysqltest.Accounts.Control
 	web := httptest.NewServer(&physical.Donor{
 		Version: func(context.Context) (flavor.Version, error) { return version, nil },
@@ -68,6 +71,19 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 	return s, told
 }
 
+// dumpBufferPool returns the server's first dump.
+func dumpBufferPool(t *testing.T, s *mysqltest.Server) (dump []byte) {
+	t.Helper()
+	g, path := gomega.NewWithT(t), filepath.Join(s.Layout.Data, flavor.BufferPoolFile)
+	g.Expect(os.RemoveAll(path)).To(gomega.Succeed())
+	g.Expect(s.SQL.Execute(t.Context(), flavor.DumpBufferPool)).To(gomega.Succeed())
+	g.Eventually(func() (_ []byte, err error) {
+		dump, err = os.ReadFile(path)
+		return dump, err
+	}, patience).ShouldNot(gomega.BeEmpty())
+	return dump
+}
+
 func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "mariadb-backup")
 	g := gomega.NewWithT(t)
@@ -80,7 +96,10 @@ func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 	// The last transaction has another server_id, which the position that mariadb-backup records omits.
 	primary.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT PRIMARY KEY)", "SET server_id = 99", "INSERT INTO app.t VALUES (1), (2)")
 
+	dump := dumpBufferPool(t, primary)
+
 	s, told := joinFrom(t, "c1-2", primary, 1)
+	g.Expect(os.ReadFile(filepath.Join(s.Layout.Data, flavor.BufferPoolFile))).To(gomega.Equal(dump))
 	g.Expect(told.last().Attempts).To(gomega.BeEquivalentTo(1))
 	g.Expect(told.last().LastError).To(gomega.ContainSubstring(physical.ErrIncomplete.Error()))
 	g.Expect(told.names()).To(gomega.ContainElement(protocol.StepCloning))

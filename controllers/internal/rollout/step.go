@@ -225,11 +225,16 @@ func (p *pass) converge(i *Instance, revision string) stage {
 	case i.Revision == revision && (s.ReadySince != nil || !i.failing() && !i.Report.Can(protocol.CapabilityReload)):
 		return arrived
 	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(),
-		i.Report != nil && !i.Report.Can(protocol.CapabilityReload), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
+		i.Report != nil && !p.canReload(i), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
 		p.elapsed(s.StartedAt.Time, reloadTimeout):
 		return needsPod
 	}
 	return applying
+}
+
+// canReload reports whether an instance's manager understands the present spec well enough to apply it.
+func (p *pass) canReload(i *Instance) bool {
+	return i.Report.Can(protocol.CapabilityReload) && (p.Cluster.Spec.MySQL.Tuning != api.TuningV1 || i.Report.Can(protocol.CapabilityTuning))
 }
 
 // requestPod has the topology recreate the step's Pod. The primary's may have to wait for the user or for a replica.
@@ -265,6 +270,10 @@ func (p *pass) requestPod(i *Instance) {
 			remedy += ", or set spec.primaryUpdateMethod to restart, which stops writes until the primary is back"
 		}
 		p.wait(api.ReasonNoSwitchoverTarget, "the primary %s needs a restart, and no updated replica can take over: %s", i.Name, remedy)
+	case p.Cluster.Status.PendingTransition() == nil && !slices.ContainsFunc(p.members, p.canTakeOverNow):
+		p.recreate(method)
+		p.wait(api.ReasonRollingOut, "updating the primary %s: waiting up to %.0f minutes for an updated replica to load its buffer pool",
+			i.Name, protocol.MaxWarmUp.Minutes())
 	default:
 		p.recreate(method)
 		p.wait(api.ReasonRollingOut, "updating the primary %s: switching over to an updated replica", i.Name)
@@ -283,3 +292,5 @@ func (p *pass) recreate(method api.PrimaryUpdateMethod) {
 func (p *pass) canTakeOver(i *Instance) bool {
 	return !p.isPrimary(i) && i.Revision == p.target && !p.outOfService(i) && p.whyNotServing(i) == ""
 }
+
+func (p *pass) canTakeOverNow(i *Instance) bool { return p.canTakeOver(i) && !i.Report.WarmingUp() }

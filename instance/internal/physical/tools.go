@@ -26,6 +26,8 @@ type Tools struct {
 	Reaper  *mysqld.Reaper
 	// Program returns the command for a program. Nil looks it up in PATH.
 	Program func(name string, args ...string) mysqld.Command
+	// DataDir returns the local server's data directory, for Stream. Nil leaves the buffer pool dump out.
+	DataDir func() string
 	Log     logr.Logger
 }
 
@@ -70,7 +72,7 @@ func (t Tools) Stream(ctx context.Context, login Login, out io.Writer) error {
 	if err := t.appendPosition(ctx, login, summary, out); err != nil {
 		return fmt.Errorf("recording the position of the copy: %w", err)
 	}
-	return nil
+	return t.appendPoolDump(ctx, summary, out)
 }
 
 // pipe runs a program and copies its standard output.
@@ -138,6 +140,9 @@ func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	name := t.Dialect.DataTools().Backup
 	options := "--defaults-file=" + filepath.Join(dir, "backup-my.cnf") // the donor's page size and tablespace layout
 	if err := t.run(ctx, name, t.command(name, options, "--prepare", "--target-dir="+dir)); err != nil {
+		return gtid.Set{}, err
+	}
+	if err := restorePoolDump(dir); err != nil {
 		return gtid.Set{}, err
 	}
 	return Position(dir)

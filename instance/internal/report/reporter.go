@@ -88,6 +88,8 @@ type Options struct {
 	Queries func() *protocol.Queries
 	// Settings returns Report.Settings; nil for none.
 	Settings func() *protocol.Settings
+	// BufferPoolLoad returns Report.BufferPoolLoad; nil for none.
+	BufferPoolLoad func() *protocol.BufferPoolLoad
 	// Upgrade returns Report.Upgrade; nil for none.
 	Upgrade func() *protocol.Upgrade
 	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
@@ -342,6 +344,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.Queries != nil {
 		out.Queries = r.o.Queries()
+	}
+	if r.o.BufferPoolLoad != nil {
+		out.BufferPoolLoad = r.o.BufferPoolLoad()
 	}
 	if r.o.Upgrade != nil {
 		out.Upgrade = r.o.Upgrade()

@@ -83,6 +83,9 @@ func (s standing) Route() (role string, routable bool) { return route(s.p, s.p.I
 func (s standing) Problem() string                     { return brokenProblem(s.p.View, s.name) }
 
 func (s standing) Handover() string {
+	if why := primary.WarmUpWait(s.p, switchoverBlocker); why != "" {
+		return why
+	}
 	_, why := plannedTarget(s.p, primary.MayTakeOver(s.p))
 	return why
 }

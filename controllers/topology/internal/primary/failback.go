@@ -76,6 +76,9 @@ func FailbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 			return i.Name + " to be provisioned", 0
 		}
 	}
+	if p.Instance(to).Report.WarmingUp() {
+		return "it to load its buffer pool", 0
+	}
 	if why, left := FailbackPaused(p, to); why != "" {
 		return why, left
 	}

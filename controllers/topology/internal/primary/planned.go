@@ -14,10 +14,9 @@ import (
 )
 
 // MayTakeOver selects the successors of a primary that is restarted. In a rollout the successor must be updated, or a
-// second switchover would follow.
+// second switchover would follow. It must also have loaded its buffer pool.
 func MayTakeOver(p *plan.Plan) func(*snapshot.Instance) bool {
-	rollout := lifecycle.UpdatesPrimary(p)
-	return func(i *snapshot.Instance) bool { return i.Pod.Ready && (!rollout || !i.Pod.Behind) }
+	return func(i *snapshot.Instance) bool { return readyToSucceed(p, i) && !i.Report.WarmingUp() }
 }
 
 // primaryRestarts switches over when the primary is the last instance left to restart.
@@ -37,6 +36,9 @@ func primaryRestarts(p *plan.Plan) bool {
 
 // Handover returns what a primary that needs a restart waits for before a replica takes over, or "".
 func Handover(p *plan.Plan) string {
+	if why := WarmUpWait(p, election.SwitchoverBlocker); why != "" {
+		return why
+	}
 	_, why := successor(p, MayTakeOver(p))
 	if why != "" && !lifecycle.UpdatesPrimary(p) && election.BestReplica(p.View, MayTakeOver(p)) == "" {
 		// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.

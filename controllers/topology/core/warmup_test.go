@@ -1,0 +1,61 @@
+package core
+
+import (
+	"testing"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestARestartPromotesOnlyAReplicaThatHasLoadedItsBufferPool(t *testing.T) {
+	loading, overdue := &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{Overdue: true}
+	for name, c := range map[string]struct {
+		second, third *protocol.BufferPoolLoad
+		want          string
+	}{
+		"none loads":     {nil, nil, "c1-2"},
+		"one loads":      {loading, nil, "c1-3"},
+		"both load":      {loading, loading, ""},
+		"one is overdue": {loading, overdue, "c1-3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := sound().with(api.AnnotationRestart, "c1-1@"+order)
+			w.i(2).Report.BufferPoolLoad, w.i(3).Report.BufferPoolLoad = c.second, c.third
+			d, to := Decide(w.Snapshot), ""
+			if m := d.Status.PrimaryTransition; m != nil {
+				to = m.To
+			}
+			if to != c.want {
+				t.Errorf("switches over to %q, want %q", to, c.want)
+			}
+			if c.want == "" {
+				restarts(t, d, "", api.ReasonRestartWaits, "c1-2 or c1-3 has loaded its buffer pool")
+			}
+		})
+	}
+}
+
+func TestAGroupWaitsForTheBufferPoolBeforeItRestartsItsPrimary(t *testing.T) {
+	w := grouped(3).restart("c1-1")
+	w.i(2).Report.BufferPoolLoad, w.i(3).Report.BufferPoolLoad = &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{}
+	restarts(t, Decide(w.Snapshot), "", api.ReasonRestartWaits, "c1-2 or c1-3 has loaded its buffer pool")
+}
+
+func TestAFailoverDoesNotWaitForTheBufferPool(t *testing.T) {
+	w := deadPrimary()
+	w.i(2).Report.BufferPoolLoad, w.i(3).Report.BufferPoolLoad = &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{}
+	if m := Decide(w.Snapshot).Status.PrimaryTransition; m == nil || m.Kind != api.TransitionFailover {
+		t.Errorf("transition %+v", m)
+	}
+}
+
+func TestAFailbackWaitsForTheBufferPool(t *testing.T) {
+	for load, starts := range map[protocol.BufferPoolLoad]bool{{}: false, {Overdue: true}: true} {
+		w := sound()
+		w.Cluster.Spec.FailoverPolicy.PreferredPrimary = []string{"c1-3"}
+		w.i(3).Report.BufferPoolLoad = &load
+		if m := Decide(w.Snapshot).Status.PrimaryTransition; (m != nil) != starts {
+			t.Errorf("with %+v: transition %+v", load, m)
+		}
+	}
+}

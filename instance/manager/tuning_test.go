@@ -1,0 +1,98 @@
+package manager
+
+import (
+	"database/sql"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestTheVolumeIsMeasuredOncePerPod(t *testing.T) {
+	g, data := NewWithT(t), t.TempDir()
+	container := func(run string) mycnf.Volume {
+		c := &configurer{Config: Config{Paths: Paths{Data: data, Binlog: "/none", Run: run}}}
+		g.Expect(c.pinVolume()).To(Succeed())
+		return c.tuningInput(&api.Cluster{}).Volume
+	}
+	pod := t.TempDir()
+	first := container(pod)
+	g.Expect(first.Size).To(BeNumerically(">", first.Free))
+	redo := filepath.Join(data, "data", "#innodb_redo")
+	g.Expect(os.MkdirAll(redo, 0o750)).To(Succeed())
+	g.Expect(os.WriteFile(filepath.Join(redo, "#ib_redo1"), make([]byte, 8192), 0o600)).To(Succeed())
+	g.Expect(container(pod)).To(Equal(first))
+	g.Expect(container(t.TempDir()).Redo).To(BeEquivalentTo(8192))
+}
+
+// tunedOptions returns the lines of my.cnf that spec.mysql.tuning has added.
+func (m *member) tunedOptions() map[string]string {
+	m.c.t.Helper()
+	text, err := os.ReadFile(m.configurer.file())
+	m.c.must(err)
+	_, section, _ := strings.Cut(string(text), "spec.mysql.tuning")
+	section, _, _ = strings.Cut(section, "\n\n")
+	options := map[string]string{}
+	for line := range strings.SplitSeq(section, "\n") {
+		if key, value, found := strings.Cut(line, " = "); found {
+			options[key] = value
+		}
+	}
+	return options
+}
+
+func TestEveryTunedOptionIsInEffect(t *testing.T) {
+	mysqltest.Extended(t)
+	t.Parallel()
+	c, g := newCluster(t, false), NewWithT(t)
+	c.api.Change(func(o *api.Cluster) {
+		o.Spec.MySQL.Tuning, o.Spec.MySQL.Parameters = api.TuningV1, maps.Clone(o.Spec.MySQL.Parameters)
+		o.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("5")}
+		delete(o.Spec.MySQL.Parameters, "loose_innodb_redo_log_capacity")
+		delete(o.Spec.MySQL.Parameters, "innodb_log_file_size")
+		o.Spec.MySQL.Parameters["innodb_buffer_pool_size"] = "1G"
+	})
+	one := c.bootstrap()
+	own, options := mysqltest.Flavor(t).Tunables(), one.tunedOptions()
+	g.Expect(options).To(And(HaveKeyWithValue(own.Workers, "20"), HaveKey(own.Redo), HaveKey("innodb_io_capacity")))
+	if own.LegacyDefaults {
+		g.Expect(options).To(And(HaveKey("innodb_flush_method"), HaveKey("binlog_transaction_dependency_tracking")))
+	}
+	for name, want := range options {
+		g.Expect(one.variable(name)).To(Equal(want), name)
+	}
+
+	// A killed server loads the periodic dump, which is no change of its settings.
+	dump := filepath.Join(one.configurer.layout().Data, flavor.BufferPoolFile)
+	g.Expect(os.RemoveAll(dump)).To(Succeed())
+	g.Expect(one.ask(flavor.BufferPoolDumpWanted)).To(Equal("1"))
+	g.Eventually(func() (string, error) {
+		return dump, one.configurer.reloader.Set(t.Context(), flavor.DumpBufferPool, "innodb_buffer_pool_dump_now")
+	}, time.Minute, 100*time.Millisecond).Should(BeARegularFile())
+	one.settings.Refresh()
+	g.Eventually(one.settings.Report, time.Minute).Should(And(Not(BeNil()), HaveField("Deviations", BeEmpty())))
+	one.supervisor.Kill()
+	r := one.await("restarted", time.Minute, func(r protocol.Report) bool {
+		return r.Server.Restarts == 1 && r.MySQL != nil && r.BufferPoolLoad == nil && r.Server.WantedConfigHash != ""
+	})
+	g.Expect(r.Server.Outdated()).To(BeFalse())
+	g.Eventually(one.ask, time.Minute).WithArguments(flavor.BufferPoolLoadStatus).Should(ContainSubstring("load completed"))
+}
+
+// ask returns the last column of a query's last row.
+func (m *member) ask(query string) (value string, err error) {
+	err = m.server.Ask(m.c.t.Context(), query, func(_ []string, values []sql.RawBytes) { value = string(values[len(values)-1]) })
+	return value, err
+}
