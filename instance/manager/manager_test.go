@@ -71,7 +71,7 @@ func newCluster(t *testing.T, semiSync bool) *cluster {
 	c.must(err)
 	c.dir = dir
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	spec := api.ClusterSpec{Instances: 3, MySQL: api.MySQLConfiguration{Parameters: smallParameters(t)}}
+	spec := api.ClusterSpec{Instances: 3, MySQL: api.MySQLConfiguration{Parameters: smallParameters(t), Tuning: api.TuningV1}}
 	if !mysqltest.IsMySQL(t) {
 		spec.Flavor = api.FlavorMariaDB
 	}

@@ -190,7 +190,7 @@ func (s *Server) writeCnf(t testing.TB, o Options) {
 		SocketPath: s.Socket, PidFile: filepath.Join(s.Dir, "pid"), TmpDir: s.Dir,
 		TLS:        mycnf.TLS{CA: s.PKI.CA, Cert: s.TLS.Cert, Key: s.TLS.Key},
 		SemiSync:   mycnf.SemiSync{Enabled: true, TimeoutMillis: 3600_000, WaitForReplicaCount: 1},
-		Parameters: Small(t), Plugins: o.Plugins,
+		Parameters: Small(t), Plugins: o.Plugins, Tuning: mycnf.Tuning{V1: true},
 	}
 	if o.Group != nil {
 		in.Mode, in.Group, in.SemiSync = mycnf.GroupReplication, *o.Group, mycnf.SemiSync{}

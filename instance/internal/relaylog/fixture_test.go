@@ -223,7 +223,7 @@ func newPairOfAnyFlavor(t *testing.T, onDisk string) (primary, replica *instance
 	t.Helper()
 	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{"max_relay_log_size": "64K"}}
 	if !mysqltest.IsMySQL(t) {
-		o.Parameters["slave_parallel_threads"], o.Parameters["enforce_storage_engine"] = "4", ""
+		o.Parameters["enforce_storage_engine"] = ""
 	}
 	primary, replica = newInstance(t, "primary", o, onDisk == "primary"), newInstance(t, "replica", o, onDisk == "replica")
 	check(t, primary.SQL.OpenWrites(t.Context()))
