@@ -1,11 +1,15 @@
 package relaylog
 
 import (
+	"context"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	. "github.com/onsi/gomega"
 
@@ -36,8 +40,10 @@ func (v volume) write(name, content string) {
 
 // start returns the Guard of a new container.
 func (v volume) start(cache string) *Guard {
+	server := mysql.Open(mysql.Options{})
+	server.Close() // Only its dialect is used.
 	g := NewGuard(Options{
-		Server: mysql.Open(mysql.Options{}), StateDir: v.dir, DataDir: v.dir, LogDir: v.dir, Cache: cache,
+		Server: server, StateDir: v.dir, DataDir: v.dir, LogDir: v.dir, Cache: cache,
 		Policy: func() (Policy, bool) { return Policy{SemiSync: true}, true },
 	})
 	v.Expect(g.CheckFiles()).To(Succeed())
@@ -167,4 +173,24 @@ func TestEncryptedRelayLogIsNotRepaired(t *testing.T) {
 	v.write("relay.000001", encryptedMagic+"secret")
 	v.Expect(repair(v.dir)).To(BeEmpty())
 	v.Expect(os.ReadFile(filepath.Join(v.dir, "relay.000001"))).To(BeEquivalentTo(encryptedMagic + "secret"))
+}
+
+func TestGrowingRelayLogIsFlushedTenTimesASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVolume(t)
+		g := v.start("a")
+		v.Expect(g.record.setMark("a")).To(Succeed())
+		flushes := 0
+		g.flusher.sync = func(path string) error {
+			if filepath.Base(path) == "relay.000001" {
+				flushes++
+				v.write("relay.000001", strings.Repeat("a", 1+flushes))
+			}
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second+flushInterval/2)
+		defer cancel()
+		v.Expect(g.Run(ctx)).To(Succeed())
+		v.Expect(flushes).To(Equal(10))
+	})
 }

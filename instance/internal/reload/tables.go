@@ -72,8 +72,8 @@ var replicationState = []string{
 	"group_replication_group_seeds", "group_replication_bootstrap_group",
 }
 
-// durability are the variables that the role logic sets to 1 while semi-sync is enabled. It leaves syncRelayLog alone
-// if the user sets it.
+// durability are the variables that the role logic sets to 1 while semi-sync is enabled. It also manages syncRelayLog,
+// unless the user sets a value other than 1.
 var durability = []string{"sync_binlog", "innodb_flush_log_at_trx_commit"}
 
 // groupSettings are managed options that take effect at run time. They come from spec.replication.groupReplication.
