@@ -14,7 +14,7 @@ import (
 // DemoteOptions bound the parts of a step-down.
 type DemoteOptions struct {
 	// DrainAfter is how long client transactions that keep the server from becoming read-only may take to
-	// finish by themselves before their connections are killed. It is cut short if none of them can finish.
+	// finish by themselves before their connections are killed. It is cut short by a lock cycle; see drain.
 	DrainAfter time.Duration
 	// Admit lets clients begin sessions again once theirs have ended: to read, where nobody else is going to take
 	// their writes.

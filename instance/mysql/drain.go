@@ -9,18 +9,19 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
-// drainPoll is how often a drain is checked for a lock cycle. InnoDB refreshes its list of transactions only when it has
-// not been read for 100 ms.
-const drainPoll = 110 * time.Millisecond
+// rowWaitPoll is the pause between two readings of the row lock waits. InnoDB refreshes that list only when it has not
+// been read for 100 ms.
+const rowWaitPoll = 110 * time.Millisecond
 
-// drain waits for the server to become read-only, for at most limit. It ends early if no running statement can finish.
+// drain waits for the server to become read-only, for at most limit. It ends early if clients wait both for rows and for
+// the switch to read-only, and no commit is in flight.
 //
-// That is common under load. One transaction holds a row lock, and its next statement waits behind the switch to
-// read-only. The switch waits for another statement, which waits for that row. No deadlock detector sees this cycle.
+// That is common under load. One transaction holds a row lock, and its next statement waits behind the switch. The
+// switch waits for another statement, which waits for that row. No deadlock detector sees this cycle.
 func (c *closing) drain(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for pause := processlist.Poll; ; pause = drainPoll {
+	for pause, stuck := processlist.Poll, false; !stuck; {
 		select {
 		case <-c.done:
 			return
@@ -28,42 +29,31 @@ func (c *closing) drain(ctx context.Context, limit time.Duration) {
 			return
 		case <-time.After(pause):
 		}
-		// A cancelled query would close a connection that the step-down needs.
-		check, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		stuck := c.deadlocked(check)
-		cancel()
-		if stuck {
-			return
-		}
+		stuck, pause = c.deadlocked(ctx)
 	}
 }
 
-// deadlocked reports whether every running client statement waits for a lock: some for a row, the others for the switch
-// to read-only. It is false if that cannot be read.
-func (c *closing) deadlocked(ctx context.Context) bool {
+// deadlocked reports whether the drain should end, or else when to check again. It is false if that cannot be read.
+func (c *closing) deadlocked(ctx context.Context) (stuck bool, again time.Duration) {
+	// A query that is cancelled with the drain would close a connection that the step-down needs.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
 	list, err := c.s.sessions.Read(ctx)
-	if err != nil {
-		return false
-	}
-	var blocked bool
-	var others []uint64
-	for _, s := range processlist.Living(list, processlist.Highest(list), c.s.sessions.IsClient) {
-		switch {
-		case s.Command == "Sleep":
-		case waitsForLock(s):
-			blocked = true
-		default:
-			others = append(others, s.ID)
-		}
-	}
-	if !blocked || len(others) == 0 {
-		return false
+	clients := processlist.Living(list, processlist.Highest(list), c.s.sessions.IsClient)
+	if err != nil || !slices.ContainsFunc(clients, waitsForLock) || slices.ContainsFunc(clients, commits) {
+		return false, processlist.Poll
 	}
 	rows, err := c.s.sessions.IDs(ctx, "row lock waits", c.s.d.Sessions.WaitingForRows)
-	return err == nil && !slices.ContainsFunc(others, func(id uint64) bool { return !slices.Contains(rows, id) })
+	return err == nil && len(rows) > 0, rowWaitPoll
 }
 
 // waitsForLock reports whether a session waits for a metadata lock. A wait for a row does not show in its state.
 func waitsForLock(s processlist.Session) bool {
 	return strings.HasPrefix(s.State, "Waiting for ") && strings.HasSuffix(s.State, " lock")
+}
+
+// commits reports whether a session is committing or waits for a semi-sync acknowledgement.
+func commits(s processlist.Session) bool {
+	state := strings.ToLower(s.State)
+	return !waitsForLock(s) && (strings.Contains(state, "commit") || strings.Contains(state, "semi-sync"))
 }
