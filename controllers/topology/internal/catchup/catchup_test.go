@@ -29,11 +29,13 @@ var planned = map[api.TransitionCause]struct {
 func forEachCause(t *testing.T, test func(g Gomega, c *cluster, cause api.TransitionCause)) {
 	t.Helper()
 	for cause, p := range planned {
-		t.Run(string(cause), func(t *testing.T) {
-			c := loaded(t).lag(15*time.Second, 2, 3)
-			p.trigger(c)
-			test(NewWithT(t), c, cause)
-		})
+		for _, flavor := range []api.Flavor{api.FlavorMySQL, api.FlavorMariaDB} {
+			t.Run(string(flavor)+"/"+string(cause), func(t *testing.T) {
+				c := loadedWith(t, flavor).lag(15*time.Second, 2, 3)
+				p.trigger(c)
+				test(NewWithT(t), c, cause)
+			})
+		}
 	}
 }
 

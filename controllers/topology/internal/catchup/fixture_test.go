@@ -3,6 +3,7 @@ package catchup_test
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -35,12 +36,21 @@ type cluster struct {
 // loaded returns a Cluster that has been under load for 10 s since its GTID sets were recorded.
 func loaded(t *testing.T) *cluster {
 	t.Helper()
+	return loadedWith(t, api.FlavorMySQL)
+}
+
+func loadedWith(t *testing.T, flavor api.Flavor) *cluster {
+	t.Helper()
+	id := uuid
+	if flavor == api.FlavorMariaDB {
+		id = strconv.Itoa
+	}
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	spec := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1", UID: "uid"}}
-	spec.Spec.Instances = 3
+	spec.Spec.Instances, spec.Spec.Flavor = 3, flavor
 	spec.Default()
 	spec.Status = api.ClusterStatus{
-		CurrentPrimary: "c1-1", TargetPrimary: "c1-1", CurrentPrimaryGeneration: 1, CurrentPrimaryServerUUID: uuid(1),
+		CurrentPrimary: "c1-1", TargetPrimary: "c1-1", CurrentPrimaryGeneration: 1, CurrentPrimaryServerUUID: id(1),
 		EstablishedAt: new(metav1.NewTime(now)), InstanceNames: []string{"c1-1", "c1-2", "c1-3"}, LatestGeneratedNode: 3,
 	}
 	c := &cluster{t: t, executed: [3]int64{1000, 1000, 1000}, rate: [3]int64{commitRate, 2 * commitRate, 2 * commitRate}}
@@ -51,13 +61,13 @@ func loaded(t *testing.T) *cluster {
 			Pod: &snapshot.Pod{UID: "pod-" + name, Ready: true, Running: true, Role: api.RolePrimary, Routable: true, RoleGeneration: 1},
 			Report: &protocol.Report{
 				Instance: name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: 1},
-				MySQL: &protocol.MySQL{ServerUUID: uuid(n + 1), ReadOnly: n > 0, SuperReadOnly: n > 0},
+				MySQL: &protocol.MySQL{ServerUUID: id(n + 1), ReadOnly: n > 0, SuperReadOnly: n > 0},
 			},
 		}
 		if n > 0 {
 			i.Pod.Role = api.RoleReplica
 			i.Report.MySQL.Replication = &protocol.Replication{
-				SourceHost: spec.InstanceHost("c1-1"), SourceUUID: uuid(1), IORunning: true, Connected: true, SQLRunning: true,
+				SourceHost: spec.InstanceHost("c1-1"), SourceUUID: id(1), IORunning: true, Connected: true, SQLRunning: true,
 			}
 		}
 		c.Instances = append(c.Instances, i)
@@ -70,6 +80,9 @@ func loaded(t *testing.T) *cluster {
 
 func (c *cluster) upTo(n int64) gtid.Set {
 	s, err := gtid.Parse(fmt.Sprintf("%s:1-%d", uuid(1), n))
+	if c.Cluster.Spec.Flavor == api.FlavorMariaDB {
+		s, err = gtid.ParseMariaDB(fmt.Sprintf("0-1-%d", n))
+	}
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -119,7 +132,10 @@ func (c *cluster) killPrimary() {
 // decide runs a pass and stores its status.
 func (c *cluster) decide() plan.Decision {
 	c.NewAttempt += "+"
-	d := decide.Run(c.Snapshot)
+	s := c.Snapshot
+	s.Instances = slices.Clone(s.Instances)
+	s.Resolve(protocol.TimelineOf(&s.Cluster.Status))
+	d := decide.Run(s)
 	if d.Refresh {
 		c.t.Fatalf("%s queries the instances", d.Code)
 	}
