@@ -38,7 +38,8 @@ var tears = []tear{
 	{"is missing", func(path string, _ []byte, _ int) error { return os.Remove(path) }, earlierFiles},
 	{"is not in a stale index", func(path string, _ []byte, _ int) error {
 		return rewriteIndex(path, func(index []byte) []byte {
-			return append([]byte(filepath.Dir(path)+"/relay.000000\n"), index[:bytes.Index(index, []byte(path))]...)
+			earlier, _, _ := bytes.Cut(index, []byte(path))
+			return append([]byte(filepath.Dir(path)+"/relay.000000\n"), earlier...)
 		})
 	}, batch},
 }
