@@ -70,8 +70,10 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	if own.LegacyDefaults {
 		g.Expect(options).To(And(HaveKey("innodb_flush_method"), HaveKey("binlog_transaction_dependency_tracking")))
 	}
-	for name, want := range options {
-		g.Expect(one.variable(name)).To(Equal(want), name)
+	for _, m := range []*member{one, c.addReplica()} {
+		for name, want := range m.tunedOptions() {
+			g.Expect(m.variable(name)).To(Equal(want), name)
+		}
 	}
 
 	// A killed server loads the periodic dump, which is no change of its settings.
