@@ -76,6 +76,8 @@ func Small(t testing.TB) map[string]string {
 type Options struct {
 	// Parameters are the user's.
 	Parameters map[string]string
+	// Untuned leaves out the defaults of spec.mysql.tuning.
+	Untuned bool
 	// Plugins are the declared ones.
 	Plugins []string
 	// PKI signs its certificate; nil makes an authority for this server alone.
@@ -190,7 +192,7 @@ func (s *Server) writeCnf(t testing.TB, o Options) {
 		SocketPath: s.Socket, PidFile: filepath.Join(s.Dir, "pid"), TmpDir: s.Dir,
 		TLS:        mycnf.TLS{CA: s.PKI.CA, Cert: s.TLS.Cert, Key: s.TLS.Key},
 		SemiSync:   mycnf.SemiSync{Enabled: true, TimeoutMillis: 3600_000, WaitForReplicaCount: 1},
-		Parameters: Small(t), Plugins: o.Plugins, Tuning: mycnf.Tuning{V1: true},
+		Parameters: Small(t), Plugins: o.Plugins, Tuning: mycnf.Tuning{V1: !o.Untuned},
 	}
 	if o.Group != nil {
 		in.Mode, in.Group, in.SemiSync = mycnf.GroupReplication, *o.Group, mycnf.SemiSync{}

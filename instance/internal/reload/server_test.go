@@ -34,7 +34,7 @@ type instance struct {
 
 func startInstance(t *testing.T) *instance {
 	t.Helper()
-	return startInstanceWith(t, mysqltest.Options{})
+	return startInstanceWith(t, mysqltest.Options{Untuned: true})
 }
 
 func startInstanceWith(t *testing.T, o mysqltest.Options) *instance {
