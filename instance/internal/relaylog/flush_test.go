@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +16,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -193,4 +195,18 @@ func TestGrowingRelayLogIsFlushedTenTimesASecond(t *testing.T) {
 		v.Expect(g.Run(ctx)).To(Succeed())
 		v.Expect(flushes).To(Equal(10))
 	})
+}
+
+func TestRepairFinishesAnInterruptedChangeOfTheIndex(t *testing.T) {
+	v := newVolume(t)
+	whole := slices.Clone(log(trx(1)))
+	copy(whole[len(binlog.Magic)+binlog.HeaderSize+2:], "MariaDB")
+	v.write("relay.000002", string(whole))
+	v.write("relay.000003", string(whole))
+	v.write(indexFile, "relay.000002\n")
+	v.write("relay.index_crash_safe", "relay.000002\nrelay.000003\n")
+	v.write("relay.~rec~", "relay.000001\nrelay.000003\n")
+	v.Expect(repair(v.dir)).To(BeEmpty())
+	v.Expect(fs.Glob(os.DirFS(v.dir), "*")).To(Equal([]string{"relay.000002", "relay.000003", indexFile}))
+	v.Expect(listed(filepath.Join(v.dir, indexFile))).To(Equal([]string{"relay.000002", "relay.000003"}))
 }

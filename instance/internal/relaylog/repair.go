@@ -47,6 +47,9 @@ func repair(dir string) (cut string, err error) {
 		}
 		cut = "before " + name
 	}
+	if err := finishIndexChange(dir, names[:kept]); err != nil {
+		return "", err
+	}
 	if err := writeIndex(dir, names[:kept]); err != nil || tail == (location{}) {
 		return cut, err
 	}
@@ -55,6 +58,23 @@ func repair(dir string) (cut string, err error) {
 		return "", err
 	}
 	return fmt.Sprintf("at offset %d of %s", tail.offset, tail.file), syncFile(path)
+}
+
+// finishIndexChange removes the server's notes on an interrupted rotation or purge, and the files that were to be purged.
+// MySQL 8.4 would otherwise delete a new file that is kept, and list its name twice; its applier then never advances.
+func finishIndexChange(dir string, kept []string) error {
+	const pendingFile, indexCopy = "relay.~rec~", indexFile + "_crash_safe"
+	pending, err := listed(filepath.Join(dir, pendingFile))
+	if err != nil {
+		return err
+	}
+	pending = slices.DeleteFunc(pending, func(name string) bool { return fileNumber(name) == 0 || slices.Contains(kept, name) })
+	for _, name := range append(pending, pendingFile, indexCopy) {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 func writeIndex(dir string, names []string) error {
