@@ -57,8 +57,7 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 }
 
 // lostSinceElection returns why the election no longer holds, or "". A node crash can drop the end of the relay log, and
-// the next election accounts for that. The check runs under the lease, so that the refusal releases a lease from before
-// the crash; otherwise the operator would consider this instance partitioned.
+// the next election accounts for that.
 func lostSinceElection(f Facts, t *Transition) string {
 	elected, err := gtid.ParseAny(t.Elected)
 	if err != nil {

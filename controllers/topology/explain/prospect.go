@@ -86,7 +86,7 @@ func prospect(p *plan.Plan, i *snapshot.Instance, by mode) Prospect {
 	count := func(s gtid.Set) *uint64 { return new(s.Count()) }
 	out.Executed, out.Held, out.Unapplied = count(m.Executed), count(m.Held()), count(m.Unapplied())
 	if out.Role != "primary" {
-		out.Missing, out.RelayLogLost = count(by.primaryHad(p).Minus(m.Held())), m.RelayLogLost
+		out.Missing, out.RelayLogLost = count(by.primaryHad(p).Minus(m.Held())), m.RelayLogLost && health.AckCount(p.View) > 0
 	}
 	if g := m.Group; g != nil {
 		out.Received, out.MemberState = count(g.Received), g.State

@@ -362,7 +362,7 @@ func unreadAckers(view *plan.View, e *Result) []string {
 // lostRelayLog reports whether a replica may have acknowledged commits that it no longer has.
 func lostRelayLog(view *plan.View, name string) bool {
 	i := view.Instance(name)
-	return name != view.Status.CurrentPrimary && i.Running() && i.Report.MySQL.RelayLogLost
+	return name != view.Status.CurrentPrimary && i.Running() && i.Report.MySQL.RelayLogLost && health.AckCount(view) > 0
 }
 
 // splitAckers divides the unread ackers into those that may have lost their relay log and those that were not read.

@@ -138,10 +138,15 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 		return "", strings.Join(append([]string{"they hold different transactions"}, barred...), "; ")
 	case all == "":
 		return "", strings.Join(barred, "; ")
-	case last != "" && !slices.Contains(names, last) && slices.ContainsFunc(names, func(name string) bool { return p.Instance(name).Report.MySQL.RelayLogLost }):
+	case last != "" && !slices.Contains(names, last) && mayLackAcknowledged(p, names):
 		return "", "the last primary " + last + " is gone, and a replica may have lost acknowledged commits from its relay log"
 	}
 	return all, ""
+}
+
+// mayLackAcknowledged reports whether one of these running instances may have lost commits that it acknowledged.
+func mayLackAcknowledged(p *plan.Plan, names []string) bool {
+	return p.Cluster.SemiSyncEnabled() && slices.ContainsFunc(names, func(name string) bool { return p.Instance(name).Report.MySQL.RelayLogLost })
 }
 
 // notComparable returns why an instance's transactions cannot be compared with those of the others yet, or "".
