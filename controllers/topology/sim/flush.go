@@ -23,8 +23,6 @@ type flushVolume struct {
 	// marked is the record "the relay log may be unflushed", and markedBoot the node's boot ID in it.
 	marked     bool
 	markedBoot int
-	// background is the setting in my.cnf.
-	background bool
 	// owed is what the instance may have acknowledged and must hold again. If owesUnknown, it must reach goal, which is
 	// what the primary goalOf had after the loss: a position on MariaDB, and goalNumbers on MySQL.
 	owed        gtid.Set
@@ -134,15 +132,17 @@ func (i *instance) checkBoot() {
 // mark stores the record.
 func (s *server) mark() { s.marked, s.markedBoot = true, s.w.nodes[s.n].boots }
 
-// prepareFlush runs before a server starts.
-func (m *manager) prepareFlush() {
-	s := m.srv()
-	if m.cluster != nil {
-		s.background = inBackground(m.cluster.c)
-	}
-	if s.skipsFlush = s.background; s.background {
+// markIfUnsynced precedes every start of the receiver.
+func (s *server) markIfUnsynced() {
+	if s.skipsFlush {
 		s.mark()
 	}
+}
+
+// startsUnsynced reports whether my.cnf lacks sync_relay_log=1, as it does while semi-sync is disabled. A Cluster that
+// never has semi-sync promises nothing about its relay logs, so they are not modeled.
+func (m *manager) startsUnsynced() bool {
+	return m.w.cfg.SemiSync > 0 && m.cluster != nil && !m.cluster.c.SemiSyncEnabled()
 }
 
 // flushAtStop is part of a clean stop.
@@ -152,7 +152,8 @@ func (s *server) flushAtStop() {
 	}
 }
 
-// tuneFlush brings a running server to the spec's setting, one step at a time, so that faults can strike between them.
+// tuneFlush follows the spec one step at a time, so that faults can strike between the steps. Going back to
+// sync_relay_log=1 is a step of the role.
 func (m *manager) tuneFlush() {
 	if m.tuningFlush || m.flushStep() == nil {
 		return
@@ -173,19 +174,18 @@ func (m *manager) flushStep() func() {
 	if m.cluster == nil || !s.p.alive || !s.ready {
 		return nil
 	}
-	switch background := inBackground(m.cluster.c); {
-	case background && !s.marked && (s.skipsFlush || !rules.MarkLate):
+	background := m.cluster.c.SemiSyncEnabled() && inBackground(m.cluster.c)
+	switch needsMark := s.configured && (s.skipsFlush || background); {
+	case needsMark && !s.marked && (s.skipsFlush || !rules.MarkLate):
 		return s.mark
-	case background != s.skipsFlush:
+	case background && !s.skipsFlush:
 		return func() {
-			m.say("sets the relay log flush: background=%t", background)
-			s.skipsFlush, s.background = background, background
+			m.say("sets sync_relay_log to 0")
+			s.skipsFlush = true
 		}
-	case background:
+	case needsMark:
 		return nil
-	case s.marked && rules.UnmarkEarly:
-		return func() { s.marked = false }
-	case s.unflushed > 0:
+	case s.unflushed > 0 && (!s.marked || !rules.UnmarkEarly):
 		return func() { s.unflushed = 0 }
 	case s.marked:
 		return func() { s.marked = false }

@@ -185,7 +185,7 @@ func (m *manager) bootServer() {
 		return
 	}
 	m.say("starts mysqld")
-	m.prepareFlush()
+	m.srv().skipsFlush = m.startsUnsynced()
 	m.srv().boot(func() {
 		m.tuneFlush()
 		m.answered()

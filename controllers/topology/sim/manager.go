@@ -291,6 +291,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	}
 	if s := c.c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()
+		i.RelayLogChosen = inBackground(c.c)
 	}
 	if t := s.PrimaryTransition; t != nil {
 		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(), Elected: t.ElectedGTIDSet}

@@ -20,7 +20,7 @@ var flushMutants = []Mutant{
 	{Name: "a restarted node's MariaDB replica counts as an acker", change: ignoreDebts(func(*snapshot.Snapshot) bool { return true }), config: Config{Background: true, MariaDB: true}, scene: outageWithoutPrimary},
 	{Name: "another boot ID is a possible loss", change: func(r *Rules) { r.IgnoreBootID = true }, config: backgroundPreferred, scene: outageWithBacklog},
 	{Name: "the record is stored before the server stops flushing", change: func(r *Rules) { r.MarkLate = true }, scene: changedBeforeOutage(4 * time.Second)},
-	{Name: "the record is removed after the last flush", change: func(r *Rules) { r.UnmarkEarly = true }, config: background, scene: changedBeforeOutage(3 * time.Second)},
+	{Name: "the record is removed after the last flush", change: func(r *Rules) { r.UnmarkEarly = true }, config: Config{Instances: 2, Background: true}, scene: changedBeforeOutage(5 * time.Second)},
 	{Name: "a possible loss is reported after another restart", change: func(r *Rules) { r.ForgetDebt = true }, config: background, scene: restartedAfterOutage},
 	{Name: "a possible loss is reported until the replica has caught up", change: func(r *Rules) { r.ClearDebtEarly = true }, config: background, scene: lostWhileCatchingUp},
 	{Name: "the primary is awaited after a replica lost its relay log", change: awaitNobody, config: backgroundPreferred, scene: outageWithBacklog},

@@ -190,6 +190,7 @@ func (s *server) startReplica(receiver bool) {
 	}
 	s.sql = true
 	if receiver && !s.io {
+		s.markIfUnsynced()
 		s.io, s.ioErrno, s.attached = true, 0, s.w.t
 		s.connect()
 	}

@@ -106,7 +106,7 @@ func (m *manager) draft() protocol.Report {
 		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
 		if !s.p.paused {
 			r.MySQL = s.facts()
-			r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.RelayLogUnsynced = m.stalled, s.skipsFlush
+			r.MySQL.SemiSync.Stalled = m.stalled
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.untold()
 		}
 	}

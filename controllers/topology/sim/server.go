@@ -110,8 +110,7 @@ func (s *server) established() {
 	}
 	waits := w.cfg.SemiSync > 0 && !w.cfg.Unwaited
 	s.waitFor, s.timeout = max(1, w.cfg.SemiSync), ackTimeout(w.api.cluster.c)
-	s.background = w.cfg.Background
-	s.pod.mgr.prepareFlush()
+	s.skipsFlush, s.marked = w.cfg.Background, w.cfg.Background && s.n > 0
 	if s.n == 0 {
 		s.sourceOn = waits
 		return
@@ -262,7 +261,7 @@ func (s *server) facts() *protocol.MySQL {
 		SemiSync: protocol.SemiSync{
 			SourceEnabled: s.sourceOn, ReplicaEnabled: s.replicaOn, SourceActive: s.sourceOn && !s.lapsed,
 			ReplicaActive: s.replicaOn && s.connected > 0, WaitFor: s.waitFor, Outsiders: s.outsiders(), Clients: len(s.outsiders()), TimeoutMillis: s.timeout.Milliseconds(),
-			Waiting: s.waiting, Done: s.done, SourceMissing: s.bare, ReplicaMissing: s.bare,
+			Waiting: s.waiting, Done: s.done, SourceMissing: s.bare, ReplicaMissing: s.bare, RelayLogUnsynced: s.skipsFlush,
 		},
 	}
 	for _, i := range w.all {

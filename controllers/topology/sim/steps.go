@@ -34,6 +34,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 			return
 		}
 		m.remember(mo, d)
+		m.tuneFlush()
 		m.repeat = 0
 		m.observe()
 	}
@@ -86,6 +87,7 @@ func (s *server) take(mo *moment, step role.StepKind) {
 	switch step {
 	case role.TuneSemiSync:
 		s.timeout = time.Duration(mo.intent.AckTimeoutMillis) * time.Millisecond
+		s.skipsFlush = s.skipsFlush && mo.intent.RelayLogChosen
 	case role.SourceSemiSync:
 		s.setSemiSync(mo.facts.SemiSync, false, role.WaitFor(mo.facts, mo.intent))
 	case role.EndWait:
