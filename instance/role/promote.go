@@ -108,11 +108,11 @@ func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
 	m := f.MySQL
 	if t.Kind == Switchover {
-		if missing := f.Lease.Handoff.Minus(m.Held()); !missing.IsEmpty() {
-			return receive(f, fmt.Sprintf("receiving the last %s of %s", transactions(missing), t.From)), true
-		}
 		if errant := m.Held().Minus(*f.Lease.Handoff); !errant.IsEmpty() {
 			return refuse(f, t, fmt.Sprintf("it has %s that %s did not have: %s", transactions(errant), t.From, errant)), true
+		}
+		if missing := f.Lease.Handoff.Minus(m.Held()); !missing.IsEmpty() {
+			return receive(f, fmt.Sprintf("receiving the last %s of %s", transactions(missing), t.From)), true
 		}
 	}
 	if m.Replication != nil && m.Replication.IORunning {
