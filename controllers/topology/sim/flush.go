@@ -5,6 +5,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
 )
 
 // This file models relayLogFlush: background. The manager's periodic flush has no timer here. Instead a node crash keeps
@@ -175,7 +177,11 @@ func (m *manager) flushStep() func() {
 		return nil
 	}
 	background := m.cluster.c.SemiSyncEnabled() && inBackground(m.cluster.c)
-	switch needsMark := s.configured && (s.skipsFlush || background); {
+	facts := protocol.MySQL{SemiSync: protocol.SemiSync{RelayLogUnsynced: s.skipsFlush}}
+	if s.configured {
+		facts.Replication = &protocol.Replication{}
+	}
+	switch needsMark := role.NeedsRelayLogMark(&facts, background); {
 	case needsMark && !s.marked && (s.skipsFlush || !rules.MarkLate):
 		return s.mark
 	case background && !s.skipsFlush:

@@ -272,6 +272,9 @@ func (s *server) facts() *protocol.MySQL {
 	if s.configured {
 		m.Replication = s.replication()
 	}
+	if s.waiting > 0 && !s.readOnly && !w.cfg.MariaDB {
+		m.Committing = w.sets.of(s.numbers(s.log)).Minus(m.Executed)
+	}
 	s.catchUp()
 	m.RelayLogLost = s.relayLogLost()
 	if w.cfg.MariaDB {

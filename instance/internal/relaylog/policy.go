@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
 )
 
 const (
@@ -38,11 +39,6 @@ func PolicyOf(c *api.Cluster) Policy {
 	}
 }
 
-// needsMark reports whether the server can receive without flushing, or is about to.
-func needsMark(m *protocol.MySQL, p Policy) bool {
-	return m.Replication != nil && (m.SemiSync.RelayLogUnsynced || p.Background)
-}
-
 // followPolicy keeps the mark and sync_relay_log in line with the policy. It does no I/O while they are. applied is
 // whether it has set the variable since the policy asked for that: a removed parameter leaves its value behind.
 func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
@@ -53,7 +49,7 @@ func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, policyTimeout)
 	defer cancel()
-	if needsMark(m, p) != (g.record.mark() == g.o.Cache) {
+	if role.NeedsRelayLogMark(m, p.Background) != (g.record.mark() == g.o.Cache) {
 		if err := g.inTurn(ctx, func(m *protocol.MySQL) error { return g.updateMark(m, p) }); err != nil {
 			return err
 		}
@@ -98,7 +94,7 @@ func (g *Guard) inTurn(ctx context.Context, do func(*protocol.MySQL) error) erro
 
 // updateMark needs facts that were read during the caller's turn.
 func (g *Guard) updateMark(m *protocol.MySQL, p Policy) error {
-	if needsMark(m, p) {
+	if role.NeedsRelayLogMark(m, p.Background) {
 		return g.record.setMark(g.o.Cache)
 	}
 	return g.flushAndUnmark()

@@ -63,10 +63,9 @@ func lastHeld(p *plan.Plan, i *snapshot.Instance, stay []string) (held gtid.Set,
 	}
 	held, final = i.Report.MySQL.Held().Minus(p.Errant(i.Name)), i.ReceiverStopped() || p.Diverged(i.Name) && !i.ReceiverRunning()
 	if i.Report.MySQL.RelayLogLost {
-		// It may have acknowledged more than it holds. The primary has executed that, unless the commit still waits for
-		// another replica.
+		// It may have acknowledged more than it holds. The primary has that in its binary log.
 		primary := p.Primary().Report.MySQL
-		return held.Union(primary.Executed), final && !primary.SemiSync.Stalled
+		return held.Union(primary.Executed).Union(primary.Committing), final
 	}
 	return held, final
 }

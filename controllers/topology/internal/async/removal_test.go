@@ -27,7 +27,7 @@ func TestLeavingReplicaWithALostRelayLogMayHaveAcknowledgedEverything(t *testing
 		p := plan.New(&snapshot.Snapshot{
 			Cluster: &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c-1"}},
 			Instances: []snapshot.Instance{
-				running("c-1", api.RolePrimary, protocol.MySQL{Executed: upTo("20")}),
+				running("c-1", api.RolePrimary, protocol.MySQL{Executed: upTo("18"), Committing: upTo("20").Minus(upTo("18"))}),
 				running("c-3", protocol.RoleLeaving, protocol.MySQL{Executed: upTo("10"), RelayLogLost: lost}),
 			},
 		})
