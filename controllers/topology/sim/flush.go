@@ -22,9 +22,9 @@ const (
 type flushVolume struct {
 	// unflushed is how many transactions at the end of the relay log a node crash may drop.
 	unflushed int
-	// marked is the record "the relay log may be unflushed", and markedBoot the node's boot ID in it.
-	marked     bool
-	markedBoot int
+	// marked is the record "the relay log may be unflushed", and markedBy the page cache that it names.
+	marked   bool
+	markedBy pageCache
 	// owed is what the instance may have acknowledged and must hold again. If owesUnknown, it must reach goal, which is
 	// what the primary goalOf had after the loss: a position on MariaDB, and goalNumbers on MySQL.
 	owed        gtid.Set
@@ -35,6 +35,14 @@ type flushVolume struct {
 	// forgot is what node crashes dropped since the instance last caught up. Only the checks read it.
 	forgot content
 }
+
+// pageCache identifies where unflushed writes are: on one boot of a node, in one Pod's mount of the volume.
+type pageCache struct {
+	boot int
+	pod  string
+}
+
+func (i *instance) pageCache() pageCache { return pageCache{i.w.nodes[i.n].boots, i.uid} }
 
 func inBackground(c *api.Cluster) bool {
 	s := c.Spec.MySQL.SemiSync
@@ -118,21 +126,21 @@ func (s *server) dropUnflushed() {
 	}
 }
 
-// checkBoot runs when a manager has locked its volume. A record from another boot of the node becomes a debt.
+// checkBoot runs when a manager has locked its volume. A record from another boot or Pod becomes a debt.
 func (i *instance) checkBoot() {
-	s, boot := i.srv, i.w.nodes[i.n].boots
+	s := i.srv
 	if i.w.rules.ForgetDebt {
 		s.owesUnknown = false
 	}
-	if s.marked && s.markedBoot != boot && !i.w.rules.IgnoreBootID {
-		i.mgr.say("may have lost the end of its relay log: its node has restarted")
+	if s.marked && s.markedBy != i.pageCache() && !i.w.rules.IgnoreBootID {
+		i.mgr.say("may have lost the end of its relay log: its node has restarted, or its Pod was replaced")
 		s.owesUnknown, s.goalOf = true, nil
 	}
-	s.markedBoot = boot
+	s.markedBy = i.pageCache()
 }
 
 // mark stores the record.
-func (s *server) mark() { s.marked, s.markedBoot = true, s.w.nodes[s.n].boots }
+func (s *server) mark() { s.marked, s.markedBy = true, s.pod.pageCache() }
 
 // markIfUnsynced precedes every start of the receiver.
 func (s *server) markIfUnsynced() {
@@ -149,7 +157,7 @@ func (m *manager) startsUnsynced() bool {
 
 // flushAtStop is part of a clean stop.
 func (s *server) flushAtStop() {
-	if s.p.alive && !s.p.paused && !s.full {
+	if s.markedBy == s.pod.pageCache() && !s.hangs {
 		s.unflushed, s.marked = 0, false
 	}
 }

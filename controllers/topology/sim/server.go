@@ -110,7 +110,7 @@ func (s *server) established() {
 	}
 	waits := w.cfg.SemiSync > 0 && !w.cfg.Unwaited
 	s.waitFor, s.timeout = max(1, w.cfg.SemiSync), ackTimeout(w.api.cluster.c)
-	s.skipsFlush, s.marked = w.cfg.Background, w.cfg.Background && s.n > 0
+	s.skipsFlush, s.marked, s.markedBy = w.cfg.Background, w.cfg.Background && s.n > 0, s.pod.pageCache()
 	if s.n == 0 {
 		s.sourceOn = waits
 		return
