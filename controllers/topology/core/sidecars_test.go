@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestASidecarMovesThePrimaryOnlyToAPodWhoseSidecarsAreStable(t *testing.T) {
@@ -39,6 +40,21 @@ func TestASidecarMovesThePrimaryOnlyToAPodWhoseSidecarsAreStable(t *testing.T) {
 				t.Errorf("Ready: %+v", ready)
 			}
 		})
+	}
+}
+
+func TestANewClusterReportsTheFailedInstanceInsteadOfMissingAcknowledgements(t *testing.T) {
+	for established, want := range map[bool]string{false: api.ReasonSidecarNotReady, true: api.ReasonSemiSyncStalled} {
+		w := sound().acknowledged(1, api.DurabilityPreferred)
+		if !established {
+			w.Cluster.Status.EstablishedAt = nil
+		}
+		w.i(1).Report.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, SourceActive: true, WaitFor: 1}
+		w.i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000, Unacknowledged: true}
+		w.i(2).Pod.Ready, w.i(2).Pod.Trouble, w.i(2).Pod.TroubleReason = false, "its sidecar cannot pull the image", api.ReasonSidecarNotReady
+		if ready := meta.FindStatusCondition(Decide(w.Snapshot).Status.Conditions, api.ConditionReady); ready.Reason != want {
+			t.Errorf("established %t: Ready is %+v, want the reason %s", established, ready, want)
+		}
 	}
 }
 

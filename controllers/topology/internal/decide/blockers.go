@@ -21,6 +21,10 @@ func explainBlockedWrites(p *plan.Plan) {
 	if p.Outcome.Reason == api.ReasonPrimaryUnreachable {
 		reason = p.Outcome.Reason
 	}
+	// A new Cluster has no replica to acknowledge until its instances start, so an instance's problem is the cause.
+	if reason == api.ReasonSemiSyncStalled && p.Status.EstablishedAt == nil && len(p.Status.FailedInstances) > 0 {
+		reason = p.Outcome.Reason
+	}
 	p.Outcome.Reason, p.Outcome.Message = reason, plan.Join("writes are blocked: "+text, p.Outcome.Message)
 	if p.Status.EstablishedAt != nil || p.Outcome.Phase == api.PhaseReady {
 		p.Outcome.Phase = api.PhaseDegraded
