@@ -48,16 +48,16 @@ func TestPluginOperatesACluster(t *testing.T) {
 
 	g.Expect(typed("metrics operated")).To(ContainSubstring("mysql_up 1"))
 	pods := podUIDs(t, e, key)
-	patch(`{"spec":{"mysql":{"parameters":{"max_connections":"123"}}}}`)(t, e, key)
+	patch(`{"spec":{"mysql":{"parameters":{"max_connect_errors":"123"}}}}`)(t, e, key)
 	typed("reload operated --wait")
-	g.Expect(asked(t, e, key, c.InstanceName(1), "SELECT @@global.max_connections")).To(Equal("123"))
+	g.Expect(asked(t, e, key, c.InstanceName(1), "SELECT @@global.max_connect_errors")).To(Equal("123"))
 
 	typed("maintenance set operated")
 	g.Expect(status(t, e, key).MaintenanceInProgress()).To(BeTrue())
 	typed("maintenance unset operated")
-	patch(`{"spec":{"primaryUpdateStrategy":"unsupervised","minReadySeconds":0,"mysql":{"parameters":{"max_connections":"124"}}}}`)(t, e, key)
+	patch(`{"spec":{"primaryUpdateStrategy":"unsupervised","minReadySeconds":0,"mysql":{"parameters":{"max_connect_errors":"124"}}}}`)(t, e, key)
 	g.Expect(typed("rollout status operated --wait")).To(ContainSubstring("Complete"))
-	g.Expect(asked(t, e, key, c.InstanceName(1), "SELECT @@global.max_connections")).To(Equal("124"))
+	g.Expect(asked(t, e, key, c.InstanceName(1), "SELECT @@global.max_connect_errors")).To(Equal("124"))
 	g.Expect(podUIDs(t, e, key)).To(Equal(pods))
 	refused("resize operated 50Gi --wait", "cannot expand PVC operated-1")
 }
