@@ -200,6 +200,11 @@ func (s *Supervisor) stopProcess(by context.Context, p *Process) {
 		s.o.BeforeStop(ctx)
 		cancel()
 	}
+	if !answers && s.o.Dialect != nil && s.o.Dialect.EarlyStopHangs {
+		var cancel context.CancelFunc
+		by, cancel = context.WithTimeout(by, s.o.EarlyStopWithin)
+		defer cancel()
+	}
 	if _, err := p.Stop(by); err != nil {
 		s.o.Log.Error(err, "stopping the server")
 	}

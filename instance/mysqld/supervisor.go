@@ -41,6 +41,9 @@ type SupervisorOptions struct {
 	// ReleasedWithin is how long a server that is still ending may take once it is released; then it is killed, and recovers
 	// when it is started again. Default: 60 s.
 	ReleasedWithin time.Duration
+	// EarlyStopWithin is how long a server that is still starting may take to stop, if its flavor can hang there. It is
+	// then killed, which loses nothing: it is read-only and has not replicated. Default: 15 s.
+	EarlyStopWithin time.Duration
 }
 
 // State is what is known of the server.
@@ -100,6 +103,7 @@ func NewSupervisor(o SupervisorOptions) *Supervisor {
 	setDefault(&o.MaxBackoff, pace.LastRestart)
 	setDefault(&o.SteadyAfter, 60*time.Second)
 	setDefault(&o.ReleasedWithin, 60*time.Second)
+	setDefault(&o.EarlyStopWithin, 15*time.Second)
 	return &Supervisor{
 		o:       o,
 		log:     NewServerLogFor(o.Dialect, o.Log),
