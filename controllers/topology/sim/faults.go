@@ -121,13 +121,8 @@ func (w *World) strike(f Fault) (repair func()) {
 		if i.mgr.p.alive {
 			i.containerDied()
 		}
-	case CrashMachine:
-		return w.crashMachine(f.A, 0)
-	case TearDisk:
-		return w.crashMachine(f.A, 3)
-	case LoseMachine:
-		w.crashMachine(f.A, 0)
-		w.nodes[f.A].lost = true
+	case CrashMachine, TearDisk, LoseMachine, LosePower:
+		return w.strikeNode(f)
 	case PauseServer, PauseManager, PauseWatchdog, PauseMachine, PauseOperator:
 		return w.strikeStill(f)
 	case KillOperator:
@@ -139,8 +134,6 @@ func (w *World) strike(f Fault) (repair func()) {
 		i.srv.hangs = i.srv.hangs || f.Kind == HangDisk
 		i.srv.fill()
 		return func() { w.inst[f.A].srv.empty() }
-	case LosePower:
-		return w.losePower(f.A)
 	case Hibernate:
 		return w.hibernate()
 	case AdmitOutsider:

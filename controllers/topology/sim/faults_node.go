@@ -2,6 +2,22 @@ package sim
 
 import "time"
 
+// strikeNode crashes one node or all, and returns what boots them again.
+func (w *World) strikeNode(f Fault) (repair func()) {
+	switch f.Kind {
+	case TearDisk:
+		return w.crashMachine(f.A, 3)
+	case LoseMachine:
+		w.crashMachine(f.A, 0)
+		w.nodes[f.A].lost = true
+		return nil
+	case LosePower:
+		return w.losePower(f.A)
+	default:
+		return w.crashMachine(f.A, 0)
+	}
+}
+
 // crashMachine ends everything on a machine. Of the binary log only what nobody was sent may be lost: it is
 // on disk before it is sent.
 func (w *World) crashMachine(n, torn int) func() {

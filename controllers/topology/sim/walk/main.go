@@ -46,21 +46,16 @@ func main() {
 		plan, *schedules = numberedPairs(rules, *schedules)
 		again += " PAIRS=1"
 	case *lasting:
-		plan = func(seed uint64) sim.Plan { return sim.Lasting(seed, rules) }
-		again += " LASTING=1"
+		plan, again = drawnBy(sim.Lasting, rules), again+" LASTING=1"
 	case *raising:
-		plan = func(seed uint64) sim.Plan { return sim.Raising(seed, rules) }
-		again += " RAISING=1"
+		plan, again = drawnBy(sim.Raising, rules), again+" RAISING=1"
 	case *rolling:
-		plan = func(seed uint64) sim.Plan { return sim.Rolling(seed, rules) }
-		again += " ROLLING=1"
+		plan, again = drawnBy(sim.Rolling, rules), again+" ROLLING=1"
 	case *flushing:
-		plan = func(seed uint64) sim.Plan { return sim.Flushing(seed, rules) }
-		again += " FLUSHING=1"
+		plan, again = drawnBy(sim.Flushing, rules), again+" FLUSHING=1"
 	}
-	if inner := plan; *background {
-		plan = func(seed uint64) sim.Plan { return inner(seed).InBackground() }
-		again += " BACKGROUND=1"
+	if *background {
+		plan, again = inBackground(plan), again+" BACKGROUND=1"
 	}
 	plan, again = onFlavor(*flavor, plan, again)
 	if *file != "" {
@@ -72,6 +67,15 @@ func main() {
 	w.last, w.again = *seed+uint64(max(*schedules, 0)), again // #nosec G115 -- not negative
 	total := &sim.Totals{}
 	os.Exit(w.run(os.Stdout, *workers, total, func() schedule { return asynchronous(plan, total) }))
+}
+
+// drawnBy returns the plans of a generator under these rules.
+func drawnBy(draw func(uint64, *sim.Rules) sim.Plan, rules *sim.Rules) func(uint64) sim.Plan {
+	return func(seed uint64) sim.Plan { return draw(seed, rules) }
+}
+
+func inBackground(plan func(uint64) sim.Plan) func(uint64) sim.Plan {
+	return func(seed uint64) sim.Plan { return plan(seed).InBackground() }
 }
 
 // withMutant returns the plans, the rules and the command that replays a plan, for a mutant or, without a name, for none.
