@@ -43,6 +43,7 @@ type configurer struct {
 	looked  sync.Once
 	found   provision.Layout             // by layout
 	volume  atomic.Pointer[mycnf.Volume] // by pinVolume
+	cloned  atomic.Bool                  // whether a clone has begun since the data directory was initialized
 
 	reloader *reload.Reloader // nil in a configurer that only starts servers
 	// starting is held while a start is prepared, so that a reload cannot replace my.cnf meanwhile.

@@ -287,7 +287,7 @@ func (m *manager) provision(ctx context.Context) {
 		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
 		Copy: m.copies.join(), Adoption: m.adoption,
 		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
-		Limit: m.data.maxStart, Progress: m.instance.Progress, Log: m.log.WithName("provision"),
+		Limit: m.data.maxStart, Progress: m.progress, Log: m.log.WithName("provision"),
 	})
 	if err != nil {
 		m.log.Info("provisioning stopped", "why", err.Error())

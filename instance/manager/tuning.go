@@ -12,6 +12,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
 )
 
 // tuningInput returns the input of spec.mysql.tuning. It does not touch the volume, which may hang.
@@ -30,10 +32,15 @@ func (c *configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
 // pinVolume measures the data volume once in the life of the Pod, so that a volume that grows or fills up does not
 // change the wanted my.cnf. A restarted container reads the stored result.
 func (c *configurer) pinVolume() error {
+	path := filepath.Join(c.Paths.Run, "volume.json")
+	if c.awaitsClone() {
+		// The free space is not the redo log's to take. The server that starts on the cloned data measures it.
+		c.volume.Store(nil)
+		return os.RemoveAll(path)
+	}
 	if c.volume.Load() != nil {
 		return nil
 	}
-	path := filepath.Join(c.Paths.Run, "volume.json")
 	var v mycnf.Volume
 	if stored, err := os.ReadFile(path); err != nil || json.Unmarshal(stored, &v) != nil {
 		v = measureVolume(c.Paths.Data, filepath.Join(c.layout().Data, flavor.Server{Flavor: c.Dialect.OrDefault().Flavor}.Tunables().RedoFiles))
@@ -44,6 +51,23 @@ func (c *configurer) pinVolume() error {
 	}
 	c.volume.Store(&v)
 	return nil
+}
+
+// awaitsClone reports whether the data directory is an empty one that a clone will replace.
+func (c *configurer) awaitsClone() bool {
+	if stage := c.stage(); stage != provision.Initialising && (stage != provision.Joining || c.cloned.Load()) {
+		return false
+	}
+	cluster := c.cluster()
+	return cluster != nil && hadData(cluster)
+}
+
+// progress implements provision.Plan.Progress.
+func (m *manager) progress(p *protocol.Provision) {
+	if p != nil && (p.Step == protocol.StepInitialising || p.Step == protocol.StepCloning) {
+		m.configurer.cloned.Store(p.Step == protocol.StepCloning)
+	}
+	m.instance.Progress(p)
 }
 
 // measureVolume returns the zero value for a volume that cannot be read, which selects the smallest sizes.

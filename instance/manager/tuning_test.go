@@ -70,7 +70,12 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	if own.LegacyDefaults {
 		g.Expect(options).To(And(HaveKey("innodb_flush_method"), HaveKey("binlog_transaction_dependency_tracking")))
 	}
-	for _, m := range []*member{one, c.addReplica()} {
+	two := c.addReplica()
+	// A clone measures its volume with the data on it, so that its redo log does not take the space that the data needs.
+	g.Expect(two.configurer.volume.Load().Redo).To(BeNumerically(">", 0), "measured on an empty volume")
+	g.Expect(two.tunedOptions()).To(Equal(options))
+	g.Expect(two.reporter.Fresh(t.Context()).Server.Outdated()).To(BeFalse())
+	for _, m := range []*member{one, two} {
 		for name, want := range m.tunedOptions() {
 			g.Expect(m.variable(name)).To(Equal(want), name)
 		}
