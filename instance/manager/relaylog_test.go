@@ -194,6 +194,17 @@ func TestBackgroundFlushLosesNoCommitSilentlyInAPowerLoss(t *testing.T) {
 	p.Eventually(func() []protocol.Deviation { return p.members[replicaNode].readSettings().Deviations }).
 		ShouldNot(ContainElement(HaveField("Variable", "sync_relay_log")))
 
+	t.Log("a server that restarts with a my.cnf from before semi-sync gets the setting again")
+	p.api.Change(func(o *api.Cluster) { o.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{} })
+	p.Eventually(p.members[replicaNode].variable).WithArguments("sync_relay_log").Should(Equal("10000"))
+	p.setFlush(api.FlushBackground)
+	p.Eventually(p.members[replicaNode].variable).WithArguments("sync_relay_log").Should(Equal("0"))
+	p.members[replicaNode].supervisor.Kill()
+	p.members[replicaNode].await("restarted", time.Minute, func(r protocol.Report) bool {
+		return r.Server.Restarts > 0 && acknowledging("c-1")(r)
+	})
+	p.Eventually(p.members[replicaNode].variable).WithArguments("sync_relay_log").Should(Equal("0"))
+
 	t.Log("the replica loses power")
 	p.write(100, func() { p.cutPower(replicaNode) })
 	p.powerOn(replicaNode)

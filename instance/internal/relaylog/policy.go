@@ -45,6 +45,7 @@ func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
 	m := g.last.Load()
 	p, known := g.o.Policy()
 	if m == nil || !known {
+		*applied = false // The next server starts with the value in its my.cnf.
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, policyTimeout)
