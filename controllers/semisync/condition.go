@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -107,7 +108,24 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	if slices.ContainsFunc(ackers, func(name string) bool { return f.Reports[name].MySQL.SemiSync.RelayLogUnsynced }) {
 		flush = "; replicas acknowledge before they flush the relay log to disk"
 	}
+	if old := f.ignoreBackgroundFlush(ackers); len(old) > 0 {
+		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "every commit waits for %s, but relayLogFlush: background "+
+			"has no effect on %s, whose instance manager is too old; run kubectl cnmsql restart %s",
+			api.Acknowledgements(want), strings.Join(old, ", "), c.Name)
+	}
 	return say(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), flush)
+}
+
+// ignoreBackgroundFlush returns the ackers that flush every event because their managers predate relayLogFlush. The field
+// came with CapabilityTuning.
+func (f Facts) ignoreBackgroundFlush(ackers []string) []string {
+	m := &f.Cluster.Spec.MySQL
+	if m.SemiSync.RelayLogFlush != api.FlushBackground || mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(ackers), func(name string) bool {
+		return f.Reports[name].Can(protocol.CapabilityTuning) || f.Reports[name].MySQL.SemiSync.RelayLogUnsynced
+	})
 }
 
 // lostRelayLogs returns the replicas that may have acknowledged commits which they no longer have.
