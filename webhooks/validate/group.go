@@ -110,7 +110,8 @@ func asyncOnlyFields(c *api.Cluster) string {
 		{"spec.failoverPolicy.maxReplicationLag", s.FailoverPolicy.MaxReplicationLag != nil},
 		{"spec.replication.maxReadyLag", s.Replication.MaxReadyLag != nil},
 		{"spec.replication.heartbeat", !c.HeartbeatEnabled() || c.HeartbeatInterval() != api.DefaultHeartbeatInterval},
-		{"spec.mysql.semiSync", s.MySQL.SemiSync.DataDurability != api.DurabilityPreferred || s.MySQL.SemiSync.TimeoutMillis != api.DefaultSemiSyncTimeout},
+		{"spec.mysql.semiSync", s.MySQL.SemiSync.DataDurability != api.DurabilityPreferred ||
+			s.MySQL.SemiSync.TimeoutMillis != api.DefaultSemiSyncTimeout || s.MySQL.SemiSync.RelayLogFlush != ""},
 		{"spec.enablePrimaryLease", !c.LeaseEnabled()},
 		{"spec.primaryUpdateMethod", s.PrimaryUpdateMethod == api.UpdateByRestart && s.Instances > 1},
 	} {

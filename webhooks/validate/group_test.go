@@ -103,6 +103,7 @@ func TestFieldsWithoutEffectOnAGroupGetAWarning(t *testing.T) {
 		`replication: {maxReadyLag: 30s}`:                                   "spec.replication.maxReadyLag: no effect",
 		`replication: {heartbeat: {interval: 2s}}`:                          "spec.replication.heartbeat: no effect",
 		`mysql: {semiSync: {dataDurability: required}}`:                     "spec.mysql.semiSync: no effect",
+		`mysql: {semiSync: {relayLogFlush: everyEvent}}`:                    "spec.mysql.semiSync: no effect",
 		`enablePrimaryLease: false`:                                         "spec.enablePrimaryLease: no effect",
 	} {
 		g := NewWithT(t)
