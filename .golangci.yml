@@ -45,7 +45,7 @@ linters:
           list-mode: lax
           files:
           - "**/api/{v1alpha1,schedule}/*.go"
-          - "**/instance/internal/{archive,binlog}/*.go"
+          - "**/instance/internal/{backup/format,binlog}/*.go"
           - "**/instance/{gtid,flavor,mycnf,protocol,role,member,lease,pace}/*.go"
           - "**/controllers/topology/{core,facts,snapshot,explain}/*.go"
           - "**/controllers/topology/internal/*/*.go"

@@ -157,7 +157,7 @@ test-unit: ## Tests that need no set-up (go test ./...)
 # Not beside the lab: an API server that only gets idle processor time fails its own requests.
 test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Reconcilers on envtest, with the lab's API server (or on KUBEBUILDER_ASSETS)
 	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h \
-	  $$(grep -rl --include='*_test.go' 'controllers/internal/apitest"' ./controllers | xargs -n1 dirname | sort -u)
+	  $$(grep -rl --include='*_test.go' 'controllers/internal/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
 
 test-sim: ## A short run of make sim
 	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
@@ -168,15 +168,15 @@ sim: ## Random schedules of faults against the rules, in a modelled world (SEED=
 	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
 
 sim-recovery: ## Random histories of backups, archiving and recoveries against an oracle (SEED= HISTORIES=)
-	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/recoverymodel -seed $(SEED) -histories $(HISTORIES)
+	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/backup/recoverymodel -seed $(SEED) -histories $(HISTORIES)
 
 # The packages of instance whose tests start a server, or draw at random, of which make test-unit draws less; the others are in
 # test-unit whole. Those that take longest begin first.
 real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
 # The packages of FEATURE. Backups and groups have packages of their own; the other features share the rest.
-backups = ./instance/internal/% ./instance/job ./instance/query ./instance/volumestore
-groups  = ./instance/internal/group% ./instance/member
+backups = ./instance/internal/backup/% ./instance/internal/binlog ./instance/job ./instance/query ./instance/volumestore
+groups  = ./instance/internal/group/% ./instance/member
 ordered = $(longest) $(filter-out $(longest),$(real))
 of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))
 of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./instance/mycnf,$(ordered))

@@ -27,8 +27,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/internal/apitest"
-	"cnmsql.co/operator/controllers/internal/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/testing/apitest"
 )
 
 // transcript collects the operator's log, and a line for each create that the API server refuses.

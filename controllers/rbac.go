@@ -12,7 +12,7 @@ package controllers
 //
 // What is only read through the caches needs list and watch; get is given where
 // something is read from the API server itself. A dry-run patch, by which
-// controllers/internal/apply reads, needs patch alone.
+// controllers/internal/reconcile/apply reads, needs patch alone.
 //
 // A Role can be given away only by who holds all of its rules: update of
 // Clusters' status has no other use than being in the Role of an instance
@@ -26,7 +26,7 @@ package controllers
 //
 // A patch of a Database or DatabaseUser sets its finalizer. Image catalogs are only read.
 //
-// ResourceQuotas and PersistentVolumes are read to check a Pod's replacement (controllers/internal/preflight).
+// ResourceQuotas and PersistentVolumes are read to check a Pod's replacement (controllers/internal/reconcile/preflight).
 //
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases;databaseusers,verbs=list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases/status;databaseusers/status,verbs=patch

@@ -20,8 +20,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/internal/apitest"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/testing/apitest"
 )
 
 // Helm does not upgrade CRDs, and a namespaced installation may get its ClusterRole from an administrator later.

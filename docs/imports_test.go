@@ -36,12 +36,12 @@ var pure = []string{
 	"controllers/topology/internal/timeline", "controllers/topology/internal/catchup",
 	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
 	"controllers/topology/internal/decide", "controllers/topology/internal/quorum", "controllers/topology/internal/group",
-	"controllers/internal/claims", "controllers/internal/upgrade",
-	"instance/grants", "instance/flavor/grantsql", "instance/internal/accountplan", "instance/internal/authstring",
+	"controllers/internal/volumes/claims", "controllers/internal/rollout/upgrade",
+	"instance/grants", "instance/flavor/grantsql", "instance/internal/accounts/plan", "instance/internal/accounts/authstring",
 	"webhooks/validate/accountspec",
 	"instance/queryfile",
 	"controllers/internal/rollout",
-	"internal/recoverable", "api/schedule", "instance/internal/archive", "instance/internal/binlog",
+	"internal/recoverable", "api/schedule", "instance/internal/backup/format", "instance/internal/binlog",
 }
 
 // forbiddenInPure are packages through which time, chance or the world outside would come in.

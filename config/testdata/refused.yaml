@@ -1,5 +1,5 @@
 # A Cluster that works, and changes to it after each of which it is to be refused: with the field in the message, and what to do.
-# The unit tests hold schema and webhook to it, controllers/internal/admission an API server.
+# The unit tests hold schema and webhook to it, controllers/internal/testing/admission an API server.
 works:
   apiVersion: mysql.cnmsql.co/v1alpha1
   kind: Cluster

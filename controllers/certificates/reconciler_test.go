@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/fakeapi"
+	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 	"cnmsql.co/operator/instance/protocol"
 )
 

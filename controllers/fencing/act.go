@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/status"
+	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
 
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Pod, d decision) error {

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/status"
+	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -9,10 +9,10 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/apply"
-	"cnmsql.co/operator/controllers/internal/scope"
-	"cnmsql.co/operator/controllers/internal/status"
-	"cnmsql.co/operator/controllers/internal/sweep"
+	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/status"
+	"cnmsql.co/operator/controllers/internal/reconcile/sweep"
 )
 
 // act applies the Services, deletes those of removed instances and those that are not asked for any more, and says how it

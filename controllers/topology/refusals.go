@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/apply"
-	"cnmsql.co/operator/controllers/internal/namespaces"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/topology/core"
 )
 

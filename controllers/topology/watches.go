@@ -24,9 +24,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/namespaces"
-	"cnmsql.co/operator/controllers/internal/observer"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"

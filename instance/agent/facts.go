@@ -5,8 +5,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/kube"
-	"cnmsql.co/operator/instance/internal/relaylog"
+	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/agenttest"
-	"cnmsql.co/operator/instance/internal/holder"
+	"cnmsql.co/operator/instance/internal/async/holder"
+	"cnmsql.co/operator/instance/internal/testing/agenttest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/testing/agenttest"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/exporter"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // queried returns the server's metrics that the alerts and the dashboard use.

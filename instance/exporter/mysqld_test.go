@@ -16,7 +16,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/exporter"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 )
 

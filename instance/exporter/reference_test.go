@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/mysqld_exporter/collector"
 
 	"cnmsql.co/operator/instance/exporter"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // reference is what mysqld_exporter makes of a server.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 func TestARealServerUnderstandsTheStatementsAndKeepsItsHistory(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // randomText writes a set the way nobody would, with a chance of tags, repetitions, overlaps and blanks.

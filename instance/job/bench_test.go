@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/store/storetest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/storetest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/store/storetest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/storetest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -16,13 +16,13 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/archive"
-	"cnmsql.co/operator/instance/internal/archiver"
-	"cnmsql.co/operator/instance/internal/branch"
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/repository"
-	"cnmsql.co/operator/instance/internal/search"
-	"cnmsql.co/operator/instance/internal/store/storetest"
+	"cnmsql.co/operator/instance/internal/backup/archiver"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/backup/search"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/storetest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/store"
+	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/store/storetest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/storetest"
 	"cnmsql.co/operator/instance/job"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"

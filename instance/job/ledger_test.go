@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // point is what the source held at a moment when nobody wrote.

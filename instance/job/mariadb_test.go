@@ -16,8 +16,8 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/physical"
+	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

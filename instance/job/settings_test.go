@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/internal/config/timezone"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )

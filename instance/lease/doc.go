@@ -3,7 +3,7 @@
 //
 // Everything is a function of values: a State and a moment of the owner's own clock go in, a State comes out.
 // The clock may start anywhere and must go on while the machine is suspended; moments of two clocks are never
-// compared. instance/internal/holder runs the requests and timers.
+// compared. instance/internal/async/holder runs the requests and timers.
 //
 // What must stay true, whatever calls fail, hang or are answered late:
 //

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/accounts"
+	"cnmsql.co/operator/instance/internal/accounts/builtin"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/role"
 )

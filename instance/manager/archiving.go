@@ -11,10 +11,10 @@ import (
 	"github.com/go-logr/logr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/archiving"
+	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
+	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/file"
-	"cnmsql.co/operator/instance/internal/kube"
-	"cnmsql.co/operator/instance/internal/peers"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"

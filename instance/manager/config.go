@@ -10,7 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/certs"
+	"cnmsql.co/operator/instance/internal/control/certs"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/provision"

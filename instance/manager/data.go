@@ -7,7 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/rotation"
+	"cnmsql.co/operator/instance/internal/accounts/rotation"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/provision"
 )

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/declared"
-	"cnmsql.co/operator/instance/internal/report"
+	"cnmsql.co/operator/instance/internal/accounts/declared"
+	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/mycnf"
 )
 

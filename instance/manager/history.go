@@ -6,8 +6,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
-	"cnmsql.co/operator/instance/internal/history"
-	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/async/history"
+	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"

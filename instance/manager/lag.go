@@ -4,10 +4,10 @@ import (
 	"context"
 	"path/filepath"
 
+	"cnmsql.co/operator/instance/internal/async/heartbeat"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/heartbeat"
-	"cnmsql.co/operator/instance/internal/lag"
-	"cnmsql.co/operator/instance/internal/peers"
+	"cnmsql.co/operator/instance/internal/control/peers"
+	"cnmsql.co/operator/instance/internal/mariadb/lag"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/exporter"
-	"cnmsql.co/operator/instance/internal/queries"
+	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/instance/server"
 )

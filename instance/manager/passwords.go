@@ -8,7 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/rotation"
+	"cnmsql.co/operator/instance/internal/accounts/rotation"
 	"cnmsql.co/operator/instance/mysql"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/agent"
-	"cnmsql.co/operator/instance/internal/peers"
-	"cnmsql.co/operator/instance/internal/relaylog"
+	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/protocol"
 )
 

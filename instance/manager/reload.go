@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/archiving"
-	"cnmsql.co/operator/instance/internal/reload"
+	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
+	"cnmsql.co/operator/instance/internal/config/reload"
 )
 
 func (m *manager) newReloader() *reload.Reloader {

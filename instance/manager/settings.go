@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"cnmsql.co/operator/instance/internal/config/drift"
 	"cnmsql.co/operator/instance/internal/file"
-	"cnmsql.co/operator/instance/internal/settings"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/provision"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/upgrade"
+	"cnmsql.co/operator/instance/internal/config/upgrade"
 	"cnmsql.co/operator/instance/protocol"
 )
 

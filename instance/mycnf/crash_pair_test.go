@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/disktest"
+	"cnmsql.co/operator/instance/internal/testing/disktest"
 	"cnmsql.co/operator/instance/mycnf"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/disktest"
+	"cnmsql.co/operator/instance/internal/testing/disktest"
 )
 
 // crashReplica crashes the replica and takes the source away.

@@ -18,7 +18,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mycnf"
 )
 

@@ -3,7 +3,7 @@ package mysql_test
 import (
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // BenchmarkHeartbeat is one beat, as there is one each second: the primary's stamp, acknowledged by a replica, and what that has applied

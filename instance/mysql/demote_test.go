@@ -11,7 +11,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // stampedAgo is how old the stamp is that tools are to read: so old that nothing but reading it right gives that age.

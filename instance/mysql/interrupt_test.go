@@ -9,7 +9,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // silentPort neither accepts nor refuses connections, like one of a machine that is gone: its queue is full.

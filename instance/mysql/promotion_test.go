@@ -10,7 +10,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 )
 

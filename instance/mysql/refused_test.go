@@ -6,7 +6,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {

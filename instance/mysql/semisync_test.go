@@ -6,7 +6,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // The server counts whoever acknowledges. What a replica outside of the Cluster alone has would be lost with the primary.

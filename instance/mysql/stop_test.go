@@ -7,7 +7,7 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 // From the role's move on a follows b.

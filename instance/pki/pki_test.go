@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/pki/pkitest"
 )

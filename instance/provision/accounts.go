@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/accounts"
+	"cnmsql.co/operator/instance/internal/accounts/builtin"
 )
 
 // Accounts are the accounts that every server has.

@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/isolated"
-	"cnmsql.co/operator/instance/internal/restore"
+	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
 )
 
 // holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The

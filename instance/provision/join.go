@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/physical"
+	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"

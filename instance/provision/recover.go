@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/internal/branch"
-	"cnmsql.co/operator/instance/internal/isolated"
-	"cnmsql.co/operator/instance/internal/repository"
-	"cnmsql.co/operator/instance/internal/restore"
-	"cnmsql.co/operator/instance/internal/transfer"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/internal/restore"
+	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/sqlscript"
 )

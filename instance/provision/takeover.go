@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/isolated"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
 )
 
 var errNoOwner = errors.New("correct spec.bootstrap.recovery.owner or the username in its secret")

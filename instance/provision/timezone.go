@@ -3,8 +3,8 @@ package provision
 import (
 	"context"
 
+	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/config/timezone"
-	"cnmsql.co/operator/instance/internal/isolated"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/binlog"
-	"cnmsql.co/operator/instance/internal/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
 

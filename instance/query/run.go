@@ -16,8 +16,8 @@ import (
 	"runtime/debug"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/archive"
-	"cnmsql.co/operator/instance/internal/search"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/search"
 	"cnmsql.co/operator/instance/protocol"
 )
 

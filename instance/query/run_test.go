@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/archive"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/binlog"
-	"cnmsql.co/operator/instance/internal/branch"
-	"cnmsql.co/operator/instance/internal/mysqltest"
-	"cnmsql.co/operator/instance/internal/repository"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 

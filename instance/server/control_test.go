@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
 )

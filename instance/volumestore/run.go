@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/internal/store"
+	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
-	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/instance/protocol"
 )
 

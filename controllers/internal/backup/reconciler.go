@@ -16,7 +16,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
 

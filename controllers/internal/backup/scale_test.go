@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
 // cacheOnly serves Backups by name and has no Jobs. Any other call, such as a list or a write, panics.

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/accounts/passwords"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
-	"cnmsql.co/operator/controllers/internal/passwords"
-	"cnmsql.co/operator/controllers/internal/stores"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"

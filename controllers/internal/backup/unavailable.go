@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/scope"
-	"cnmsql.co/operator/controllers/internal/status"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
 
 // unavailableRepeat is shorter than the hour for which the API server keeps an event.

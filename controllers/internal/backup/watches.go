@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/namespaces"
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
 // IndexCluster is the cache's index of Backups by the name of their Cluster.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"cnmsql.co/operator/controllers/internal/claims"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"cnmsql.co/operator/controllers/internal/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/internal/rollout"
-	"cnmsql.co/operator/controllers/internal/scope"
-	"cnmsql.co/operator/controllers/internal/status"
 )
 
 // openRecheck is how often an open rollout is decided although nothing has changed.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/testing/agenttest"
 	"cnmsql.co/operator/instance/pace"
 )
 

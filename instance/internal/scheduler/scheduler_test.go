@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-logr/logr/funcr"
 
-	"cnmsql.co/operator/instance/internal/agenttest"
+	"cnmsql.co/operator/instance/internal/testing/agenttest"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"

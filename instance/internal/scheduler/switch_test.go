@@ -8,8 +8,8 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/mysqltest"
 	"cnmsql.co/operator/instance/internal/scheduler"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/preflight"
+	"cnmsql.co/operator/controllers/internal/reconcile/preflight"
 	"cnmsql.co/operator/controllers/internal/rollout"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/facts"

@@ -15,7 +15,7 @@ var modeReaders = strings.Fields(`
 	api/v1alpha1/defaults.go
 	api/v1alpha1/group_types.go
 	controllers/internal/backup/start.go
-	controllers/internal/claims/record.go
+	controllers/internal/volumes/claims/record.go
 	controllers/internal/rollout/step.go
 	controllers/internal/rollout/trial.go
 	controllers/lease/act.go

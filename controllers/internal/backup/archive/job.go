@@ -1,0 +1,111 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
+	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// start runs a Job on the Cluster's archive. A store that is misconfigured is a protocol.Failure.
+func (p *pass) start(ctx context.Context, name string, job protocol.Job) error {
+	c := p.cluster
+	store, err := stores.Resolve(ctx, p.Live, c.Namespace, fieldBackup, c.BackupStore())
+	if err != nil {
+		return err
+	}
+	if v := c.BackupStore().VolumeStore; v != nil {
+		if err := p.checkClaim(ctx, fieldBackup, v.ClaimName); err != nil {
+			return err
+		}
+	}
+	job.Destination = p.destination(store)
+	source := jobs.Source{Instance: c.Status.CurrentPrimary}
+	if primary := p.primary(); primary != nil {
+		source.Volumes = primary.Volumes
+	}
+	return p.Jobs.Start(ctx, jobs.Spec{
+		Name: name, Owner: c, Cluster: asPrimary(c), Source: source, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job,
+	})
+}
+
+// asPrimary is the Cluster with the primary's image and options. A Job must not depend on a change that a rollout has
+// not proven, or on a series that no backup has yet.
+func asPrimary(c *api.Cluster) *api.Cluster { return c.ForInstance(c.Status.CurrentPrimary) }
+
+// needsStart also holds for a Job whose Pod is waiting: an interrupted start may have left it without its Secret.
+func needsStart(s jobs.State) bool { return !s.Exists || s.Result == nil && s.Waiting != "" }
+
+// retryAfter keeps a failed Job for a while, with its log, and then deletes it so that it can start again.
+func (p *pass) retryAfter(ctx context.Context, name string, delay time.Duration) error {
+	since, known := p.memory.failedSince[name]
+	if !known {
+		since = p.now
+		p.memory.failedSince[name] = since
+	}
+	if wait := since.Add(delay).Sub(p.now); wait > 0 {
+		p.requeue(wait)
+		return nil
+	}
+	p.requeue(pollBusy)
+	_, err := p.Jobs.Stop(ctx, p.cluster.Namespace, name)
+	return err
+}
+
+// ownJobs are the names of the Cluster's Jobs that have not been released. A Backup's Jobs belong to the Backup.
+func (p *pass) ownJobs(ctx context.Context) ([]string, error) {
+	list := &batchv1.JobList{}
+	if err := p.Client.List(ctx, list, client.InNamespace(p.cluster.Namespace), client.MatchingLabels(p.cluster.Selector())); err != nil {
+		return nil, fmt.Errorf("listing the Jobs of Cluster %s: %w", p.cluster.Name, err)
+	}
+	var names []string
+	for i := range list.Items {
+		if job := &list.Items[i]; metav1.IsControlledBy(job, p.cluster) && !jobs.Released(job) {
+			names = append(names, job.Name)
+		}
+	}
+	return names, nil
+}
+
+// cleanUpJobs releases the Jobs whose results are in the stored status, and stops all if spec.backup was removed.
+func (p *pass) cleanUpJobs(ctx context.Context) error {
+	names, err := p.ownJobs(ctx)
+	if err != nil {
+		return err
+	}
+	if !p.cluster.BackupStore().IsSet() {
+		_, err := p.stop(ctx, names)
+		return err
+	}
+	run := verification(&p.cluster.Status)
+	for _, name := range names {
+		if name == pruneJobName(p.cluster) || name == run.JobName && run.StoppedAt == nil {
+			continue
+		}
+		if err := p.Jobs.Release(ctx, p.cluster.Namespace, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stop deletes Jobs and reports whether all are gone.
+func (p *pass) stop(ctx context.Context, names []string) (bool, error) {
+	all := true
+	for _, name := range names {
+		gone, err := p.Jobs.Stop(ctx, p.cluster.Namespace, name)
+		if err != nil {
+			return false, err
+		}
+		all = all && gone
+	}
+	return all, nil
+}

@@ -1,0 +1,124 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
+	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Manager is the field manager of everything that this package writes.
+const Manager = "cnmsql-archive"
+
+// indexSecrets finds Clusters by the name of a Secret that their stores need.
+const indexSecrets = "archive.secrets"
+
+// Instances gives the reports of the instance managers.
+type Instances interface {
+	// Report is an instance's last report, with its age; false when there is none.
+	Report(cluster types.NamespacedName, instance string) (report protocol.Report, age time.Duration, ok bool)
+}
+
+// Options configure the reconciler.
+type Options struct {
+	// Instances gives the reports. Changes enqueues a Cluster when one of them changes.
+	Instances Instances
+	Changes   source.Source
+	// Secrets is the cache of Secrets' metadata, from scope.Secrets.
+	Secrets cache.Cache
+	// OperatorImage is the image with the instance manager.
+	OperatorImage string
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
+	MaxConcurrentReconciles int
+}
+
+// SetupWithManager registers the reconciler. It needs the index backup.IndexCluster.
+func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
+	r := &Reconciler{
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Instances: o.Instances, Events: mgr.GetEventRecorder(Manager),
+		Jobs:          &jobs.Runner{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), OperatorImage: o.OperatorImage},
+		OperatorImage: o.OperatorImage, Now: time.Now,
+	}
+	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, secretNames); err != nil {
+		return fmt.Errorf("indexing Clusters by the Secrets of their stores: %w", err)
+	}
+	changed := predicate.Or[client.Object](scope.Changed(watched), predicate.AnnotationChangedPredicate{}, finalizersChanged)
+	err := ctrl.NewControllerManagedBy(mgr).
+		Named("archive").
+		For(&api.Cluster{}, builder.WithPredicates(changed)).
+		Owns(&corev1.Secret{}).
+		Owns(&appsv1.Deployment{}).
+		Owns(&batchv1.Job{}).
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(clusterOfBackup), builder.WithPredicates(phaseChanged)).
+		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
+		WatchesRawSource(o.Changes).
+		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
+	if err != nil {
+		return fmt.Errorf("setting up the archive reconciler: %w", err)
+	}
+	return nil
+}
+
+// watched is the part of the status whose changes need a reconcile.
+func watched(s *api.ClusterStatus) any {
+	var verification api.VerificationStatus
+	if s.Backup != nil && s.Backup.Verification != nil {
+		verification = *s.Backup.Verification
+		verification.Progress = nil
+	}
+	c := &api.Cluster{Status: *s}
+	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, c.Established(), c.Hibernated(), s.Backup != nil, s.LastRetentionRunTime, verification}
+}
+
+var finalizersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	return len(e.ObjectOld.GetFinalizers()) != len(e.ObjectNew.GetFinalizers())
+}}
+
+var phaseChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before, okBefore := e.ObjectOld.(*api.Backup)
+	after, okAfter := e.ObjectNew.(*api.Backup)
+	return !okBefore || !okAfter || before.Status.Phase != after.Status.Phase
+}}
+
+func clusterOfBackup(_ context.Context, o client.Object) []reconcile.Request {
+	b, ok := o.(*api.Backup)
+	if !ok || b.Spec.Cluster.Name == "" {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: b.Namespace, Name: b.Spec.Cluster.Name}}}
+}
+
+// secretNames leaves out the Secrets of a recovery: a Cluster is polled while it recovers.
+func secretNames(o client.Object) []string {
+	c, ok := o.(*api.Cluster)
+	if !ok {
+		return nil
+	}
+	names := stores.SecretNames(c.BackupStore())
+	if c.BackupStore().VolumeStore != nil {
+		names = append(names, objects.BackupStoreServer.TLSSecretName(c))
+	}
+	return names
+}

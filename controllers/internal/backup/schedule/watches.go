@@ -1,0 +1,101 @@
+package scheduledbackup
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+)
+
+// Indexes of Backups by their schedule, and of schedules by their Cluster.
+const (
+	indexSchedule = "scheduledbackup.name"
+	indexCluster  = "spec.cluster.name"
+)
+
+// SetupWithManager registers the reconciler.
+func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
+	r := &reconciler{client: mgr.GetClient(), live: mgr.GetAPIReader(), events: mgr.GetEventRecorder(Manager), now: time.Now}
+	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Backup{}, indexSchedule, scheduleName); err != nil {
+		return fmt.Errorf("indexing Backups by schedule: %w", err)
+	}
+	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.ScheduledBackup{}, indexCluster, clusterName); err != nil {
+		return fmt.Errorf("indexing ScheduledBackups by Cluster: %w", err)
+	}
+	err := ctrl.NewControllerManagedBy(mgr).
+		Named("scheduledbackup").
+		For(&api.ScheduledBackup{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), builder.WithPredicates(runEnded())).
+		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf), builder.WithPredicates(scope.Changed(availability))).
+		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
+		Complete(namespaces.Quiet(mgr.GetClient(), r))
+	if err != nil {
+		return fmt.Errorf("setting up the scheduled backup reconciler: %w", err)
+	}
+	return nil
+}
+
+func scheduleName(backup client.Object) []string {
+	if name := backup.GetLabels()[api.LabelScheduledBackup]; name != "" {
+		return []string{name}
+	}
+	return nil
+}
+
+func clusterName(o client.Object) []string {
+	if sb, ok := o.(*api.ScheduledBackup); ok {
+		return []string{sb.Spec.Cluster.Name}
+	}
+	return nil
+}
+
+func scheduleOf(_ context.Context, backup client.Object) []reconcile.Request {
+	var requests []reconcile.Request
+	for _, name := range scheduleName(backup) {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: backup.GetNamespace(), Name: name}})
+	}
+	return requests
+}
+
+// runEnded passes only the end of a run. Deleting thousands of old Backups must not cause a reconcile each.
+func runEnded() predicate.Predicate {
+	active := func(o client.Object) bool {
+		b, ok := o.(*api.Backup)
+		return ok && !b.Status.Phase.Finished() && b.DeletionTimestamp == nil
+	}
+	return predicate.Funcs{
+		CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList && !active(e.Object) },
+		UpdateFunc: func(e event.UpdateEvent) bool { return active(e.ObjectOld) && !active(e.ObjectNew) },
+		DeleteFunc: func(e event.DeleteEvent) bool { return active(e.Object) },
+	}
+}
+
+// availability is the part of a Cluster's status that clusterUnavailable reads.
+func availability(s *api.ClusterStatus) any {
+	return []bool{(&api.Cluster{Status: *s}).Established(), meta.IsStatusConditionTrue(s.Conditions, api.ConditionHibernated)}
+}
+
+func (r *reconciler) schedulesOf(ctx context.Context, cluster client.Object) []reconcile.Request {
+	var list api.ScheduledBackupList
+	if err := r.client.List(ctx, &list, client.InNamespace(cluster.GetNamespace()), client.MatchingFields{indexCluster: cluster.GetName()}); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "listing the ScheduledBackups of a Cluster", "cluster", cluster.GetName())
+		return nil
+	}
+	requests := make([]reconcile.Request, len(list.Items))
+	for i := range list.Items {
+		requests[i].NamespacedName = client.ObjectKeyFromObject(&list.Items[i])
+	}
+	return requests
+}

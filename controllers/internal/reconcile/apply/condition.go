@@ -1,0 +1,37 @@
+package apply
+
+import (
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+)
+
+// Condition tells how applying went: what is in the way, what failed, or, when nothing did, ready.
+func (r Result) Condition(kind, ready string) metav1.Condition {
+	out := metav1.Condition{Type: kind, Status: metav1.ConditionFalse}
+	switch {
+	case len(r.Foreign) > 0:
+		out.Reason, out.Message = api.ReasonForeignObject, r.ForeignMessage()
+	case r.Err != nil:
+		out.Reason, out.Message = api.ReasonApplyFailed, FailedMessage(r.Err)
+	default:
+		out.Status, out.Reason, out.Message = metav1.ConditionTrue, api.ReasonReconciled, ready
+	}
+	return out
+}
+
+// FailedMessage says what could not be written, and what a person can do; err names the object.
+func FailedMessage(err error) string {
+	remedy := "the operator retries; if this persists, check quotas, admission policies and the operator's ClusterRole"
+	if namespaces.Refused(err) {
+		return "the namespace is being deleted, so nothing is created in it"
+	}
+	if apierrors.IsInvalid(err) {
+		remedy = "retrying will not help: revert the named field, or set it to a value that the API server accepts"
+	}
+	return strings.ReplaceAll(err.Error(), "\n", "; ") + " (" + remedy + ")"
+}

@@ -1,0 +1,175 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+	"k8s.io/client-go/rest"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
+	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/webhook"
+	"sigs.k8s.io/yaml"
+
+	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
+)
+
+const configDir = "../../../../config"
+
+// The subtests share one API server, which takes seconds to start.
+func TestAdmission(t *testing.T) {
+	s := apitest.Start(t)
+	installPolicies(t, s)
+	serveWebhooks(t, s)
+	for _, test := range []struct {
+		name string
+		run  func(*testing.T, *apitest.Server)
+	}{
+		{"the API server refuses what cannot work", refusesWhatCannotWork},
+		{"the status keeps its rules", statusKeepsItsRules},
+		{"policies limit instances", policiesLimitInstances},
+		{"shorthand is stored in the released form", shorthandIsExpanded},
+		{"a group scales to nine instances", groupsScaleToNine},
+		{"remedies work", remediesWork},
+		{"durations and quantities stay as written", valuesStayAsWritten},
+	} {
+		t.Run(test.name, func(t *testing.T) { test.run(t, s) })
+	}
+}
+
+func installPolicies(t *testing.T, s *apitest.Server) {
+	t.Helper()
+	files, err := filepath.Glob(configDir + "/admission/instance_*.yaml")
+	must(t, err)
+	for _, name := range files {
+		file, err := os.Open(name)
+		must(t, err)
+		for decoder := utilyaml.NewYAMLToJSONDecoder(file); ; {
+			o := &unstructured.Unstructured{}
+			err := decoder.Decode(o)
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			must(t, err)
+			s.Create(t, o)
+		}
+		must(t, file.Close())
+	}
+}
+
+// serveWebhooks installs config/webhook, pointed at a server on loopback, and waits until the API server calls it.
+func serveWebhooks(t *testing.T, s *apitest.Server) {
+	t.Helper()
+	o := &envtest.WebhookInstallOptions{Paths: []string{configDir + "/webhook/webhooks.yaml"}, LocalServingHost: "127.0.0.1", MaxTime: time.Minute}
+	must(t, o.Install(s.Config))
+	mgr, err := ctrl.NewManager(s.Operator, ctrl.Options{
+		Scheme: s.Scheme, Metrics: metrics.Options{BindAddress: "0"},
+		WebhookServer: webhook.NewServer(webhook.Options{Host: o.LocalServingHost, Port: o.LocalServingPort, CertDir: o.LocalServingCertDir}),
+	})
+	must(t, err)
+	webhooks.SetupWithManager(mgr)
+	ctx, stop := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- mgr.Start(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		must(t, errors.Join(<-done, o.Cleanup()))
+	})
+	u := newUser(t, s)
+	NewWithT(t).Eventually(func() error {
+		return u.Create(t.Context(), u.cluster(`{mysql: {parameters: {server_id: 7}}}`), client.DryRunAll)
+	}, time.Minute, "50ms").Should(MatchError(ContainSubstring("identifies the instance")))
+}
+
+// user is a client with a namespace of its own that records warnings.
+type user struct {
+	client.Client
+	t         *testing.T
+	namespace string
+
+	mu       sync.Mutex
+	warnings []string
+}
+
+func newUser(t *testing.T, s *apitest.Server) *user {
+	t.Helper()
+	u := &user{t: t, namespace: s.Namespace(t)}
+	config := rest.CopyConfig(s.Config)
+	config.WarningHandlerWithContext = u
+	c, err := client.New(config, client.Options{Scheme: s.Scheme})
+	must(t, err)
+	u.Client = client.WithFieldValidation(c, client.FieldValidation("Strict"))
+	return u
+}
+
+func (u *user) HandleWarningHeaderWithContext(_ context.Context, _ int, _, text string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.warnings = append(u.warnings, text)
+}
+
+// warned returns the warnings since the last call.
+func (u *user) warned() []string {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	warnings := u.warnings
+	u.warnings = nil
+	return warnings
+}
+
+// object is named shop and has this spec, given in YAML.
+func (u *user) object(kind, spec string) *unstructured.Unstructured {
+	u.t.Helper()
+	raw, err := yaml.YAMLToJSON([]byte("{apiVersion: mysql.cnmsql.co/v1alpha1, kind: " + kind + ", metadata: {name: shop}, spec: " + spec + "}"))
+	must(u.t, err)
+	o := &unstructured.Unstructured{}
+	must(u.t, o.UnmarshalJSON(raw))
+	o.SetNamespace(u.namespace)
+	return o
+}
+
+// cluster has a volume unless the spec has one.
+func (u *user) cluster(spec string) *unstructured.Unstructured {
+	u.t.Helper()
+	o := u.object("Cluster", spec)
+	if fields := o.Object["spec"].(map[string]any); fields["storage"] == nil {
+		fields["storage"] = map[string]any{"size": "1Gi"}
+	}
+	return o
+}
+
+// patch sends a merge patch, given in YAML.
+func (u *user) patch(o client.Object, patch string, options ...client.PatchOption) error {
+	return u.Patch(u.t.Context(), o, mergePatch(u.t, patch), options...)
+}
+
+// establish gives a Cluster its first primary.
+func (u *user) establish(c client.Object) {
+	u.t.Helper()
+	must(u.t, u.Status().Patch(u.t.Context(), c, mergePatch(u.t, `{status: {currentPrimary: shop-1, currentPrimaryGeneration: 1}}`)))
+}
+
+func mergePatch(t *testing.T, text string) client.Patch {
+	t.Helper()
+	raw, err := yaml.YAMLToJSON([]byte(text))
+	must(t, err)
+	return client.RawPatch(client.Merge.Type(), raw)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,139 @@
+package declared
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor/grantsql"
+	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/instance/internal/accounts/plan"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// KeepUntilDiscarded makes SetPassword keep the old password until DiscardOldPassword is called.
+const KeepUntilDiscarded time.Duration = -1
+
+// internalOwner owns the accounts that the instance manager declares itself.
+const internalOwner = "InstanceManager"
+
+// PasswordState is how an account relates to a password.
+type PasswordState struct {
+	Exists, Locked bool
+	// Current: the password is the account's. Retained: it is an old one that is still valid.
+	Current, Retained bool
+	// Expired: the password is the account's, and the server demands a new one at login.
+	Expired bool
+	// HasOld: some old password is still valid. DiscardAt is its deadline, or zero if it has none.
+	HasOld    bool
+	DiscardAt time.Time
+}
+
+// Password compares a password with an account. It only reads, so it works on any instance.
+func (a *Applier) Password(ctx context.Context, user, host, password string) (PasswordState, error) {
+	have, err := a.readAccount(ctx, grantsql.Name{User: user, Host: host}, password)
+	if err != nil {
+		return PasswordState{}, err
+	}
+	state := PasswordState{
+		Exists: have.Exists, Locked: have.Locked, Current: have.PasswordMatches, Expired: have.Expired, HasOld: len(have.Old) > 0,
+		Retained: slices.ContainsFunc(have.Old, func(c grantsql.Credential) bool { return a.verdicts.matches(c, password) }),
+	}
+	if state.HasOld && have.Mark.DiscardAt > 0 {
+		state.DiscardAt = time.Unix(have.Mark.DiscardAt, 0)
+	}
+	return state, nil
+}
+
+// SetPassword changes a password on the writable primary, unless it is current or the account is missing. The replaced
+// password stays valid for keep. An older one stops being valid at once.
+func (a *Applier) SetPassword(ctx context.Context, user, host, password string, keep time.Duration) error {
+	if err := grants.CheckPassword(password); err != nil {
+		return fmt.Errorf("the password of %s %w", user, err)
+	}
+	n := grantsql.Name{User: user, Host: host}
+	return a.change(ctx, n, password, func(have accountplan.Have) []accountplan.Step {
+		if !have.Exists || have.PasswordMatches {
+			return nil
+		}
+		if keep == 0 {
+			if steps := accountplan.Discard(a.d, n, have); len(steps) > 0 {
+				return steps
+			}
+			return []accountplan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, nil)}}
+		}
+		retain := have.Annotation
+		if retain.Mark.DiscardAt = 0; keep > 0 {
+			retain.Mark.DiscardAt = accountplan.Deadline(time.Now(), keep)
+		}
+		return []accountplan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, &retain)}}
+	})
+}
+
+// DiscardOldPassword ends the validity of an account's old password on the writable primary, if it has one.
+func (a *Applier) DiscardOldPassword(ctx context.Context, user, host string) error {
+	n := grantsql.Name{User: user, Host: host}
+	return a.change(ctx, n, "", func(have accountplan.Have) []accountplan.Step { return accountplan.Discard(a.d, n, have) })
+}
+
+// Lock locks an account on the writable primary, unless it is locked or missing.
+func (a *Applier) Lock(ctx context.Context, user, host string) error {
+	n := grantsql.Name{User: user, Host: host}
+	return a.change(ctx, n, "", func(have accountplan.Have) []accountplan.Step {
+		if !have.Exists || have.Locked {
+			return nil
+		}
+		return []accountplan.Step{{Change: "locked the account", SQL: []string{grantsql.Lock(n)}}}
+	})
+}
+
+// change converges one account, whoever owns it.
+func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, next func(accountplan.Have) []accountplan.Step) error {
+	generation, _ := a.o.Primary()
+	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []accountplan.Step, error) {
+		have, err := a.readAccount(ctx, n, password)
+		return have, next(have), err
+	})
+	return a.logged(n, changes, err)
+}
+
+// EnableSuperuser gives an account a password and a superuser's grants on the writable primary, and unlocks it. It
+// creates a missing account, and keeps the limits and the TLS requirement of an existing one.
+func (a *Applier) EnableSuperuser(ctx context.Context, user, host, password string) error {
+	account := protocol.DeclaredAccount{Name: user, Host: host, Password: protocol.Password(password), Superuser: true}
+	return a.ensure(ctx, account, func(w *accountplan.Want) { w.Options = nil })
+}
+
+// EnsureInternal applies one of the instance manager's own accounts on the writable primary, and takes over an existing
+// one. It may have a reserved name and grants on system schemas.
+func (a *Applier) EnsureInternal(ctx context.Context, account protocol.DeclaredAccount) error {
+	return a.ensure(ctx, account, func(*accountplan.Want) {})
+}
+
+func (a *Applier) ensure(ctx context.Context, account protocol.DeclaredAccount, adjust func(*accountplan.Want)) error {
+	server, err := a.readServer(ctx)
+	if err != nil {
+		return err
+	}
+	want, err := server.Want(grants.Rules{Flavor: a.o.Server.Dialect().Flavor, Administrative: true, Internal: true}, account)
+	if err != nil {
+		return fmt.Errorf("declaring %s: %w", account.Name, err)
+	}
+	want.Owner, want.Adopt, want.Unlock = internalOwner, true, true
+	adjust(&want)
+	generation, _ := a.o.Primary()
+	changes, err := a.applyAccount(ctx, generation, server, want)
+	return a.logged(want.Name, changes, err)
+}
+
+// logged logs the changes of an account, and adds its name to err.
+func (a *Applier) logged(n grantsql.Name, changes []string, err error) error {
+	if len(changes) > 0 {
+		a.o.Log.Info("changed an account", "account", n.String(), "changes", changes)
+	}
+	if err != nil {
+		return fmt.Errorf("changing %s: %w", n, err)
+	}
+	return nil
+}

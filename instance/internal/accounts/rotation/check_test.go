@@ -1,0 +1,72 @@
+package rotation
+
+import (
+	"context"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr"
+	. "github.com/onsi/gomega"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/accounts/declared"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestTheOwnerIsComparedWithTheServer(t *testing.T) {
+	g, server := NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})
+	g.Expect(server.SQL.OpenWrites(t.Context())).To(Succeed())
+	keyring := NewKeyring("a", func(string, string) (string, error) { return "", nil })
+	rotator := New(Options{
+		Keyring: keyring, Server: server.SQL, PublishDir: filepath.Join(t.TempDir(), "passwords"), Changed: func() {}, Log: logr.Discard(),
+		Accounts: declared.New(declared.Options{
+			Server: server.SQL, ControlUser: mysqltest.Accounts.Control.User, Primary: func() (int64, bool) { return 1, true },
+		}),
+		State: func() protocol.Report {
+			return protocol.Report{Instance: "a", Role: protocol.Role{Generation: 1}, MySQL: &protocol.MySQL{}}
+		},
+		Interval: 5 * time.Millisecond,
+	})
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { _ = rotator.Run(ctx) })
+	send := func(version string, phase protocol.RotationPhase) {
+		keyring.SetPasswords(protocol.Passwords{
+			Version: version, Primary: "a", Generation: 1,
+			Accounts: map[string]protocol.BuiltinAccount{api.BuiltinApp: {User: "shop", Hosts: []string{"%"}, Current: "new", Phase: phase}},
+		})
+	}
+	finds := func(fault protocol.LoginFault) {
+		t.Helper()
+		g.Eventually(func() map[string]protocol.LoginCheck { return keyring.Report().Checks }, time.Minute).
+			Should(HaveKeyWithValue(api.BuiltinApp, HaveField("Fault", fault)))
+	}
+
+	send("1", protocol.PhaseStable)
+	finds(protocol.LoginMissing)
+	server.Exec(t, "CREATE USER shop IDENTIFIED BY 'old'")
+	finds(protocol.LoginOtherPassword)
+
+	// As after the adoption of volumes, where the previous password is unknown.
+	send("2", protocol.PhaseAdd)
+	g.Eventually(func() bool { return keyring.Report().Accounts[api.BuiltinApp].Accepted }, time.Minute).Should(BeTrue())
+	send("3", protocol.PhaseStable)
+	finds(protocol.LoginSecondPassword)
+	send("4", protocol.PhaseDiscard)
+	g.Eventually(func() protocol.PasswordReport { return keyring.Report().Accounts[api.BuiltinApp] }, time.Minute).
+		Should(Equal(protocol.PasswordReport{Accepted: true, InUse: true}))
+	send("5", protocol.PhaseStable)
+	finds("")
+	g.Expect(server.Client(t, "shop", "new").PingContext(ctx)).To(Succeed())
+	g.Expect(server.Client(t, "shop", "old").PingContext(ctx)).NotTo(Succeed())
+
+	server.Exec(t, "ALTER USER shop PASSWORD EXPIRE")
+	finds(protocol.LoginExpired)
+	server.Exec(t, "ALTER USER shop ACCOUNT LOCK")
+	finds(protocol.LoginLocked)
+}

@@ -1,0 +1,306 @@
+package relaylog_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/testing/disktest"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for deadline := time.Now().Add(time.Minute); !holds(); <-tick.C {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
+// instance is a server with the manager's use of a Guard.
+type instance struct {
+	*mysqltest.Server
+
+	guard   *relaylog.Guard
+	disk    *disktest.Disk
+	cluster *api.Cluster
+	// primary is what the Guard takes for the writable primary; nil for none.
+	primary *instance
+	// options are added to every start. truncations counts the starts with the Guard's option.
+	options     []string
+	truncations atomic.Int32
+	// boots counts the losses of the page cache.
+	boots      int
+	background atomic.Bool
+}
+
+func newInstance(t *testing.T, name string, o mysqltest.Options, onDisk bool) *instance {
+	t.Helper()
+	var base string
+	if onDisk {
+		base = t.TempDir()
+	}
+	i := &instance{Server: mysqltest.New(t, name, o)}
+	i.FromTemplate(t)
+	check(t, os.MkdirAll(i.Layout.State, 0o750))
+	if onDisk {
+		content, mount := filepath.Join(base, "content"), filepath.Join(base, "mount")
+		check(t, os.Mkdir(content, 0o750))
+		check(t, os.Mkdir(mount, 0o750))
+		for _, dir := range []string{i.Layout.State, i.Layout.Data, i.Layout.Binlog} {
+			check(t, os.Rename(dir, filepath.Join(content, filepath.Base(dir))))
+			check(t, os.Symlink(filepath.Join(mount, filepath.Base(dir)), dir))
+		}
+		i.disk = disktest.New(t, content, mount).Copy(t)
+		t.Cleanup(i.kill) // before the disk is unmounted
+	}
+	i.cluster = &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "another"}}
+	i.start(t)
+	return i
+}
+
+// start starts the server as a new container does: the Guard remembers nothing.
+func (i *instance) start(t *testing.T) {
+	t.Helper()
+	log := mysqltest.Log(t, i.Name)
+	i.guard = relaylog.NewGuard(relaylog.Options{
+		Server: i.SQL, StateDir: i.Layout.State, DataDir: i.Layout.Data, LogDir: i.Layout.Binlog, Log: log,
+		Cache: fmt.Sprint("boot ", i.boots), PauseRole: func(context.Context) (func(), error) { return func() {}, nil },
+		Policy: func() (relaylog.Policy, bool) {
+			return relaylog.Policy{SemiSync: true, Background: i.background.Load()}, true
+		},
+		Primary: func(ctx context.Context) *protocol.MySQL {
+			if i.primary == nil {
+				return nil
+			}
+			m, _ := i.primary.SQL.Read(ctx)
+			return m
+		},
+	})
+	i.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
+		Dialect: i.SQL.Dialect(), Reaper: i.Reaper, Log: log,
+		Prepare: func(ctx context.Context) (mysqld.Command, error) {
+			if err := i.guard.CheckFiles(); err != nil {
+				return mysqld.Command{}, err
+			}
+			extra, err := i.guard.BeforeStart(ctx, i.Name, func() *api.Cluster { return i.cluster })
+			i.truncations.Add(int32(len(extra)))
+			c := i.Command()
+			c.Args = append(append(c.Args, i.options...), extra...)
+			return c, err
+		},
+		Ready: func(ctx context.Context) error {
+			err := i.SQL.WaitReady(ctx)
+			if err == nil {
+				i.guard.Answered()
+			}
+			return err
+		},
+	})
+	i.Run(t)
+	check(t, i.SQL.AdmitClients(t.Context()))
+}
+
+// run runs the Guard until stop is called.
+func (i *instance) run(t *testing.T) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error)
+	go func() { done <- i.guard.Run(ctx) }()
+	stop = sync.OnceFunc(func() { cancel(); check(t, <-done) })
+	t.Cleanup(stop)
+	return stop
+}
+
+// kill sends SIGKILL and waits until the server is gone.
+func (i *instance) kill() {
+	i.Supervisor.Hold(0)
+	_ = i.Supervisor.Stop(context.Background())
+}
+
+// crash cuts the power of an instance on a disk, and kills any other.
+func (i *instance) crash(t *testing.T) {
+	t.Helper()
+	if i.disk == nil {
+		i.kill()
+		return
+	}
+	i.disk.CutPower(t)
+	i.kill()
+	i.disk.Remount(t)
+	i.boots++
+}
+
+func (i *instance) read(t *testing.T) *protocol.MySQL {
+	t.Helper()
+	m, err := i.guard.Read(t.Context())
+	check(t, err)
+	return m
+}
+
+func (i *instance) admin(t *testing.T, statements ...string) {
+	t.Helper()
+	for _, q := range statements {
+		check(t, i.SQL.Execute(t.Context(), q))
+	}
+}
+
+func (i *instance) rows(t *testing.T) string {
+	t.Helper()
+	return i.Query(t, "SELECT COUNT(*) FROM d.t")
+}
+
+// applyAll does what the role loop does before a promotion.
+func (i *instance) applyAll(t *testing.T) {
+	t.Helper()
+	eventually(t, "the relay log is applied", func() bool {
+		m := i.read(t)
+		if r := m.Replication; r != nil && r.SQLErrno != 0 {
+			t.Fatalf("the applier stopped: %s", r.SQLError)
+		}
+		if !m.Unapplied().IsEmpty() && !m.Replication.SQLRunning {
+			check(t, i.guard.StartReplicaSQL(t.Context()))
+		}
+		return m.Unapplied().IsEmpty()
+	})
+}
+
+// catchUp starts replication if it is stopped, and waits until everything of the source is executed.
+func (i *instance) catchUp(t *testing.T, source *instance) {
+	t.Helper()
+	want := source.read(t).Executed
+	eventually(t, i.Name+" has caught up", func() bool {
+		m := i.read(t)
+		if f := m.Replication.Fault(); f != nil {
+			t.Fatalf("replication stopped: %+v", f)
+		}
+		if !m.Replication.IORunning {
+			check(t, i.guard.StartReplica(t.Context()))
+		}
+		return m.Replication.Connected && m.Executed.Contains(want)
+	})
+}
+
+func (i *instance) source(t *testing.T, of *instance) mysql.Source {
+	t.Helper()
+	return of.Source(i.PKI.Issue(t, api.SubjectReplication))
+}
+
+func (i *instance) follow(t *testing.T, source *instance) {
+	t.Helper()
+	check(t, i.guard.Follow(t.Context(), i.source(t, source), i.read(t).Held()))
+	i.catchUp(t, source)
+}
+
+// newPair returns a semi-sync primary and its replica, with an empty table d.t. onDisk names the one on a disk, if any.
+func newPair(t *testing.T, onDisk string) (primary, replica *instance) {
+	t.Helper()
+	mysqltest.OnlyMariaDB(t, "relay log that a restart discards")
+	return newPairOfAnyFlavor(t, onDisk)
+}
+
+func newPairOfAnyFlavor(t *testing.T, onDisk string) (primary, replica *instance) {
+	t.Helper()
+	o := mysqltest.Options{PKI: mysqltest.NewPKI(t), Parameters: map[string]string{"max_relay_log_size": "64K"}}
+	if !mysqltest.IsMySQL(t) {
+		o.Parameters["enforce_storage_engine"] = ""
+	}
+	primary, replica = newInstance(t, "primary", o, onDisk == "primary"), newInstance(t, "replica", o, onDisk == "replica")
+	check(t, primary.SQL.OpenWrites(t.Context()))
+	primary.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill LONGBLOB)")
+	replica.follow(t, primary)
+	check(t, replica.SQL.SetSemiSync(t.Context(), false, true, 0))
+	check(t, primary.SQL.SetSemiSync(t.Context(), true, true, 1))
+	return primary, replica
+}
+
+// insert commits n transactions. Every fourth is larger than a relay log file.
+func (i *instance) insert(t *testing.T, n int) {
+	t.Helper()
+	var statements []string
+	for k := range n {
+		statements = append(statements, fmt.Sprintf("INSERT INTO d.t (fill) VALUES (REPEAT('x', %d))", k%4/3*100_000))
+	}
+	i.Exec(t, statements...)
+}
+
+// load writes from four clients until enough commits have succeeded, and then runs crash while they continue. crash must
+// kill the primary. It returns the ids of the commits that succeeded.
+func (i *instance) load(t *testing.T, enough int, crash func()) []int64 {
+	t.Helper()
+	db := i.DB(t)
+	var (
+		mu      sync.Mutex
+		acked   []int64
+		writers sync.WaitGroup
+	)
+	for range 4 {
+		writers.Go(func() {
+			for n := 0; ; n++ {
+				result, err := db.ExecContext(t.Context(), "INSERT INTO d.t (fill) VALUES (REPEAT('x', ?))", n%8/7*100_000)
+				if err != nil {
+					return
+				}
+				id, _ := result.LastInsertId()
+				mu.Lock()
+				acked = append(acked, id)
+				mu.Unlock()
+			}
+		})
+	}
+	eventually(t, "enough commits have succeeded", func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(acked) >= enough
+	})
+	crash()
+	writers.Wait()
+	return acked
+}
+
+// missing counts the rows that the instance lacks.
+func (i *instance) missing(t *testing.T, ids []int64) (n int) {
+	t.Helper()
+	db := i.DB(t)
+	for _, id := range ids {
+		var found int
+		check(t, db.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM d.t WHERE id = ?", id).Scan(&found))
+		n += 1 - found
+	}
+	return n
+}
+
+// lastRelayLog returns the path and the size of the last relay log file that has transactions.
+func (i *instance) lastRelayLog(t *testing.T) (path string, size int64) {
+	t.Helper()
+	paths, err := filepath.Glob(filepath.Join(i.Layout.Binlog, "relay.0*"))
+	check(t, err)
+	for _, p := range paths {
+		info, err := os.Stat(p)
+		check(t, err)
+		if info.Size() > 600 {
+			path, size = p, info.Size()
+		}
+	}
+	return path, size
+}

@@ -1,0 +1,174 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// listingPage is how many objects one request lists.
+	listingPage = 1000
+	// checkShare is the part of the archiver's requests that checks may add, as a divisor. A check also saves
+	// refreshRequests. An archive that is too large for that is still checked every maxCheckInterval.
+	checkShare       = 10
+	refreshRequests  = 2
+	maxCheckInterval = 6 * time.Hour
+	// timePerRequest spaces the checks of a large archive without archiving, and bounds the time of every check.
+	timePerRequest = 10 * time.Second
+)
+
+// checker verifies in the store that a recovery would work. A check runs beside the uploads, one at a time.
+type checker struct {
+	// inspector belongs to the running check, if there is one.
+	inspector *repository.Inspector
+	running   chan outcome
+	cancel    context.CancelFunc
+	// wanted requests a check. pending is set while what is known may be too optimistic to report.
+	wanted, pending bool
+	// last is the outcome of the last check, and writes counts the objects stored since then.
+	last   outcome
+	writes int64
+}
+
+// outcome is the result of one check.
+type outcome struct {
+	// view is from before the check.
+	view View
+	at   time.Time
+	err  error
+	repository.Inspection
+	// catalog is set if the check has read its own.
+	catalog archive.Catalog
+}
+
+// restart forgets everything, for a new term or new settings of the store.
+func (c *checker) restart(r *repository.Repository) {
+	if c.cancel != nil {
+		c.cancel()
+	}
+	*c = checker{inspector: r.Inspector(), wanted: true, pending: true}
+}
+
+func (c *checker) recheck() { c.wanted, c.pending = true, true }
+
+// cost estimates the requests of a check.
+func cost(c archive.Catalog) int64 { return 1 + c.Objects()/listingPage }
+
+// affordable reports whether a periodic check stays within its share of the requests.
+func (c *checker) affordable(catalog archive.Catalog) bool {
+	return cost(catalog)-refreshRequests <= c.writes/checkShare || time.Since(c.last.at) >= maxCheckInterval
+}
+
+// check adopts a finished check and starts one that is due. Without a term, a check reads the catalog itself.
+func (a *Archiver) check(ctx context.Context) {
+	c := &a.checker
+	select {
+	case o := <-c.running:
+		c.cancel()
+		c.running, c.last, c.pending = nil, o, c.pending && c.wanted
+		if t := a.term; t != nil && o.err == nil {
+			t.adoptInspection(o.Inspection)
+		}
+	default:
+	}
+	if c.running != nil || c.inspector == nil || a.view.Final || !a.checkDue() {
+		return
+	}
+	o, r, inspector, own := outcome{view: a.view}, a.destination.repository, c.inspector, a.term == nil
+	catalog := c.last.catalog
+	if !own {
+		catalog = a.term.catalog
+		catalog.Index = new(*catalog.Index) // Uploads replace its fields.
+	}
+	requests := cost(catalog) + int64(len(catalog.Bases)+len(catalog.Index.AllSpans()))
+	ctx, c.cancel = context.WithTimeout(ctx, catalogTimeout+time.Duration(requests)*timePerRequest)
+	done := make(chan outcome, 1)
+	c.running, c.wanted, c.writes = done, false, 0
+	go func() {
+		if own {
+			if catalog, o.err = r.Catalog(ctx); o.err == nil {
+				catalog, o.err = r.WithEnd(ctx, catalog)
+			}
+		}
+		if o.err == nil {
+			o.Inspection, o.err = inspector.Inspect(ctx, catalog)
+		}
+		if o.at = time.Now(); own {
+			o.catalog = catalog.With(o.Findings)
+		}
+		done <- o
+	}()
+}
+
+func (a *Archiver) checkDue() bool {
+	c := &a.checker
+	age := time.Since(c.last.at)
+	switch {
+	case a.term == nil && (a.view.Server == nil || !a.view.CheckOnly && a.failure == nil):
+		return false // A takeover is about to read the catalog.
+	case c.wanted:
+		return true
+	case c.last.err != nil:
+		return age >= maxBackoff
+	case a.term != nil:
+		return false // refresh decides.
+	}
+	requests := cost(c.last.catalog) + int64(len(c.last.catalog.Bases))
+	return c.last.view.Revision != a.view.Revision || age >= min(max(indexEvery, time.Duration(requests)*timePerRequest), maxCheckInterval)
+}
+
+func (t *term) adoptInspection(found repository.Inspection) {
+	t.adopt(t.catalog.With(found.Findings))
+	t.outranked = found.Outranked
+	if found.Stale {
+		t.refreshed = ""
+	}
+	if found.Incomplete {
+		t.format, t.dirty = 0, true
+	}
+}
+
+// program is what decides whether the server can open a backup.
+func (s Server) program() archive.Server { return archive.Server{Flavor: s.Flavor, Version: s.Version} }
+
+// verdict plans a recovery to the latest point, as a recovery would.
+func verdict(c archive.Catalog) protocol.StoreCheck {
+	_, err := c.Latest()
+	check := protocol.StoreCheck{Done: true, Failure: protocol.FailureOf(err), NeedsBackup: err != nil, OldestBase: c.OldestBase()}
+	if n := len(c.Bases); n > 0 {
+		newest := c.Bases[n-1]
+		check.NewestBaseAt, check.OtherVersion = newest.ConsistentAt, newest.Fault != nil && newest.Fault.Cause == protocol.CauseIncompatibleServer
+	}
+	return check
+}
+
+// assess returns the state of the archive, nil without a term, and whether it can be recovered.
+func (a *Archiver) assess() (state *protocol.ArchiveState, check protocol.StoreCheck) {
+	c, r := &a.checker, a.destination.repository
+	if a.term != nil {
+		state, check = a.term.state(r)
+	} else if last := c.last; last.view.Server != nil {
+		check = verdict(r.Opening(last.catalog, last.view.Server.program()))
+		check.BackedUp = last.view.BackedUp
+	}
+	err := a.destination.unusable
+	if err == nil && c.last.err != nil && !c.pending {
+		err = fmt.Errorf("checking the store: %w", c.last.err)
+	}
+	switch {
+	case err != nil:
+		check = protocol.StoreCheck{Done: true, Failure: protocol.FailureOf(err)}
+		if state != nil {
+			state.Recoverable, state.Windows = false, nil
+		}
+	case c.pending && (check.Failure == nil || state == nil):
+		check = protocol.StoreCheck{}
+	}
+	check.Generation = a.view.Generation
+	return state, check
+}

@@ -1,0 +1,230 @@
+package archiver
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// A server that was reset, or whose volume was restored, gives old GTIDs to new transactions. So set inclusion does not
+// prove that it continues the archive. This file proves it from the content of the binary log.
+
+const (
+	// markSize is how many bytes before its offset a mark covers.
+	markSize = 4 << 10
+	// clockTolerance is how far the clock that dated a backup may be behind the primary's.
+	clockTolerance = 2 * time.Second
+)
+
+// digest is the hash of a mark. An offset of 0 stands for the end of the file's preamble, which it also returns.
+func (l *Log) digest(file string, offset int64) (string, binlog.Preamble, error) {
+	f, err := os.Open(filepath.Join(l.Dir, file))
+	if err != nil {
+		return "", binlog.Preamble{}, err
+	}
+	defer f.Close()
+	p, err := binlog.ReadPreamble(f)
+	if err != nil {
+		return "", p, err
+	}
+	offset = max(offset, p.Size)
+	// The description has a flag that changes when the file is closed.
+	from := max(offset-markSize, int64(len(binlog.Magic)+len(p.Description)))
+	tail := make([]byte, offset-from)
+	n, err := f.ReadAt(tail, from)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", p, err
+	}
+	sum := sha256.Sum256(slices.Concat(p.Description, tail[:n]))
+	return hex.EncodeToString(sum[:]), p, nil
+}
+
+// markStart marks the beginning of the active file. It is nil if that is unreadable, which the upload reports.
+func (l *Log) markStart(s Server) *archive.Mark {
+	files, _ := l.files()
+	if len(files) == 0 {
+		return nil
+	}
+	active := files[len(files)-1]
+	sum, p, err := l.digest(active, 0)
+	if err != nil {
+		return nil
+	}
+	return &archive.Mark{Source: source(s, active), Offset: p.Size, SHA256: sum, Logged: p.Previous.WithoutSource(flavor.HeartbeatSource)}
+}
+
+// owns reports whether a mark is in this server's log.
+func (s Server) owns(m *archive.Mark) bool { return m != nil && path.Dir(m.Source) == s.UUID }
+
+// lost reports whether the server's log certainly no longer has a mark of its own. Purging does not lose it.
+func (l *Log) lost(s Server, m *archive.Mark) bool {
+	if !s.owns(m) {
+		return false
+	}
+	file := path.Base(m.Source)
+	sum, _, err := l.digest(file, m.Offset)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err == nil && sum != m.SHA256
+	}
+	files, _ := l.files() // The next round decides if the index is being rewritten.
+	if len(files) == 0 || slices.Contains(files, file) {
+		return false
+	}
+	previous, err := l.previous(files[0], branch.Line{})
+	purged := branch.Numbers(previous).Union(branch.Numbers(s.Purged))
+	return err == nil && (!precedes(file, files[0]) || !purged.Contains(branch.Numbers(m.Logged)))
+}
+
+// precedes orders the names of binary log files, whose number can outgrow its width.
+func precedes(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && a < b }
+
+// lastCommit is the latest commit time among some executed transactions, in the last file that has any of them. It is
+// zero if the files have none.
+func (l *Log) lastCommit(s Server, of gtid.Set) (last time.Time, err error) {
+	of = of.Intersect(s.Executed).Minus(s.Purged)
+	files, err := l.files()
+	if err != nil || of.IsEmpty() {
+		return last, err
+	}
+	line := branch.LineOf(s.Executed)
+	for _, file := range slices.Backward(files) {
+		if previous, err := l.previous(file, line); err == nil && !previous.Contains(of) {
+			of = of.Minus(previous)
+			break
+		}
+	}
+	left := of
+	_, err = (&Log{Dir: l.Dir}).walk(s, of, func(e entry) error {
+		if e.Commit.After(last) {
+			last = e.Commit
+		}
+		if left = left.Minus(e.GTID); left.IsEmpty() {
+			return errStop
+		}
+		return nil
+	})
+	return last, err
+}
+
+// departure explains why a server does not continue the catalog's history; empty if it does. A failover that loses
+// transactions is no departure: those are disowned.
+func (l *Log) departure(ctx context.Context, r *repository.Repository, c archive.Catalog, s Server) (string, error) {
+	if c.Index == nil {
+		return "", nil
+	}
+	if l.lost(s, c.Index.Mark) {
+		return "its binary log no longer has the last archived transaction", nil
+	}
+	if s.Group != nil { // Its members differ in their commit times, and the group records reused GTIDs itself.
+		return "", nil
+	}
+	if own := c.Archived().BySource(s.UUID); s.MariaDB == nil && !s.Executed.Contains(own) {
+		return fmt.Sprintf("it lacks its own archived transactions %s", own.Minus(s.Executed)), nil
+	}
+	if s.MariaDB != nil && s.owns(c.Index.Mark) {
+		return "", nil // The mark is proof, and a session can log any time.
+	}
+	span, shared := c.LastShared(s.Executed)
+	last, err := l.lastCommit(s, shared)
+	if last.After(span.LastCommit) {
+		return fmt.Sprintf("it has later transactions under the archived GTIDs %s", branch.Text(shared)), err
+	}
+	if err != nil || s.MariaDB != nil || shared.IsEmpty() || shared.Equal(span.GTIDs) && (last.IsZero() || last.Equal(span.LastCommit)) {
+		return "", err
+	}
+	return l.mismatch(ctx, r, span, s)
+}
+
+// mismatch compares the last transaction that a server shares with a span. A former primary has the original of one
+// that was lost and applied again, with an earlier time and after other transactions.
+func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span archive.Span, s Server) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	archived, before, err := r.Last(ctx, span, span.GTIDs.Intersect(s.Executed))
+	switch protocol.CauseOf(err) {
+	case "":
+	case protocol.CauseObjectMissing, protocol.CauseObjectDamaged, protocol.CauseWrongEncryptionKey:
+		return "", nil // The check reports that, and nothing is replayed from there.
+	default:
+		return "", err
+	}
+	committed, err := l.lastCommit(s, archived.GTID)
+	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) {
+		return fmt.Sprintf("it has another transaction under the archived GTID %s", archived.GTID), err
+	}
+	return "", err
+}
+
+// startedAt is when the log was created or reset; zero if its first file is gone. Only this tells of a reset after a
+// backup without transactions.
+func (l *Log) startedAt() time.Time {
+	files, _ := l.files()
+	if len(files) == 0 || path.Ext(files[0]) != ".000001" {
+		return time.Time{}
+	}
+	_, p, err := l.digest(files[0], 0)
+	if err != nil {
+		return time.Time{}
+	}
+	h, _ := binlog.ParseHeader(p.Description) // digest has parsed it.
+	return time.Unix(int64(h.Timestamp), 0)
+}
+
+// foreign returns the IDs of the base backups that have other transactions under the server's GTIDs: the server
+// committed those after the backup, or has yet to. The server must have been read after the backups were listed.
+func (l *Log) foreign(bases []archive.Manifest, s Server) (ids []string, err error) {
+	if s.Group != nil {
+		return nil, nil
+	}
+	for _, m := range bases {
+		limit := m.ConsistentAt.Add(clockTolerance)
+		last, err := l.lastCommit(s, m.GTIDs)
+		if err != nil {
+			return nil, err
+		}
+		if s.MariaDB == nil && !s.Executed.Contains(m.GTIDs.BySource(s.UUID)) {
+			// A replica, and so a backup, can have a transaction that still waits for its acknowledgement.
+			w, err := (&Log{Dir: l.Dir}).walk(s, gtid.Set{}, func(entry) error { return nil })
+			if err != nil {
+				return nil, err
+			}
+			if last = w.waiting; last.IsZero() {
+				last = limit.Add(time.Second)
+			}
+		}
+		if last.After(limit) || m.GTIDs.IsEmpty() && l.startedAt().After(limit) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids, nil
+}
+
+// seal completes the mark of a chunk from the server's own files. It fails if the log was replaced while the chunk was
+// read.
+func (l *Log) seal(s Server, previous, next *archive.Mark) (err error) {
+	next.SHA256, _, err = l.digest(path.Base(next.Source), next.Offset)
+	switch {
+	case l.lost(s, previous):
+		return errTermOver
+	case err != nil:
+		return protocol.Failf(protocol.CauseBinlogUnreadable, "reading the binary log: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,275 @@
+package archiver
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"sort"
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Server is one reading of a server. Its sets are without the heartbeat.
+type Server struct {
+	UUID     string   `json:"uuid"`
+	Executed gtid.Set `json:"executed"`
+	Purged   gtid.Set `json:"purged"`
+	// ReadAt is taken before the reading.
+	ReadAt time.Time `json:"readAt"`
+	// Flavor and Version are those of a manifest; empty if unknown.
+	Flavor  string `json:"flavor,omitempty"`
+	Version string `json:"version,omitempty"`
+	// MariaDB is nil on MySQL. With it, the sets are named by package branch.
+	MariaDB *MariaDB `json:"mariadb,omitempty"`
+	// Group is nil without Group Replication. Received is what the group has delivered to the server.
+	Group    *archive.Group `json:"group,omitempty"`
+	Received gtid.Set       `json:"received,omitzero"`
+	// Member reports whether the server is ONLINE in the group, with a majority.
+	Member bool `json:"member,omitempty"`
+}
+
+// Log reads the binary log files of the local server, the active one included. It is not safe for concurrent use.
+type Log struct {
+	// Dir holds the files and binlog.index.
+	Dir string
+	// seen is set while an archiver watches a MariaDB primary.
+	seen *sightings
+	// resume is where the last walk stopped. It only saves reading.
+	resume position
+}
+
+// position is a place between two transactions.
+type position struct {
+	file        string
+	description []byte
+	offset      int64
+	// before is everything that the server committed up to here.
+	before gtid.Set
+}
+
+// entry is a wanted transaction. Its events can be copied from the scanner.
+type entry struct {
+	binlog.Transaction
+	position
+	scanner *binlog.Scanner
+	// closed counts the closed files from this one on.
+	closed int
+}
+
+// walk is one pass through the files.
+type walk struct {
+	log    *Log
+	server Server
+	// line is what the server has executed.
+	line  branch.Line
+	want  gtid.Set
+	visit func(entry) error
+	// waiting is the commit time of the first transaction that is logged and not executed; zero if there is none.
+	waiting time.Time
+	// damage is why the first unreadable file was left out from some point on.
+	damage error
+}
+
+// errStop ends a walk without an error.
+var errStop = errors.New("end of the walk")
+
+// files returns the names in the server's index, oldest first. The last one is active.
+func (l *Log) files() ([]string, error) {
+	index, err := os.ReadFile(filepath.Join(l.Dir, "binlog.index"))
+	if err != nil {
+		return nil, protocol.Failf(protocol.CauseBinlogUnreadable, "listing the binary logs: %v", err)
+	}
+	var names []string
+	for line := range strings.Lines(string(index)) {
+		if path, whole := strings.CutSuffix(line, "\n"); whole {
+			names = append(names, filepath.Base(path))
+		}
+	}
+	return names, nil
+}
+
+// previous is what the server logged before a file. It lacks what came by a clone, which only gtid_purged has.
+func (l *Log) previous(name string, line branch.Line) (gtid.Set, error) {
+	f, err := os.Open(filepath.Join(l.Dir, name))
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	defer f.Close()
+	p, err := binlog.ReadPreamble(f)
+	return line.Select(p.Previous.WithoutSource(flavor.HeartbeatSource)), err
+}
+
+// walk visits the wanted transactions in log order, up to the first transaction that the server has not executed.
+// The server must have been read before the call.
+func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, error) {
+	w := &walk{log: l, server: s, line: branch.LineOf(s.Executed), want: want.Minus(s.Purged), visit: visit}
+	files, err := l.files()
+	for err == nil && len(files) > 0 {
+		files = files[w.firstRelevant(files):]
+		err = w.file(files[0], len(files)-1)
+		if d, is := errors.AsType[*damagedFile](err); is {
+			if err = nil; w.damage == nil {
+				w.damage = protocol.Failf(protocol.CauseBinlogUnreadable, "reading %s: %v", files[0], d.error)
+			}
+		}
+		files = files[1:]
+	}
+	// MariaDB counts a transaction as executed before it has flushed it to the file.
+	if err == nil && s.MariaDB != nil && w.damage == nil && !w.want.IsEmpty() {
+		w.waiting = s.ReadAt
+	}
+	if errors.Is(err, errStop) {
+		err = nil
+	}
+	return w, err
+}
+
+// firstRelevant finds the first file with a wanted or unexecuted transaction, else the active one.
+func (w *walk) firstRelevant(files []string) int {
+	return sort.Search(len(files)-1, func(i int) bool {
+		through, err := w.log.previous(files[i+1], w.line)
+		return err != nil || !through.Intersect(w.want).IsEmpty() || !w.server.Executed.Contains(through)
+	})
+}
+
+// damagedFile is an error that a retry would meet again.
+type damagedFile struct{ error }
+
+// damaged tells malformed and deleted files from errors that may pass.
+func damaged(err error) error {
+	if errors.Is(err, fs.ErrNotExist) || protocol.CauseOf(err) == protocol.CauseBinlogUnreadable {
+		return &damagedFile{err}
+	}
+	return protocol.Failf(protocol.CauseBinlogUnreadable, "reading the binary log: %v", err)
+}
+
+func (w *walk) file(name string, closed int) error {
+	f, err := os.Open(filepath.Join(w.log.Dir, name))
+	if err != nil {
+		return damaged(err)
+	}
+	defer f.Close()
+	p, err := binlog.ReadPreamble(f)
+	if err != nil {
+		return damaged(err)
+	}
+	at := position{name, p.Description, p.Size, w.line.Select(p.Previous.WithoutSource(flavor.HeartbeatSource)).Union(w.server.Purged)}
+	w.want = w.want.Minus(at.before)
+	if r := w.log.resume; r.file == name && bytes.Equal(r.description, p.Description) &&
+		r.before.Intersect(w.want).IsEmpty() && w.server.Executed.Contains(r.before) {
+		at = r
+	}
+	scanner, err := binlog.NewScanner(io.NewSectionReader(f, at.offset, math.MaxInt64-at.offset), p.Description)
+	if err != nil {
+		return damaged(err)
+	}
+	e := entry{position: at, scanner: scanner, closed: closed}
+	err = w.scan(&e)
+	w.log.resume, w.want = e.position, w.want.Minus(e.before)
+	return err
+}
+
+// scan advances e through the rest of its file.
+func (w *walk) scan(e *entry) error {
+	base := e.offset
+	for {
+		t, err := e.scanner.Next()
+		switch {
+		case errors.Is(err, io.EOF), errors.Is(err, binlog.ErrTruncated):
+			return nil // The server is writing the rest, or crashed before it could.
+		case err != nil:
+			return damaged(err)
+		}
+		e.Transaction, e.offset = t, base+e.scanner.Offset()
+		e.GTID = w.line.Last(t.GTID)
+		own := e.GTID.WithoutSource(flavor.HeartbeatSource)
+		if !w.server.Executed.Contains(own) || !w.server.MariaDB.committed(e.file, e.offset) {
+			w.waiting = t.Commit
+			return errStop
+		}
+		e.before = w.line.Before(e.before, t.GTID)
+		if w.want.Contains(e.GTID) {
+			if err := w.visit(*e); err != nil {
+				return err
+			}
+		}
+		end, err := e.end()
+		if err != nil {
+			return damaged(err)
+		}
+		e.before, e.offset = e.before.Union(own), base+end
+	}
+}
+
+// end is where the transaction ends in the scanner's input.
+func (e *entry) end() (int64, error) {
+	if e.Length == 0 {
+		return e.scanner.Skip()
+	}
+	return e.scanner.Offset() + e.Length, nil
+}
+
+// until is the time up to which the server committed nothing besides what it had executed.
+func (w *walk) until() time.Time {
+	if !w.waiting.IsZero() && !w.waiting.After(w.server.ReadAt) {
+		return w.waiting.Add(-time.Microsecond)
+	}
+	return w.server.ReadAt
+}
+
+// backlog describes what is logged and not archived.
+type backlog struct {
+	// since is the commit time of the oldest such transaction.
+	since time.Time
+	// closed counts the closed files from that transaction's on, and size is the rest of its file in bytes.
+	closed int
+	size   int64
+}
+
+func (l *Log) backlog(s Server, want gtid.Set) (b backlog, err error) {
+	if want.Minus(s.Purged).IsEmpty() {
+		return b, nil
+	}
+	_, err = l.walk(s, want, func(e entry) error {
+		b.since, b.closed = e.Commit, e.closed
+		if info, err := os.Stat(filepath.Join(l.Dir, e.file)); err == nil {
+			b.size = info.Size() - e.offset
+		}
+		return errStop
+	})
+	return b, err
+}
+
+// closedFiles yields the files that can be purged, oldest first. A file whose successor is unreadable is joined with it.
+func (l *Log) closedFiles(names []string, s Server, yield func(closedFile) bool) {
+	purged, line := s.Purged, branch.LineOf(s.Executed)
+	f := closedFile{through: purged}
+	for i := range max(len(names)-1, 0) {
+		if info, err := os.Stat(filepath.Join(l.Dir, names[i])); err == nil {
+			f.size, f.closedAt = f.size+uint64(info.Size()), info.ModTime()
+		}
+		through, err := l.previous(names[i+1], line)
+		if err != nil {
+			continue
+		}
+		f.next, f.gtids, f.through = names[i+1], through.Minus(f.through), through.Union(purged)
+		if !yield(f) {
+			return
+		}
+		f.size = 0
+	}
+}
+
+func source(s Server, file string) string { return fmt.Sprintf("%s/%s", s.UUID, file) }

@@ -1,0 +1,32 @@
+package archiving
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/archiver"
+	"cnmsql.co/operator/instance/internal/backup/format"
+)
+
+func TestAStatusFromBeforeARecoveryCoversNoReusedGTIDs(t *testing.T) {
+	const name = "aaaaaaaa-0000-0000-0000-000000000001"
+	kept, err := gtid.Parse(name + ":1-5")
+	if err != nil {
+		t.Fatal(err)
+	}
+	recovered := time.Unix(1_800_000_000, 0)
+	server := archiver.Server{Group: &archive.Group{Name: name, Recoveries: []archive.GroupRecovery{{At: recovered, Kept: kept}}}}
+	for uploaded, want := range map[time.Duration]string{-time.Minute: ":1-5", time.Minute: ":1-10"} {
+		c := &api.Cluster{Status: api.ClusterStatus{ContinuousArchiving: &api.ContinuousArchivingStatus{
+			LastArchivedGTID: name + ":1-10", LastArchivedTime: new(metav1.NewTime(recovered.Add(uploaded))),
+		}}}
+		p := &Purger{Source: &Source{Cluster: func() *api.Cluster { return c }}}
+		if covered, _ := p.coverage(c, server); covered.String() != name+want {
+			t.Errorf("uploaded %s after the recovery: covered %s, want %s", uploaded, covered, want)
+		}
+	}
+}

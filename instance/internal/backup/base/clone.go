@@ -1,0 +1,167 @@
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+)
+
+const (
+	// cloneAttempts bounds the attempts that fail for another reason than a busy donor. The donor's manager kills
+	// sessions when the donor changes its role.
+	cloneAttempts = 5
+	maxClonePause = 15 * time.Second
+	// stallTimeout is how long a clone may go without copying a byte.
+	stallTimeout = time.Hour
+	progressPoll = 500 * time.Millisecond
+)
+
+// Error numbers of the server.
+const (
+	errAccessDenied  = 1045
+	errTooManyClones = 3634
+	errDonor         = 3862 // quotes the donor's error
+	errDonorVersion  = 3864
+	errDonorPlatform = 3866
+	errPluginMatch   = 3870
+	errDiskSpace     = 3873
+)
+
+// clone copies the donor into copyDir, through an empty server that is thrown away.
+func (b *taker) clone(ctx context.Context) error {
+	unused := provision.Accounts{
+		Root: rand.Text(), ReplicationSubject: "/CN=unused",
+		Control: provision.Account{User: "unused_control", Password: rand.Text()}, Replication: provision.Account{User: "unused_replication", Password: rand.Text()},
+	}
+	if err := provision.Initialise(ctx, b.work.Reaper, b.work.Command, b.work.DataDir, unused, b.work.Log); err != nil {
+		return err
+	}
+	s, err := b.work.Start(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Kill()
+	if err := b.trustDonor(ctx, s); err != nil {
+		return err
+	}
+	failures := 0
+	for pause := time.Second; ; pause = min(2*pause, maxClonePause) {
+		err := b.cloneOnce(ctx, s)
+		if err == nil {
+			b.manifest.ConsistentAt = time.Now().UTC()
+			return nil
+		}
+		number := cloneErrorNumber(err)
+		if number != errTooManyClones {
+			failures++
+		}
+		if final := b.giveUp(err, number, failures); final != nil {
+			return final
+		}
+		b.work.Log.Info("the clone failed; retrying", "donor", b.job.Donor.Instance, "reason", err.Error(), "in", pause.String())
+		b.progress.Start(protocol.StepWaiting, 0)
+		if err := transfer.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// giveUp is the backup's failure, or nil if another attempt may succeed.
+func (b *taker) giveUp(err error, number uint16, failures int) error {
+	donor := b.job.Donor.Instance
+	switch {
+	case number == errDiskSpace:
+		return protocol.Failf(protocol.CauseVolumeFull, "cloning %s: %v; raise jobTemplate.scratch.size", donor, err)
+	case number == errDonorPlatform:
+		return protocol.Failf(protocol.CauseIncompatibleServer,
+			"cloning %s: %v; the Job must run on the donor's CPU architecture: set kubernetes.io/arch in jobTemplate.nodeSelector", donor, err)
+	case number >= errDonorVersion && number <= errPluginMatch:
+		return protocol.Failf(protocol.CauseIncompatibleServer,
+			"cloning %s: %v; the donor must run with the Cluster's current image and spec.mysql settings", donor, err)
+	case number == 0, number == errAccessDenied, failures >= cloneAttempts:
+		// Without a number, the connection to our own server is lost.
+		return protocol.Failf(protocol.CauseCloneFailed, "cloning %s: %v", donor, err)
+	}
+	return nil
+}
+
+// donorError finds the donor's error number, which the server reports only inside its own error's text.
+var donorError = regexp.MustCompile(`: (\d+) : `)
+
+func cloneErrorNumber(err error) uint16 {
+	number := isolated.ErrorNumber(err)
+	if match := donorError.FindStringSubmatch(err.Error()); number == errDonor && match != nil {
+		if inner, err := strconv.ParseUint(match[1], 10, 16); err == nil && inner != 0 {
+			return uint16(inner)
+		}
+	}
+	return number
+}
+
+// trustDonor gives the server the donor's address and the replication certificate.
+func (b *taker) trustDonor(ctx context.Context, s *isolated.Server) error {
+	d := b.job.Donor
+	statements := []string{flavor.SetGlobal("clone_valid_donor_list", flavor.Quote(d.Host+":"+strconv.Itoa(int(d.Port))))}
+	for variable, pem := range map[string]string{"clone_ssl_ca": d.CA, "clone_ssl_cert": d.Certificate, "clone_ssl_key": d.Key} {
+		path := filepath.Join(b.work.RunDir, variable+".pem")
+		if err := os.WriteFile(path, []byte(pem), 0o600); err != nil {
+			return fmt.Errorf("writing the replication certificate: %w", err)
+		}
+		statements = append(statements, flavor.SetGlobal(variable, flavor.Quote(path)))
+	}
+	if err := s.Exec(ctx, statements...); err != nil {
+		return fmt.Errorf("configuring the clone: %w", err)
+	}
+	return nil
+}
+
+func (b *taker) cloneOnce(ctx context.Context, s *isolated.Server) error {
+	if err := os.RemoveAll(b.copyDir); err != nil {
+		return fmt.Errorf("removing an incomplete clone: %w", err)
+	}
+	meter := b.progress.Start(protocol.StepCloning, 0)
+	cloning, stop := context.WithCancelCause(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		stop(watchClone(cloning, s, meter))
+	}()
+	d := b.job.Donor
+	err := s.Exec(cloning, fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s DATA DIRECTORY = %s REQUIRE SSL",
+		flavor.Quote(d.User), flavor.Quote(d.Host), d.Port, flavor.Quote(d.Password), flavor.Quote(b.copyDir)))
+	if err != nil && cloning.Err() != nil {
+		err = context.Cause(cloning)
+	}
+	stop(nil)
+	<-done
+	return err
+}
+
+// watchClone reports progress until the context ends or the clone stalls.
+func watchClone(ctx context.Context, s *isolated.Server, meter *transfer.Meter) error {
+	var last int64
+	for advanced := time.Now(); time.Since(advanced) < stallTimeout; {
+		if err := transfer.Sleep(ctx, progressPoll); err != nil {
+			return err
+		}
+		var total, copied int64
+		err := s.DB.QueryRowContext(ctx, "SELECT COALESCE(SUM(GREATEST(ESTIMATE, DATA)), 0), COALESCE(SUM(DATA), 0)"+
+			" FROM performance_schema.clone_progress WHERE STAGE LIKE '%COPY'").Scan(&total, &copied)
+		if err == nil && copied != last {
+			last, advanced = copied, time.Now()
+			meter.Update(func(p *protocol.Progress) { p.Bytes, p.TotalBytes = copied, total })
+		}
+	}
+	return fmt.Errorf("no data has arrived for %s", stallTimeout)
+}

@@ -1,0 +1,80 @@
+package recoverymodel
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"cnmsql.co/operator/instance/internal/backup/store"
+)
+
+var (
+	firstSeed = flag.Uint64("seed", 1, "the seed of the first history")
+	histories = flag.Uint64("histories", 500, "how many histories to run")
+	failures  = flag.Int("failures", 1, "how many failing histories to print before stopping")
+	without   = flag.String("without", "", "the names of actions to leave out")
+)
+
+// historiesPerBubble keeps the fake clock within the 32-bit timestamps of the binary log.
+const historiesPerBubble = 250
+
+func newHost(t *testing.T) *host {
+	t.Helper()
+	root, err := os.MkdirTemp("/dev/shm", "recoverymodel")
+	if err != nil {
+		root = t.TempDir()
+	}
+	// With one thread, a round and its check of the store interleave in the same way in each run.
+	threads, percent := runtime.GOMAXPROCS(1), debug.SetGCPercent(400)
+	t.Cleanup(func() {
+		runtime.GOMAXPROCS(threads)
+		debug.SetGCPercent(percent)
+		check(os.RemoveAll(root))
+	})
+	return &host{root: root, directories: map[string]*directory{}, codecs: map[string]*store.Codec{}}
+}
+
+func bubble(t *testing.T, f func()) {
+	t.Helper()
+	// Pooled zstd coders have channels, which must not pass from one bubble to the next. Two collections empty a pool.
+	defer runtime.GC()
+	defer runtime.GC()
+	synctest.Test(t, func(*testing.T) { f() })
+}
+
+// search runs the histories from seed up to end, and returns the first that fails.
+func search(t *testing.T, host *host, seed, end uint64) (h history, found *violation) {
+	t.Helper()
+	for seed < end && found == nil {
+		bubble(t, func() {
+			for last := min(seed+historiesPerBubble, end); seed < last && found == nil; seed++ {
+				h = newHistory(seed)
+				found = h.run(host, nil)
+			}
+		})
+	}
+	return h, found
+}
+
+func TestRandomHistoriesRecoverWhatWasCommitted(t *testing.T) {
+	host, end := newHost(t), *firstSeed+*histories
+	for seed, left := *firstSeed, *failures; left > 0; left-- {
+		h, v := search(t, host, seed, end)
+		if v == nil {
+			return
+		}
+		var trace strings.Builder
+		bubble(t, func() {
+			h = h.minimize(host, v.code)
+			if again := h.run(host, &trace); again != nil {
+				v = again
+			}
+		})
+		t.Errorf("%s: %s\n%s%s\nrepeat it with: make sim-recovery SEED=%d HISTORIES=1", h, v.code, &trace, v.message, h.seed)
+		seed = h.seed + 1
+	}
+}

@@ -1,0 +1,63 @@
+package recoverymodel
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+)
+
+// A mutant replaces text in one shipped file, whose path is relative to this package.
+type mutant struct {
+	name, file, old, new string
+	want                 code
+}
+
+var mutants = []mutant{
+	{
+		"the status repeats what the archiver remembers", "../archiver/check.go",
+		"t.adopt(t.catalog.With(found.Findings))", "", brokenPromise,
+	},
+	{
+		"a GTID is taken for an identity", "../archiver/continuity.go",
+		"return m != nil && path.Dir(m.Source) == s.UUID", "return false", wrongData,
+	},
+	{
+		"a name is taken for an identity", "../format/lineage.go",
+		"case child.Info.Namespace != parent.Info.Namespace:", "case false:", wrongData,
+	},
+	{
+		"replay allows engines that the source did not", "../../../flavor/replay.go",
+		`"--innodb-strict-mode=OFF",`, `"--loose-disabled-storage-engines=", "--loose-enforce-storage-engine=",`, wrongData,
+	},
+	{
+		"MariaDB's timestamps are taken for commit times", "../archiver/cut.go",
+		"if c.server.MariaDB != nil {", "if false {", wrongData,
+	},
+}
+
+// Each mutant is compiled into a test binary of its own, so the shipped code has no switches.
+func TestRandomHistoriesCatchEachMutant(t *testing.T) {
+	mysqltest.Extended(t)
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			source := must(os.ReadFile(m.file))
+			if n := bytes.Count(source, []byte(m.old)); n != 1 {
+				t.Fatalf("%s has %q %d times, want once: update the mutant", m.file, m.old, n)
+			}
+			dir := t.TempDir()
+			mutated, overlay := filepath.Join(dir, "mutated.go"), filepath.Join(dir, "overlay.json")
+			check(os.WriteFile(mutated, bytes.Replace(source, []byte(m.old), []byte(m.new), 1), 0o600))
+			check(os.WriteFile(overlay, must(json.Marshal(map[string]map[string]string{"Replace": {must(filepath.Abs(m.file)): mutated}})), 0o600))
+			out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay,
+				"-run", "TestRandomHistoriesRecover", ".", "-histories", "3000", "-failures", "3").CombinedOutput()
+			if !bytes.Contains(out, []byte(m.want)) {
+				t.Errorf("no history violates %q:\n%s", m.want, out)
+			}
+		})
+	}
+}

@@ -1,0 +1,254 @@
+package recoverymodel
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// A scenario is a fault that random histories have found. It starts with an empty Cluster of two instances that archives.
+type scenario struct {
+	name    string
+	mariadb bool
+	script  func(w *world, c *cluster)
+}
+
+// begin commits on the primary only, and archives that with a base backup.
+func begin(w *world, c *cluster) {
+	c.insert()
+	c.backUp(c.primary)
+	w.observe()
+}
+
+func (c *cluster) lose(key string) { c.world.lose(clusterName + "/" + c.info.ID + "/" + key) }
+
+var scenarios = []scenario{
+	{"retention does not postpone the check of the store", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		for range 3 {
+			time.Sleep(2 * time.Minute)
+			c.prune()
+			w.observe()
+		}
+	}},
+	{"an empty transaction does not revive one that only a backup has", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		w.observe()
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+	}},
+	{"a primary with earlier transactions under archived GTIDs starts a history", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.reset()
+		c.insert()
+		w.observe()
+		c.backUp(c.primary)
+		c.failOver(c.servers[1])
+	}},
+	{"archiving older transactions for a lagging backup does not hide a restored volume", true, func(w *world, c *cluster) {
+		begin(w, c)
+		snapshot := c.primary.snapshot()
+		c.insert()
+		w.observe()
+		c.backUp(c.servers[1])
+		w.observe()
+		c.putBack(snapshot)
+		c.insert()
+	}},
+	{"a peer that supplies a part of a gap does not extend the window", true, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+		time.Sleep(checkInterval)
+		for _, window := range w.observe().windows {
+			w.expect(w.queryAt(window.To, true))
+		}
+	}},
+	{"a stale archiver does not keep a store that was emptied", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.restartArchiver()
+		w.observe()
+		former := c.manager
+		c.replicate()
+		c.failOver(c.servers[1])
+		emptyBucket(w, c)
+		time.Sleep(checkInterval)
+		c.stale = former
+		w.observe()
+		begin(w, c)
+		c.insert()
+	}},
+	{"a lagging backup does not stand in for an older one that is lost", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		c.backUp(c.servers[1])
+		w.expect(w.latestQuery(status{}))
+	}},
+	{"a gap in a dead branch does not outlast archiving", false, func(w *world, c *cluster) {
+		c.backUp(c.primary)
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+		w.observe()
+		toggleArchiving(w, c)
+		c.failOver(c.servers[1])
+	}},
+	{"a GTID of another server does not select a recovered Cluster's backup", true, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.insert()
+		lost := w.tip()
+		c.failOver(c.servers[1])
+		c.insert()
+		w.production = w.newCluster(clusterSpec{namespace: "shop", parent: c.info.ID, production: true, instances: 1, data: w.tip()})
+		w.production.backUp(w.production.primary)
+		q := w.newQuery(protocol.Target{Kind: protocol.TargetGTID, GTIDs: lost.id.set()}, []*state{lost}, false)
+		q.request.ArchiveID = w.production.info.ID
+		w.expect(q)
+	}},
+	{"a backup from a reverted upgrade does not displace an older one", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.replicate()
+		c.servers[1].release.series++
+		c.backUp(c.servers[1])
+		time.Sleep(retention + day)
+		c.backUp(c.primary)
+		w.observe()
+		c.prune()
+		w.expect(w.queryAt(time.Now().Add(-retention), true))
+	}},
+	{"a rehearsal does not stand in for a source without backups", false, func(w *world, c *cluster) {
+		begin(w, c)
+		rehearsal := w.newCluster(clusterSpec{namespace: "staging", parent: c.info.ID, instances: 1, data: w.tip()})
+		rehearsal.insert()
+		rehearsal.backUp(rehearsal.primary)
+		c.lose(archive.ManifestKey(w.backups[0].manifest.ID))
+		w.rehearsed = true
+		w.expect(query{request: protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetLatest}}})
+	}},
+	{"a damaged backup that a lost expired.json brings back is in no window", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		time.Sleep(retention + day)
+		c.insert()
+		c.backUp(c.primary)
+		c.prune()
+		w.observe()
+		c.lose(archive.ExpiredKey)
+		time.Sleep(checkInterval)
+		w.observe()
+		for _, window := range w.observe().windows {
+			w.expect(w.queryAt(window.From, true))
+		}
+	}},
+	{"a former primary does not continue the empty transaction that replaced its own", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		w.observe()
+		c.failOver(c.servers[0])
+	}},
+	{"an expired GTID is archived when it is used again", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.prune()
+		c.failOver(c.servers[1])
+		begin(w, c)
+		c.commit(c.lost[0].id, time.Now(), "empty")
+	}},
+	{"a replica from before a reset fills no gap", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.reset()
+		w.observe()
+		begin(w, c)
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+	}},
+	{"a reset after a backup without transactions is noticed", false, func(w *world, c *cluster) {
+		c.backUp(c.primary)
+		c.insert()
+		c.reset()
+		c.insert()
+	}},
+	{"a lagging backup that no archiver has seen does not shorten a time target", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.startBackup(c.servers[1])
+		time.Sleep(checkInterval)
+		s := w.observe()
+		c.finishBackup()
+		w.expect(w.queryAt(s.windows[0].To, true))
+	}},
+	{"a backup after a failover replaces an old one from the dead branch", false, func(w *world, c *cluster) {
+		begin(w, c)
+		toggleArchiving(w, c)
+		c.failOver(c.servers[1])
+		time.Sleep(2 * donorLag)
+		c.backUp(c.primary)
+	}},
+	{"a revived branch can be backed up without archiving", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.failOver(c.servers[1])
+		w.observe()
+		toggleArchiving(w, c)
+		c.failOver(c.servers[0])
+	}},
+	{"a backup heals a lost index without archiving", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		w.observe()
+		toggleArchiving(w, c)
+		c.lose(archive.IndexKey(archive.Writer{Term: 2, Generation: 1}))
+		w.forgetArchived()
+	}},
+	{"the primary is the donor if a replica's backup has another version", false, func(_ *world, c *cluster) {
+		c.insert()
+		c.servers[1].release.patch++
+	}},
+	{"a session's time does not make a recovered Cluster overlap its source", true, func(w *world, c *cluster) {
+		begin(w, c)
+		w.production = w.newCluster(clusterSpec{namespace: "shop", parent: c.info.ID, production: true, archiving: true, instances: 1, data: w.tip()})
+		c = w.production
+		c.commit(c.primary.nextID(), time.Now().Add(day), "row")
+		c.backUp(c.primary)
+		q := w.latestQuery(w.observe())
+		q.request.ArchiveID = ""
+		w.expect(q)
+	}},
+}
+
+func TestScenariosRecoverWhatWasCommitted(t *testing.T) {
+	host := newHost(t)
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			var h history
+			if s.mariadb {
+				h.seed = 1
+			}
+			var trace strings.Builder
+			var v *violation
+			bubble(t, func() {
+				v = h.play(host, &trace, func(w *world) {
+					w.production = w.newCluster(clusterSpec{namespace: "shop", production: true, archiving: true, instances: 2, data: &state{}})
+					s.script(w, w.production)
+				})
+			})
+			if v != nil {
+				t.Errorf("%s\n%s%s", v.code, &trace, v.message)
+			}
+		})
+	}
+}

@@ -1,0 +1,226 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Catalog reads the archive's content. An archive that does not exist is empty.
+func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
+	c, err := r.withWriter(ctx)
+	if err != nil {
+		return c, err
+	}
+	c.Index, err = r.index(ctx)
+	return withIndex(c, err)
+}
+
+// Salvage is Catalog for a writer, which can archive again what the store has lost. It passes over damaged indexes.
+func (r *Repository) Salvage(ctx context.Context) (archive.Catalog, error) {
+	c, err := r.withWriter(ctx)
+	if err != nil {
+		return c, err
+	}
+	writers, err := r.writers(ctx, archive.IndexPrefix, archive.ParseIndexKey)
+	if err != nil {
+		return c, err
+	}
+	for _, w := range slices.Backward(writers) {
+		if w.Compare(c.LastWriter) > 0 {
+			c.LastWriter = w
+		}
+		if c.Index, err = r.indexOf(ctx, w); c.Index != nil || !lost(err) {
+			break
+		}
+		err = nil
+	}
+	c, err = withIndex(c, err)
+	c.Truncated = nil
+	return c, err
+}
+
+// withIndex completes a catalog whose index was read with a result.
+func withIndex(c archive.Catalog, err error) (archive.Catalog, error) {
+	if c.Index != nil {
+		c.Index.Drop(c.Expired)
+		c.Truncated, err = protocol.FailureOf(err), nil
+	}
+	return c.Named(), err
+}
+
+func (r *Repository) withWriter(ctx context.Context) (archive.Catalog, error) {
+	c, err := r.withoutIndex(ctx)
+	if err == nil {
+		// Before the indexes are listed: a writer stores its index before its first chunk.
+		c.LastWriter, err = r.highest(ctx, archive.BinlogPrefix, archive.ParseChunkDir)
+	}
+	return c, err
+}
+
+func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) {
+	info, err := get[archive.Info](ctx, r, archive.InfoKey)
+	if lost(err) {
+		info, err = r.info, nil
+	}
+	c := archive.Catalog{Info: info}
+	if err == nil {
+		_, err = r.Refresh(ctx, &c)
+	}
+	return c, err
+}
+
+// index reads the highest writer's index; nil if there is none.
+func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
+	w, err := r.highest(ctx, archive.IndexPrefix, archive.ParseIndexKey)
+	if err != nil || w == (archive.Writer{}) {
+		return nil, err
+	}
+	return r.indexOf(ctx, w)
+}
+
+// indexOf reads a writer's index and the chunks that it does not list yet. If one of those is lost, it returns the
+// index up to there along with the error.
+func (r *Repository) indexOf(ctx context.Context, w archive.Writer) (*archive.Index, error) {
+	key := archive.IndexKey(w)
+	x, err := get[archive.Index](ctx, r, key)
+	if err != nil {
+		return nil, err
+	}
+	if archive.IndexKey(x.Writer) != key || x.Next < 1 {
+		return nil, damaged(key, "it is another writer's index")
+	}
+	for n := x.Next; ; n++ {
+		c, err := r.header(ctx, x.Writer, n)
+		if err == nil {
+			x.Append(c)
+			continue
+		}
+		if absent(err) {
+			err = r.checkEnd(ctx, x.Writer, n)
+		}
+		if err != nil && !lost(err) {
+			return nil, err
+		}
+		return &x, err
+	}
+}
+
+// checkEnd makes sure that an absent chunk is the end of the archive and not a lost object, which would silently cut
+// a recovery short. A writer stores chunks one after the other, so n exists if n+1 does.
+func (r *Repository) checkEnd(ctx context.Context, w archive.Writer, n int64) error {
+	_, err := r.header(ctx, w, n+1)
+	if absent(err) {
+		return nil
+	}
+	if err == nil {
+		_, err = r.header(ctx, w, n) // Both may have been stored just now.
+	}
+	return err
+}
+
+// highest is the highest writer that a key under the prefix names; zero if there is none.
+func (r *Repository) highest(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (archive.Writer, error) {
+	writers, err := r.writers(ctx, prefix, parse)
+	if len(writers) == 0 {
+		return archive.Writer{}, err
+	}
+	return writers[len(writers)-1], err
+}
+
+// writers are those that the keys under a prefix name, in ascending order.
+func (r *Repository) writers(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (writers []archive.Writer, err error) {
+	objects, err := r.list(ctx, prefix, store.Shallow)
+	for _, o := range objects {
+		if w, ok := parse(o.Key); ok {
+			writers = append(writers, w)
+		}
+	}
+	slices.SortFunc(writers, archive.Writer.Compare)
+	return writers, err
+}
+
+// Refresh rereads which base backups exist and what has expired. It reads only manifests that c does not have, and
+// leaves c as it was on an error.
+func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed bool, err error) {
+	expired, err := get[archive.Expired](ctx, r, archive.ExpiredKey)
+	if lost(err) { // Whatever it listed is found missing, or expires again.
+		expired = archive.Expired{}
+	} else if err != nil {
+		return false, err
+	}
+	ids, err := r.baseIDs(ctx)
+	if err != nil {
+		return false, err
+	}
+	bases, unreadable, err := r.manifests(ctx, slices.DeleteFunc(ids, expired.HasBase), c.Bases)
+	if err != nil {
+		return false, err
+	}
+	changed = !slices.EqualFunc(bases, c.Bases, func(a, b archive.Manifest) bool { return a.ID == b.ID }) ||
+		!expired.GTIDs.Equal(c.Expired.GTIDs) || !slices.Equal(expired.Spans, c.Expired.Spans)
+	c.Bases, c.Unreadable, c.Expired = bases, unreadable, expired
+	*c = c.Named()
+	return changed, nil
+}
+
+// baseIDs are the directories under base/, with or without a manifest.
+func (r *Repository) baseIDs(ctx context.Context) ([]string, error) {
+	objects, err := r.list(ctx, archive.BasePrefix, store.Shallow)
+	return directories(objects, archive.BasePrefix), err
+}
+
+// directories are the names of a shallow listing's directories that could be ours.
+func directories(objects []store.Object, prefix string) (names []string) {
+	for _, o := range objects {
+		if name, is := strings.CutSuffix(strings.TrimPrefix(o.Key, prefix), "/"); is && checkNames(name) == nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// manifests reads those that are not known, and returns all that exist, oldest first.
+func (r *Repository) manifests(ctx context.Context, ids []string, known []archive.Manifest) (bases []archive.Manifest, unreadable []archive.Unreadable, err error) {
+	cached := map[string]archive.Manifest{}
+	for _, m := range known {
+		cached[m.ID] = m
+	}
+	read, errs := make([]archive.Manifest, len(ids)), make([]error, len(ids))
+	var group errgroup.Group
+	group.SetLimit(parallelReads)
+	for i, id := range ids {
+		if m, ok := cached[id]; ok {
+			read[i] = m
+			continue
+		}
+		group.Go(func() error {
+			read[i], errs[i] = r.Manifest(ctx, id)
+			read[i].Parts, read[i].PartCount = nil, len(read[i].Parts)
+			return nil
+		})
+	}
+	_ = group.Wait()
+	for i, err := range errs {
+		switch protocol.CauseOf(err) {
+		case "":
+			bases = append(bases, read[i])
+		case protocol.CauseObjectMissing: // The backup is unfinished.
+		case protocol.CauseObjectDamaged, protocol.CauseUnknownFormat:
+			unreadable = append(unreadable, archive.Unreadable{ID: ids[i], Failure: *protocol.FailureOf(err)})
+		default:
+			return nil, nil, err
+		}
+	}
+	slices.SortFunc(bases, func(a, b archive.Manifest) int {
+		return cmp.Or(a.ConsistentAt.Compare(b.ConsistentAt), cmp.Compare(a.ID, b.ID))
+	})
+	return bases, unreadable, nil
+}

@@ -1,0 +1,193 @@
+package repository
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/store"
+)
+
+// A chunk's object is its header, one line of JSON, followed by its encoded events.
+const (
+	usualHeader = 16 << 10
+	maxHeader   = 4 << 20
+	// parallelReads is how many small objects are read at once.
+	parallelReads = 8
+)
+
+// Sealed is a chunk that is ready to be stored. A retry must store the same one: an attempt that timed out may still arrive.
+type Sealed struct {
+	Chunk  archive.Chunk
+	object []byte
+}
+
+// Seal compresses and encrypts a chunk's events and completes its header.
+func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
+	if len(events) > archive.MaxChunk {
+		return Sealed{}, fmt.Errorf("a chunk holds at most %d bytes, not %d", archive.MaxChunk, len(events))
+	}
+	body, err := r.codec.EncodeFast(nil, events)
+	if err != nil {
+		return Sealed{}, fmt.Errorf("encoding a chunk: %w", err)
+	}
+	c.Format, c.DataSize, c.Body, c.Recipient = archive.Format, int64(len(events)), describe(body), r.recipient()
+	header, err := marshal(c)
+	if err != nil {
+		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
+	}
+	// Insert works in place where the body has room to spare, which keeps one copy of it in memory.
+	return Sealed{Chunk: c, object: slices.Insert(body, 0, header...)}, nil
+}
+
+// PutChunk stores a chunk.
+func (r *Repository) PutChunk(ctx context.Context, s Sealed) error {
+	key := archive.ChunkKey(s.Chunk.Writer, s.Chunk.Number)
+	if err := r.store.Put(ctx, r.key(key), s.object, store.PutOptions{Immutable: true}); err != nil {
+		return fmt.Errorf("writing %s: %w", key, err)
+	}
+	return nil
+}
+
+// PutIndex stores a writer's index. The first one must not exist yet: protocol.CauseObjectExists means that another
+// archiver has taken the same term.
+func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) error {
+	x.Format = x.Version()
+	_, err := put(ctx, r, archive.IndexKey(x.Writer), x, store.PutOptions{Immutable: first})
+	if err == nil && first {
+		// Fencing and recovery find the index by listing.
+		err = store.CheckListed(ctx, r.store, r.key(archive.IndexKey(x.Writer)))
+	}
+	return err
+}
+
+// header reads a chunk's header without its events.
+func (r *Repository) header(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
+	c, _, err := r.head(ctx, w, n)
+	return c, err
+}
+
+// head is header that also returns where the body begins.
+func (r *Repository) head(ctx context.Context, w archive.Writer, n int64) (c archive.Chunk, body int64, err error) {
+	key := archive.ChunkKey(w, n)
+	for _, limit := range []int64{usualHeader, maxHeader} {
+		start, err := r.read(ctx, nil, key, store.Range{Length: limit}, limit)
+		if err != nil {
+			return c, 0, err
+		}
+		if line, _, whole := bytes.Cut(start, []byte{'\n'}); whole {
+			c, err = parseHeader(key, line)
+			return c, int64(len(line)) + 1, err
+		}
+	}
+	return c, 0, damaged(key, "it has no header")
+}
+
+func parseHeader(key string, line []byte) (archive.Chunk, error) {
+	c, err := unmarshal[archive.Chunk](key, line)
+	switch {
+	case err != nil:
+		return c, err
+	case archive.ChunkKey(c.Writer, c.Number) != key:
+		return c, damaged(key, "it has the header of "+archive.ChunkKey(c.Writer, c.Number))
+	case c.Body.Size <= 0 || c.Body.Size > maxStoredPart:
+		return c, damaged(key, "its header gives an impossible size")
+	}
+	return c, nil
+}
+
+// headers reads those of a span.
+func (r *Repository) headers(ctx context.Context, s archive.Span) ([]archive.Chunk, error) {
+	chunks := make([]archive.Chunk, max(0, s.Last-s.First+1))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelReads)
+	for i := range chunks {
+		group.Go(func() (err error) {
+			chunks[i], err = r.header(ctx, s.Writer, s.First+int64(i))
+			return err
+		})
+	}
+	return chunks, group.Wait()
+}
+
+// Events are the verified content of a chunk.
+type Events struct {
+	Chunk archive.Chunk
+	Data  []byte
+	// Skip are transactions in Data that are no part of the history. Other chunks may have others under their GTIDs.
+	Skip gtid.Set
+}
+
+// events reads a whole chunk.
+func (r *Repository) events(ctx context.Context, w archive.Writer, n int64) (Events, error) {
+	key := archive.ChunkKey(w, n)
+	object, err := r.store.Get(ctx, r.key(key), store.Range{})
+	if err != nil {
+		return Events{}, fmt.Errorf("reading %s: %w", key, err)
+	}
+	defer func() { _ = object.Close() }()
+	in := bufio.NewReader(io.LimitReader(object, maxHeader+maxStoredPart))
+	line, err := in.ReadBytes('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return Events{}, fmt.Errorf("reading %s: %w", key, err)
+	}
+	c, err := parseHeader(key, line)
+	if err != nil {
+		return Events{}, err
+	}
+	body := bytes.NewBuffer(make([]byte, 0, c.Body.Size+bytes.MinRead))
+	if _, err := body.ReadFrom(in); err != nil {
+		return Events{}, fmt.Errorf("reading %s: %w", key, err)
+	}
+	data, err := r.decode(nil, key, body.Bytes(), c.Body, archive.MaxChunk)
+	return Events{Chunk: c, Data: data}, err
+}
+
+// Chunks yields, in order, the chunks of the spans that hold any of the wanted transactions. A transaction that two
+// spans hold may come twice. The caller owns each Data.
+func (r *Repository) Chunks(ctx context.Context, spans []archive.Span, want gtid.Set) iter.Seq2[Events, error] {
+	return func(yield func(Events, error) bool) {
+		for _, s := range spans {
+			numbers, err := r.wanted(ctx, s, want)
+			if err != nil {
+				yield(Events{}, err)
+				return
+			}
+			for _, n := range numbers {
+				e, err := r.events(ctx, s.Writer, n)
+				if e.Skip = s.Dead; !yield(e, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+// wanted are the numbers of a span's chunks that hold any of a set. Headers are read only if some do not.
+func (r *Repository) wanted(ctx context.Context, s archive.Span, want gtid.Set) (numbers []int64, err error) {
+	switch {
+	case want.Contains(s.GTIDs) && s.Dead.IsEmpty():
+		for n := s.First; n <= s.Last; n++ {
+			numbers = append(numbers, n)
+		}
+		return numbers, nil
+	case want.Intersect(s.GTIDs).IsEmpty():
+		return nil, nil
+	}
+	chunks, err := r.headers(ctx, s)
+	for _, c := range chunks {
+		if !want.Intersect(c.GTIDs.Union(c.Partial).Minus(s.Dead)).IsEmpty() {
+			numbers = append(numbers, c.Number)
+		}
+	}
+	return numbers, err
+}

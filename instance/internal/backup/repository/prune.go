@@ -1,0 +1,199 @@
+package repository
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Prune applies the retention policy. It records what expires now, and deletes what expired more than archive.Grace ago
+// and what failed backups and demoted primaries left behind. Without a readable index it deletes no chunk.
+func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.Time) (protocol.PruneResult, error) {
+	var result protocol.PruneResult
+	c, err := r.withoutIndex(ctx)
+	if err != nil {
+		return result, err
+	}
+	var warnings []string
+	listed, err := r.index(ctx)
+	switch {
+	case protocol.CauseOf(err) == protocol.CauseUnknownFormat:
+		return result, err
+	case err != nil:
+		listed = nil
+		warnings = append(warnings, "no archived binary logs were deleted: "+err.Error())
+	case listed != nil:
+		c.Index = new(*listed)
+		c.Index.Drop(c.Expired)
+		c = c.Named()
+	}
+	// An unreadable backup must not displace the older ones.
+	found, err := r.Inspector().inspectSome(ctx, c.Bases, nil)
+	if err != nil {
+		return result, err
+	}
+	c = r.Opening(c.With(found), archive.Server{})
+	for _, u := range c.Unreadable {
+		warnings = append(warnings, "kept: "+u.Message)
+	}
+	result.Warning = strings.Join(warnings[:min(len(warnings), 3)], "; ")
+	if kept := c.Kept(job.Retention, now); len(kept) > 0 && job.Retention > 0 {
+		result.KeptFrom = kept[0].ConsistentAt
+	}
+	c.Expired = c.Expire(job.Retention, now)
+	if _, err := put(ctx, r, archive.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
+		return result, err
+	}
+	for _, sweep := range []func() (int, error){
+		func() (int, error) { return r.sweepBases(ctx, c, job.Active, now) },
+		func() (int, error) { return r.sweepChunks(ctx, c, now) },
+	} {
+		n, err := sweep()
+		if result.Deleted += n; err != nil {
+			return result, err
+		}
+	}
+	_, err = put(ctx, r, archive.ExpiredKey, c.Expired.Pending(listed, now), store.PutOptions{})
+	return result, err
+}
+
+// sweepBases deletes expired bases, and the parts of backups that never got a manifest.
+func (r *Repository) sweepBases(ctx context.Context, c archive.Catalog, active []string, now time.Time) (deleted int, err error) {
+	ids, err := r.baseIDs(ctx)
+	if err != nil {
+		return 0, err
+	}
+	for _, id := range ids {
+		expired := c.Expired.HasBase(id)
+		if expired && c.Expired.Pending(nil, now).HasBase(id) || !expired && (c.Has(id) || slices.Contains(active, id)) {
+			continue
+		}
+		objects, err := r.list(ctx, archive.BaseDir(id), store.Recursive)
+		if err != nil {
+			return deleted, err
+		}
+		// A backup that started after the list of active ones was made has recent objects.
+		if !expired && slices.ContainsFunc(objects, func(o store.Object) bool {
+			return !strings.HasSuffix(o.Key, ".part") || now.Sub(o.Modified) < archive.Grace
+		}) {
+			continue
+		}
+		if err := r.removeBase(ctx, id, objects); err != nil {
+			return deleted, err
+		}
+		deleted += len(objects)
+	}
+	return deleted, nil
+}
+
+// sweepChunks deletes obsolete chunks and the indexes of earlier writers.
+func (r *Repository) sweepChunks(ctx context.Context, c archive.Catalog, now time.Time) (int, error) {
+	if c.Index == nil {
+		return 0, nil
+	}
+	var obsolete []store.Object
+	for _, prefix := range []string{archive.BinlogPrefix, archive.IndexPrefix} {
+		for o, err := range r.store.List(ctx, r.key(prefix), store.Recursive) {
+			if err != nil {
+				return 0, fmt.Errorf("listing %s: %w", r.key(prefix), err)
+			}
+			o.Key = strings.TrimPrefix(o.Key, r.key(""))
+			w, n, ok := archive.ParseChunkKey(o.Key)
+			if !ok {
+				w, ok = archive.ParseIndexKey(o.Key)
+				n = 0 // No span has a chunk 0, so an index is treated like a chunk that was not adopted.
+			}
+			if ok && c.Obsolete(w, n, o.Modified, now) {
+				obsolete = append(obsolete, o)
+			}
+		}
+	}
+	return len(obsolete), r.remove(ctx, obsolete)
+}
+
+// Delete removes one base backup, unless a live archive needs it, or the whole archive.
+func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now time.Time) (protocol.DeleteResult, error) {
+	if job.BackupID == "" {
+		return protocol.DeleteResult{}, r.deleteAll(ctx)
+	}
+	if _, err := r.Manifest(ctx, job.BackupID); err != nil && !absent(err) && protocol.CauseOf(err) != protocol.CauseObjectDamaged {
+		return protocol.DeleteResult{}, err
+	}
+	if job.Live {
+		c, err := r.Catalog(ctx)
+		if err != nil {
+			return protocol.DeleteResult{}, err
+		}
+		found, err := r.Inspector().inspectSome(ctx, c.Bases, nil)
+		if err != nil {
+			return protocol.DeleteResult{}, err
+		}
+		c = r.Opening(c.With(found), archive.Server{})
+		// An expired base is left to its grace period.
+		if needed := c.Needs(job.BackupID, job.Retention, now); needed || c.Expired.HasBase(job.BackupID) {
+			return protocol.DeleteResult{Kept: needed}, nil
+		}
+	}
+	objects, err := r.list(ctx, archive.BaseDir(job.BackupID), store.Recursive)
+	if err == nil {
+		err = r.removeBase(ctx, job.BackupID, objects)
+	}
+	return protocol.DeleteResult{}, err
+}
+
+// deleteAll removes manifests first and archive.json last, so that an interrupted run leaves no backup that seems whole.
+func (r *Repository) deleteAll(ctx context.Context) error {
+	if _, err := get[archive.Info](ctx, r, archive.InfoKey); protocol.CauseOf(err) == protocol.CauseUnknownFormat {
+		return err
+	}
+	objects, err := r.list(ctx, "", store.Recursive)
+	if err != nil {
+		return err
+	}
+	var manifests, data, info []store.Object
+	for _, o := range objects {
+		switch {
+		case o.Key == archive.InfoKey:
+			info = append(info, o)
+		case strings.HasPrefix(o.Key, archive.BasePrefix) && !strings.HasSuffix(o.Key, ".part"):
+			manifests = append(manifests, o)
+		default:
+			data = append(data, o)
+		}
+	}
+	for _, batch := range [][]store.Object{manifests, data, info} {
+		if err := r.remove(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Repository) removeBase(ctx context.Context, id string, objects []store.Object) error {
+	if err := r.remove(ctx, []store.Object{{Key: archive.ManifestKey(id)}}); err != nil {
+		return err
+	}
+	return r.remove(ctx, objects)
+}
+
+func (r *Repository) remove(ctx context.Context, objects []store.Object) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelReads)
+	for _, o := range objects {
+		group.Go(func() error {
+			if err := r.store.Delete(ctx, r.key(o.Key)); err != nil {
+				return fmt.Errorf("deleting %s: %w", o.Key, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}

@@ -1,0 +1,109 @@
+package repository
+
+import (
+	"context"
+	"fmt"
+
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Resolve picks the archive that a recovery request means, and plans the recovery from backups that a server can
+// open. It only reads.
+func Resolve(ctx context.Context, q protocol.Recovery, server archive.Server) (*Repository, archive.Plan, error) {
+	s, codec, err := connect(q.Store)
+	if err != nil {
+		return nil, archive.Plan{}, err
+	}
+	return ResolveIn(ctx, s, codec, q, server)
+}
+
+// ResolveIn is Resolve in a store that is open already.
+func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, server archive.Server) (*Repository, archive.Plan, error) {
+	line, err := lineage(ctx, s, codec, q)
+	if err != nil {
+		return nil, archive.Plan{}, err
+	}
+	if archive.ReusedInLineage(line, q.Target) {
+		return nil, archive.Plan{}, archive.Ambiguous(line, fmt.Sprintf("%s names different transactions in a Cluster and the one recovered from it", q.Target.GTIDs))
+	}
+	var first error
+	for _, c := range line {
+		r := New(s, codec, c.Info)
+		plan, err := r.Plan(ctx, r.Opening(c, server), q.BackupID, q.Target)
+		if err == nil {
+			return r, plan, nil
+		}
+		if first == nil {
+			first = err
+		}
+		if !ancestorMayHave(q.Target, protocol.CauseOf(err)) {
+			break
+		}
+	}
+	if len(line) > 1 && protocol.CauseOf(first) == protocol.CauseBackupNotFound {
+		first = archive.Ambiguous(line, first.Error())
+	}
+	return nil, archive.Plan{}, first
+}
+
+// ancestorMayHave reports whether a target that an archive refused is looked for in the archive it was recovered from.
+// The latest point never is: the ancestor's is older data.
+func ancestorMayHave(t protocol.Target, refusal protocol.Cause) bool {
+	byGTID := t.Kind == protocol.TargetGTID || t.Kind == protocol.TargetBeforeGTID
+	switch refusal {
+	case protocol.CauseTargetBeforeBackup, protocol.CauseBackupNotFound:
+		return byGTID || t.Kind == protocol.TargetTime
+	case protocol.CauseTargetBeyondArchive:
+		return byGTID
+	default:
+		return false
+	}
+}
+
+// lineage reads the archives that a request may mean, last descendant first.
+func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]archive.Catalog, error) {
+	ids, err := archiveIDs(ctx, s, q)
+	if err != nil {
+		return nil, err
+	}
+	var all []archive.Catalog
+	for _, id := range ids {
+		c, err := New(s, codec, archive.Info{ID: id, Cluster: q.Cluster}).Catalog(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("archive %s: %w", id, err)
+		}
+		// The keys say where the archive is, also if it was copied from elsewhere.
+		c.Info.ID, c.Info.Cluster = id, q.Cluster
+		if q.BackupID != "" && c.Has(q.BackupID) {
+			return []archive.Catalog{c}, nil
+		}
+		all = append(all, c)
+	}
+	if q.BackupID != "" && len(all) > 1 {
+		return nil, protocol.Failf(protocol.CauseBackupNotFound, "no archive of Cluster %s has a backup %s: check backupID", q.Cluster, q.BackupID)
+	}
+	line, err := archive.Lineage(all)
+	if err == nil && len(line) == 0 {
+		err = protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", q.Cluster)
+	}
+	return line, err
+}
+
+func archiveIDs(ctx context.Context, s store.Store, q protocol.Recovery) ([]string, error) {
+	if q.ArchiveID != "" {
+		return []string{q.ArchiveID}, checkNames(q.Cluster, q.ArchiveID)
+	}
+	if err := checkNames(q.Cluster); err != nil {
+		return nil, err
+	}
+	var objects []store.Object
+	for o, err := range s.List(ctx, q.Cluster+"/", store.Shallow) {
+		if err != nil {
+			return nil, fmt.Errorf("listing the archives of %s: %w", q.Cluster, err)
+		}
+		objects = append(objects, o)
+	}
+	return directories(objects, q.Cluster+"/"), nil
+}

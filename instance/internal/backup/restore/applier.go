@@ -1,0 +1,234 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	relayName    = "relay"
+	firstFile    = ".000001"
+	replayRemedy = "recover from a later backup, or to a point before this transaction"
+	// idlePolls is how many polls in a row, a second each, may find the applier idle before a batch counts as failed.
+	idlePolls = 120
+)
+
+// applier applies one batch after another in a running server.
+type applier struct {
+	server *Server
+	dir    string
+	meter  *transfer.Meter
+	// total and done count transactions; size is that of the done ones.
+	total, done uint64
+	size        int64
+}
+
+// apply applies a batch and removes its file.
+//
+// Rules are relaxed for single DDL statements, and a table is skipped only between them, because a filter would skip
+// the table's DDL too. A batch that needs either is split at its DDL statements.
+func (a *applier) apply(ctx context.Context, b batch) error {
+	defer func() { _ = os.Remove(b.path) }()
+	if b.content == mixed && len(a.server.ignored) > 0 {
+		return a.split(ctx, b, b.gtids)
+	}
+	stop, err := a.run(ctx, b)
+	if err != nil {
+		return err
+	}
+	executed, err := a.server.Executed(ctx)
+	if err != nil {
+		return err
+	}
+	left := b.gtids.Minus(branch.LineOf(b.gtids).Select(executed))
+	applied := b.gtids.Count() - left.Count()
+	a.report(b, applied)
+	a.done, a.size = a.done+applied, a.size+int64(float64(b.size)*float64(applied)/float64(b.gtids.Count()))
+	switch {
+	case stop == nil && b.content == oneDDL:
+		return a.server.afterDDL(ctx)
+	case stop == nil:
+		return nil
+	}
+	retry, err := a.adapt(ctx, b, stop)
+	switch {
+	case err != nil:
+		return err
+	case retry:
+		return a.split(ctx, b, left)
+	}
+	err = protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %d: %s; %s", stop.errno, stop.message, replayRemedy)
+	if branch.IsPosition(executed) {
+		err = fmt.Errorf("after %s: %w", executed, err) // MariaDB's error does not name the transaction.
+	}
+	return err
+}
+
+// adapt reports whether another attempt may get past an error, and prepares the server for it.
+func (a *applier) adapt(ctx context.Context, b batch, stop *stopped) (retry bool, err error) {
+	if b.content != oneDDL {
+		retry, err = a.server.ignoreIncomplete(ctx, stop)
+		return retry || b.content == mixed, err
+	}
+	next, retry := a.server.rules.relaxed(stop)
+	if !retry {
+		return false, nil
+	}
+	return true, a.server.adopt(ctx, next)
+}
+
+// split applies some transactions of a batch, with each DDL statement in a batch of its own.
+func (a *applier) split(ctx context.Context, b batch, left gtid.Set) error {
+	file, err := os.Open(b.path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	pieces := batcher{prefix: b.path, left: left, emit: a.apply, splitAtDDL: true}
+	defer pieces.discard()
+	if err := pieces.copy(ctx, b.asChunk(), gtid.Set{}, io.NewSectionReader(file, b.end-b.size, b.size)); err != nil {
+		return err
+	}
+	return pieces.flush(ctx)
+}
+
+// run creates a channel whose only relay log is the batch, runs its applier, and removes the channel with its files.
+func (a *applier) run(ctx context.Context, b batch) (*stopped, error) {
+	base := filepath.Join(a.dir, relayName+"-"+flavor.RecoveryChannel)
+	file := base + firstFile
+	// The server deletes its link, and may do so before it has applied everything.
+	if err := link(b.path, file); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(base+".index", []byte(file+"\n"), 0o640); err != nil {
+		return nil, err
+	}
+	var ignored [][2]string
+	for _, t := range a.server.ignored {
+		if b.content != oneDDL {
+			ignored = append(ignored, t)
+		}
+	}
+	start := a.server.SQL.Apply(file)
+	if err := a.server.Exec(ctx, slices.Insert(start, len(start)-1, a.server.rules.flavor.Ignore(ignored)...)...); err != nil {
+		return nil, fmt.Errorf("starting the applier: %w", err)
+	}
+	stop, err := a.await(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.server.Exec(ctx, a.server.SQL.Reset...); err != nil {
+		return nil, fmt.Errorf("stopping the applier: %w", err)
+	}
+	return stop, nil
+}
+
+// link copies the file on a volume without hard links.
+func link(from, to string) error {
+	if os.Link(from, to) == nil {
+		return nil
+	}
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return cmp.Or(err, out.Close())
+}
+
+// await returns nil once the batch is applied, or the error that stopped the applier.
+func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
+	left, line := b.gtids, branch.LineOf(b.gtids)
+	for idle := 0; idle < idlePolls; idle++ {
+		if err := a.server.Exec(ctx, a.server.SQL.Wait(b.logged.String())); err != nil {
+			return nil, fmt.Errorf("waiting for the applier: %w", err)
+		}
+		executed, err := a.server.Executed(ctx)
+		if err != nil {
+			return nil, err
+		}
+		before := left
+		if left = left.Minus(line.Select(executed)); left.IsEmpty() {
+			return nil, nil
+		}
+		a.report(b, b.gtids.Count()-left.Count())
+		busy, stop, err := a.state(ctx, b)
+		if stop != nil || err != nil {
+			return stop, err
+		}
+		if busy || !left.Equal(before) {
+			idle = 0
+		}
+	}
+	return nil, protocol.Failf(protocol.CauseReplayFailed, "the applier is idle and has not applied %.300s", branch.Text(left))
+}
+
+// state reports whether a transaction is being applied, or why the applier has stopped.
+func (a *applier) state(ctx context.Context, b batch) (busy bool, stop *stopped, err error) {
+	status, err := a.server.Rows(ctx, a.server.SQL.Status)
+	if err != nil || len(status) != 1 {
+		return false, nil, fmt.Errorf("reading the applier's status: %w", cmp.Or(err, os.ErrNotExist))
+	}
+	s := status[0]
+	at, _ := strconv.ParseInt(s["Relay_Log_Pos"], 10, 64)
+	busy = at < b.end && filepath.Ext(s["Relay_Log_File"]) == firstFile
+	if a.server.SQL.Workers != "" {
+		if busy, stop, err = a.workers(ctx); stop != nil || err != nil {
+			return false, stop, err
+		}
+	}
+	if s[a.server.SQL.Running] != "Yes" {
+		// The statement follows the error. MariaDB logs passwords in account statements as the client sent them.
+		reason, _, _ := strings.Cut(s["Last_SQL_Error"], " Query: ")
+		return false, stoppedWith(s["Last_SQL_Errno"], reason), nil
+	}
+	return busy, nil, nil
+}
+
+func (a *applier) workers(ctx context.Context) (busy bool, stop *stopped, err error) {
+	workers, err := a.server.Rows(ctx, a.server.SQL.Workers)
+	if err != nil {
+		return false, nil, fmt.Errorf("reading the applier's status: %w", err)
+	}
+	for _, w := range workers {
+		if w["LAST_ERROR_NUMBER"] != "0" {
+			return false, stoppedWith(w["LAST_ERROR_NUMBER"], w["LAST_ERROR_MESSAGE"]), nil
+		}
+		busy = busy || w["APPLYING_TRANSACTION"] != ""
+	}
+	return busy, nil, nil
+}
+
+func stoppedWith(number, message string) *stopped {
+	errno, _ := strconv.ParseUint(number, 10, 16)
+	return &stopped{errno: uint16(errno), message: message}
+}
+
+// report estimates bytes and commit time from the number of applied transactions of the current batch.
+func (a *applier) report(b batch, applied uint64) {
+	share := float64(applied) / float64(b.gtids.Count())
+	a.meter.Update(func(p *protocol.Progress) {
+		p.Bytes = a.size + int64(share*float64(b.size))
+		p.TotalBytes = int64(float64(p.Bytes) * float64(a.total) / float64(max(a.done+applied, 1)))
+		p.CommitTime = b.first.Add(time.Duration(share * float64(b.last.Sub(b.first)))).UTC()
+	})
+}

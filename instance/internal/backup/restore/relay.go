@@ -1,0 +1,258 @@
+package restore
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"iter"
+	"os"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// batchSize is the size at which a batch ends. Two exist at a time: one is applied while the next is written.
+const batchSize = 128 << 20
+
+// batch is one relay log file. Its transactions come from one source file in their order, so that their logical clock
+// only increases. A hole in the clock, where a heartbeat write was dropped, makes the applier wait for its workers once.
+type batch struct {
+	path   string
+	source string
+	// description is the source file's format description event.
+	description []byte
+	content     content
+	// gtids are named as in the archive, logged as the server knows them.
+	gtids, logged gtid.Set
+	// size is that of the transactions, end that of the file.
+	end      int64
+	size     int64
+	sequence int64
+	// first and last are commit times.
+	first, last time.Time
+}
+
+// content is what a batch is known to hold.
+type content int
+
+const (
+	mixed content = iota
+	noDDL
+	oneDDL
+)
+
+// asChunk describes the batch's transactions for a batcher.
+func (b batch) asChunk() archive.Chunk {
+	return archive.Chunk{GTIDs: b.gtids, Source: b.source, Description: b.description}
+}
+
+// batcher writes archived transactions into batches.
+type batcher struct {
+	// prefix begins the paths of the files.
+	prefix string
+	// splitAtDDL gives each DDL statement a batch of its own.
+	splitAtDDL bool
+	// left is what no emitted batch holds.
+	left gtid.Set
+	emit func(context.Context, batch) error
+
+	count   int
+	current batch
+	file    *os.File
+	out     *bufio.Writer
+}
+
+// run emits batches until the chunks end. After an error it can run again, with the chunks that hold left.
+func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, error]) error {
+	defer b.discard()
+	next, stop := iter.Pull2(chunks)
+	defer stop()
+	for {
+		e, err, more := next()
+		switch {
+		case !more:
+			return b.flush(ctx)
+		case err != nil:
+			return b.interrupted(ctx, err)
+		}
+		body := &bodyReader{events: e, next: next}
+		if err := b.copy(ctx, e.Chunk, e.Skip, body); err != nil {
+			if body.err != nil {
+				return b.interrupted(ctx, body.err)
+			}
+			return fmt.Errorf("chunk %s: %w", archive.ChunkKey(e.Chunk.Writer, e.Chunk.Number), err)
+		}
+	}
+}
+
+func (b *batcher) copy(ctx context.Context, c archive.Chunk, skip gtid.Set, body io.Reader) error {
+	scanner, err := binlog.NewScanner(body, c.Description)
+	if err != nil {
+		return err
+	}
+	line := branch.LineOf(c.GTIDs.Union(c.Partial))
+	for {
+		t, err := scanner.Next()
+		one := line.Last(t.GTID)
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case !b.left.Contains(one) || skip.Contains(one) || b.current.gtids.Contains(one):
+			continue
+		}
+		if err := b.prepare(ctx, c, t, b.classify(scanner)); err != nil {
+			return err
+		}
+		size, err := scanner.WriteTo(b.out)
+		if err != nil {
+			return err
+		}
+		b.current.gtids, b.current.logged = b.current.gtids.Union(one), b.current.logged.Union(t.GTID)
+		b.current.size, b.current.end = b.current.size+size, b.current.end+size
+		b.current.sequence, b.current.last = t.SequenceNumber, t.Commit
+	}
+}
+
+func (b *batcher) classify(s *binlog.Scanner) content {
+	switch {
+	case !b.splitAtDDL:
+		return mixed
+	case s.IsDDL():
+		return oneDDL
+	}
+	return noDDL
+}
+
+// prepare opens a batch that the transaction fits into.
+func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transaction, kind content) error {
+	restarted := t.SequenceNumber != 0 && t.SequenceNumber <= b.current.sequence
+	joins := kind != oneDDL && kind == b.current.content
+	if b.file != nil && joins && b.current.source == c.Source && b.current.size < batchSize && !restarted {
+		return nil
+	}
+	if err := b.flush(ctx); err != nil {
+		return err
+	}
+	header, err := relayHeader(c.Description)
+	if err != nil {
+		return err
+	}
+	b.count++
+	b.current = batch{
+		path: fmt.Sprintf("%s.%d", b.prefix, b.count), source: c.Source, description: slices.Clone(c.Description), content: kind,
+		first: t.Commit, end: int64(len(header)),
+	}
+	if b.file, err = os.OpenFile(b.current.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
+		return err
+	}
+	b.out = bufio.NewWriterSize(b.file, 256<<10)
+	_, err = b.out.Write(header)
+	return err
+}
+
+func (b *batcher) flush(ctx context.Context) error {
+	if b.file == nil {
+		return nil
+	}
+	if err := errors.Join(b.out.Flush(), b.file.Close()); err != nil {
+		return fmt.Errorf("writing a relay log: %w", err)
+	}
+	full := b.current
+	b.file, b.current, b.left = nil, batch{}, b.left.Minus(full.gtids)
+	return b.emit(ctx, full)
+}
+
+// interrupted returns why a chunk could not be read. After an outage it first emits the batch's whole transactions, so
+// that a replay advances over an unreliable connection.
+func (b *batcher) interrupted(ctx context.Context, cause error) error {
+	if protocol.CauseOf(cause) != protocol.CauseStoreUnreachable || b.current.gtids.IsEmpty() {
+		return cause
+	}
+	var err error
+	if b.out.Buffered() > 0 { // An empty writer may hold the reader's error.
+		err = b.out.Flush()
+	}
+	if err = errors.Join(err, b.file.Truncate(b.current.end)); err != nil {
+		return fmt.Errorf("writing a relay log: %w", err)
+	}
+	b.out.Reset(b.file)
+	return cmp.Or(b.flush(ctx), cause)
+}
+
+func (b *batcher) discard() {
+	if b.file != nil {
+		_ = b.file.Close()
+		_ = os.Remove(b.current.path)
+	}
+	b.file, b.current = nil, batch{}
+}
+
+// relayHeader begins a file as the source did. MySQL rejects a log with GTIDs but without a Previous_gtids event,
+// so it gets an empty one.
+func relayHeader(description []byte) ([]byte, error) {
+	if binlog.IsMariaDB(description) {
+		return slices.Concat([]byte(binlog.Magic), description), nil
+	}
+	checksummed, err := binlog.Checksummed(description)
+	if err != nil {
+		return nil, err
+	}
+	const typeAt, sizeAt, positionAt, flagsAt, emptySet, ignorable = 4, 9, 13, 17, 8, 0x80
+	event := make([]byte, binlog.HeaderSize+emptySet)
+	size := len(event)
+	if checksummed {
+		size += binlog.ChecksumSize
+	}
+	copy(event, description[:sizeAt]) // time and server_id
+	event[typeAt] = byte(binlog.PreviousGTIDsEvent)
+	binary.LittleEndian.PutUint32(event[sizeAt:], uint32(size))
+	binary.LittleEndian.PutUint32(event[positionAt:], uint32(len(binlog.Magic)+len(description)+size))
+	binary.LittleEndian.PutUint16(event[flagsAt:], ignorable)
+	if checksummed {
+		event = binary.LittleEndian.AppendUint32(event, crc32.ChecksumIEEE(event))
+	}
+	return slices.Concat([]byte(binlog.Magic), description, event), nil
+}
+
+// bodyReader reads a chunk's events, and the following chunks' while a transaction continues.
+type bodyReader struct {
+	events repository.Events
+	next   func() (repository.Events, error, bool)
+	// err is why the next chunk could not be read.
+	err error
+}
+
+func (r *bodyReader) Read(p []byte) (int, error) {
+	for len(r.events.Data) == 0 {
+		before := r.events.Chunk
+		if before.Partial.IsEmpty() {
+			return 0, io.EOF
+		}
+		e, err, more := r.next()
+		if err == nil && (!more || !e.Chunk.Continued || e.Chunk.Writer != before.Writer || e.Chunk.Number != before.Number+1) {
+			err = protocol.Failf(protocol.CauseObjectDamaged, "the transaction %s does not continue after chunk %s",
+				before.Partial, archive.ChunkKey(before.Writer, before.Number))
+		}
+		if err != nil {
+			r.err = err
+			return 0, err
+		}
+		r.events = e
+	}
+	n := copy(p, r.events.Data)
+	r.events.Data = r.events.Data[n:]
+	return n, nil
+}

@@ -1,0 +1,50 @@
+package search
+
+import (
+	"slices"
+
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Catalog describes an archive. Backups with an unreadable manifest come last.
+func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
+	a := &protocol.CatalogAnswer{ArchiveID: c.Info.ID, Backups: []protocol.StoredBackup{}}
+	var usable []archive.Manifest
+	for _, history := range c.Histories() {
+		usable = append(usable, history.Usable()...)
+	}
+	for _, m := range c.Bases {
+		b := storedBackup(m)
+		if b.Unusable = m.Fault; !slices.ContainsFunc(usable, func(u archive.Manifest) bool { return u.ID == m.ID }) {
+			b.Unusable = &protocol.Failure{Cause: protocol.CauseTargetDisowned, Message: "it holds transactions that a failover or a reset disowned"}
+		}
+		a.Backups = append(a.Backups, b)
+	}
+	for _, u := range c.Unreadable {
+		a.Backups = append(a.Backups, protocol.StoredBackup{ID: u.ID, Unusable: &u.Failure})
+	}
+	a.Windows, _ = c.Windows()
+	if c.Index != nil {
+		a.Disowned, a.Missing = branch.Plain(c.Index.Disowned), branch.Plain(c.Index.Missing)
+	}
+	return a
+}
+
+// Plan describes a recovery.
+func Plan(p archive.Plan) *protocol.PlanAnswer {
+	a := &protocol.PlanAnswer{
+		ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), Transactions: p.End.Minus(p.Base.GTIDs).Count(), End: branch.Plain(p.End), EndTime: p.EndTime,
+	}
+	for _, s := range p.Spans {
+		a.BinlogBytes += s.DataSize
+	}
+	return a
+}
+
+func storedBackup(m archive.Manifest) protocol.StoredBackup {
+	return protocol.StoredBackup{
+		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.Plain(), Size: m.Size, DataSize: m.DataSize,
+	}
+}

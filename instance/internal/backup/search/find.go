@@ -1,0 +1,271 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// buffered is the size up to which a transaction is copied. A larger one is streamed, which costs a goroutine.
+const buffered = 1 << 20
+
+// Find returns the newest transactions that match, including those that the Cluster inherited from earlier Clusters of
+// the same name.
+func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+	if q.Limit < 1 || q.Limit > protocol.MaxFindLimit {
+		return nil, fmt.Errorf("limit: %d is not between 1 and %d", q.Limit, protocol.MaxFindLimit)
+	}
+	found, err := own.find(ctx, q)
+	if err != nil || own.Content.Index != nil && (found.More || own.existedAt(q.Since)) {
+		return found, err
+	}
+	archived := own.Content.Index != nil
+	for a, err := range own.ancestors(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		older, err := a.find(ctx, q)
+		if err != nil {
+			return nil, fmt.Errorf("the earlier archive %s: %w", a.destination.ArchiveID, err)
+		}
+		for n := range older.Matches {
+			older.Matches[n].ArchiveID = a.destination.ArchiveID
+		}
+		all := slices.Concat(older.Matches, found.Matches)
+		found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
+		found.Missing, archived = found.Missing.Union(older.Missing), archived || a.Content.Index != nil
+		if archived && (found.More || a.existedAt(q.Since)) {
+			break
+		}
+	}
+	if !archived {
+		return nil, protocol.Failf(protocol.CauseObjectMissing, "no binary log has been archived; set spec.backup.continuousArchiving.enabled")
+	}
+	return found, nil
+}
+
+// find searches the histories of one archive, from the newest back.
+func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protocol.FindAnswer, err error) {
+	histories := a.Content.Histories()
+	if a.inherited != nil {
+		histories = histories[:1] // A GTID set does not tell which history it is from.
+	}
+	for _, c := range histories {
+		older, err := a.findIn(ctx, c, q)
+		if err != nil {
+			return nil, err
+		}
+		for n := range older.Matches {
+			if len(histories) > 1 {
+				older.Matches[n].BackupID = backupBefore(c, older.Matches[n].GTID)
+			}
+		}
+		if found == nil {
+			found = older
+		} else {
+			all := slices.Concat(older.Matches, found.Matches)
+			found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
+		}
+		if found.More {
+			break
+		}
+	}
+	return found, nil
+}
+
+// backupBefore is the newest base backup of a history that lacks a transaction, else its oldest; empty without any.
+func backupBefore(c archive.Catalog, transaction gtid.Set) (id string) {
+	for _, m := range c.Usable() {
+		if id == "" || !branch.Numbers(m.GTIDs).Contains(branch.Numbers(transaction)) {
+			id = m.ID
+		}
+	}
+	return id
+}
+
+// findIn searches one history. It reads spans from the newest back, and stops once no older one can change the answer.
+func (a Archive) findIn(ctx context.Context, c archive.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+	r := a.Repository
+	if c.Index == nil {
+		return &protocol.FindAnswer{Matches: []protocol.Match{}}, nil
+	}
+	f := &finder{query: q, reader: eventReader{filter: newFilter(q)}}
+	defer f.reader.close()
+	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(a.relevant(c.Index.Missing))}
+	spans := slices.Clone(c.Index.Spans)
+	slices.Reverse(spans) // Of two with the same time, the later one was written last.
+	slices.SortStableFunc(spans, func(a, b archive.Span) int { return b.LastCommit.Compare(a.LastCommit) })
+	skip := c.Index.Disowned
+	for _, s := range spans {
+		if f.answer.More && s.LastCommit.Before(f.answer.Matches[0].Commit) {
+			break
+		}
+		want := a.relevant(s.GTIDs.Minus(skip))
+		if want.IsEmpty() || !f.overlaps(s.FirstCommit, s.LastCommit) {
+			continue
+		}
+		// MariaDB's commit times are whole seconds, so the order of the spans must break ties.
+		newer := f.answer.Matches
+		f.answer.Matches, f.line = []protocol.Match{}, branch.LineOf(s.GTIDs)
+		if err := f.span(r.Chunks(ctx, []archive.Span{s}, want), want); err != nil {
+			return nil, err
+		}
+		f.answer.Matches, skip = append(f.answer.Matches, newer...), skip.Union(s.GTIDs)
+		f.trim()
+	}
+	return &f.answer, nil
+}
+
+type finder struct {
+	query  protocol.FindQuery
+	reader eventReader
+	buffer bytes.Buffer
+	// line names the transactions of the current span.
+	line   branch.Line
+	answer protocol.FindAnswer
+}
+
+func (f *finder) overlaps(first, last time.Time) bool {
+	return !last.Before(f.query.Since) && (f.query.Until.IsZero() || !first.After(f.query.Until))
+}
+
+// trim keeps the newest matches.
+func (f *finder) trim() {
+	slices.SortStableFunc(f.answer.Matches, func(a, b protocol.Match) int { return a.Commit.Compare(b.Commit) })
+	if extra := len(f.answer.Matches) - f.query.Limit; extra > 0 {
+		f.answer.Matches, f.answer.More = slices.Delete(f.answer.Matches, 0, extra), true
+	}
+}
+
+func (f *finder) span(chunks iter.Seq2[repository.Events, error], want gtid.Set) error {
+	next, stop := iter.Pull2(chunks)
+	defer stop()
+	for {
+		first, err, ok := next()
+		if !ok || err != nil {
+			return err
+		}
+		chunk := first.Chunk
+		if err := f.scan(&chunkReader{current: first, next: next}, chunk, want); err != nil {
+			return fmt.Errorf("searching %s: %w", archive.ChunkKey(chunk.Writer, chunk.Number), err)
+		}
+	}
+}
+
+func (f *finder) scan(events io.Reader, chunk archive.Chunk, want gtid.Set) error {
+	checksummed, err := binlog.Checksummed(chunk.Description)
+	if err != nil {
+		return err
+	}
+	scanner, err := binlog.NewScanner(events, chunk.Description)
+	if err != nil {
+		return err
+	}
+	for n := 0; ; n++ {
+		t, err := scanner.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		// As a target, the earliest possible time stops before the transaction.
+		if bounded := chunk.Timed(n, archive.Transaction{Commit: t.Commit}); !bounded.Earliest.IsZero() {
+			t.Commit = bounded.Earliest
+		}
+		if !want.Contains(f.line.Last(t.GTID)) || !f.overlaps(t.Commit, t.Commit) {
+			continue
+		}
+		if err := f.inspect(scanner, checksummed); err != nil {
+			return fmt.Errorf("transaction %s: %w", t.GTID, err)
+		}
+		if m, ok := f.reader.match(); ok {
+			m.GTID, m.Commit = t.GTID, t.Commit.UTC()
+			if f.answer.Matches = append(f.answer.Matches, m); len(f.answer.Matches) >= 2*f.query.Limit {
+				f.trim()
+			}
+		}
+	}
+}
+
+func (f *finder) inspect(scanner *binlog.Scanner, checksummed bool) error {
+	f.buffer.Reset()
+	out := &inspection{buffer: &f.buffer, read: func(events io.Reader) error { return f.reader.transaction(events, checksummed) }}
+	_, err := scanner.WriteTo(out)
+	return out.finish(err)
+}
+
+// inspection passes a transaction to read: from the buffer, or through a pipe once it outgrows that.
+type inspection struct {
+	buffer *bytes.Buffer
+	read   func(io.Reader) error
+	pipe   *io.PipeWriter
+	done   chan error
+}
+
+func (n *inspection) Write(p []byte) (int, error) {
+	if n.pipe == nil {
+		if n.buffer.Len()+len(p) <= buffered {
+			return n.buffer.Write(p)
+		}
+		r, w := io.Pipe()
+		n.pipe, n.done = w, make(chan error, 1)
+		go func() {
+			err := n.read(io.MultiReader(n.buffer, r))
+			r.CloseWithError(err)
+			n.done <- err
+		}()
+	}
+	return n.pipe.Write(p)
+}
+
+// finish takes the result of writing the transaction.
+func (n *inspection) finish(err error) error {
+	switch {
+	case n.pipe != nil:
+		n.pipe.CloseWithError(err)
+		return cmp.Or(err, <-n.done)
+	case err != nil:
+		return err
+	}
+	return n.read(n.buffer)
+}
+
+// chunkReader reads one chunk and, if its transaction continues, the following ones.
+type chunkReader struct {
+	current repository.Events
+	next    func() (repository.Events, error, bool)
+}
+
+func (c *chunkReader) Read(p []byte) (int, error) {
+	for len(c.current.Data) == 0 {
+		if c.current.Chunk.Partial.IsEmpty() {
+			return 0, io.EOF
+		}
+		c.current.Data = nil
+		following, err, ok := c.next()
+		if err != nil {
+			return 0, err
+		}
+		if !ok {
+			return 0, io.EOF
+		}
+		c.current = following
+	}
+	n := copy(p, c.current.Data)
+	c.current.Data = c.current.Data[n:]
+	return n, nil
+}
