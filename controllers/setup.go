@@ -142,7 +142,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 			return catalog.SetupWithManager(mgr, catalog.Options{Rights: o.Rights, MaxConcurrentReconciles: n})
 		},
 		func() error {
-			return accounts.SetupWithManager(ctx, mgr, accounts.Options{
+			return declared.SetupWithManager(ctx, mgr, declared.Options{
 				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
 			})
 		},
@@ -165,7 +165,7 @@ func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances
 	if err != nil {
 		return err
 	}
-	if err := scheduledbackup.SetupWithManager(ctx, mgr, scheduledbackup.Options{MaxConcurrentReconciles: n}); err != nil {
+	if err := schedule.SetupWithManager(ctx, mgr, schedule.Options{MaxConcurrentReconciles: n}); err != nil {
 		return err
 	}
 	return archive.SetupWithManager(ctx, mgr, archive.Options{

@@ -13,8 +13,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/async/holder"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -54,7 +54,7 @@ func (r *rival) may() (heldBy string, may bool) {
 // run watches the Lease as a candidate does, without any fault of its own: it is the hardest rival.
 func (r *rival) run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		wake.Sleep(ctx, 20*time.Millisecond)
+		clock.Sleep(ctx, 20*time.Millisecond)
 		heldBy, free := r.may()
 		wants := r.w.api.Present().Status.CurrentPrimary != "c-3" && (heldBy != "" || r.random.IntN(50) == 0)
 		if free && wants {
@@ -78,7 +78,7 @@ func (r *rival) take(ctx context.Context) {
 		if r.w.server.now().Writable() {
 			r.w.t.Errorf("two writers at %s", r.w.clock.Now())
 		}
-		wake.Sleep(ctx, time.Second)
+		clock.Sleep(ctx, time.Second)
 	}
 	a.Mu.Lock()
 	l := a.StoredLease.DeepCopy()
@@ -130,7 +130,7 @@ func (w *world) supervise(ctx context.Context) error {
 	for ctx.Err() == nil {
 		st, changed := w.server.Watch()
 		if st.Pid == 0 {
-			wake.Sleep(ctx, 2*time.Second)
+			clock.Sleep(ctx, 2*time.Second)
 			w.server.mu.Lock()
 			w.server.hangs = false // a new process
 			w.server.mu.Unlock()

@@ -19,7 +19,6 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/loop"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -237,7 +236,7 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 		if d.ResumeRefused != "" && m.intent.PromotionUnreadable {
 			l.o.Log.Info(api.LogReassertRefused, "site", l.o.Name)
 		}
-		l.waitKey, l.waitSince, l.waitPause = key, now, wake.Backoff(pace.FirstWait, pace.LastWait)
+		l.waitKey, l.waitSince, l.waitPause = key, now, clock.Backoff(pace.FirstWait, pace.LastWait)
 	}
 	pause := l.waitPause.Step()
 	waited := now - l.waitSince

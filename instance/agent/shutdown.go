@@ -13,11 +13,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/async/holder"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/stop"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -231,6 +231,6 @@ func (s *Shutdown) until(ctx context.Context, bound time.Duration, so func() boo
 	ctx, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()
 	for !so() && ctx.Err() == nil {
-		wake.Sleep(ctx, stopPoll)
+		clock.Sleep(ctx, stopPoll)
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -118,7 +117,7 @@ func (s *testServer) step(ctx context.Context, name string, change func(*protoco
 	if err := s.answer(ctx); err != nil {
 		return err
 	}
-	wake.Sleep(ctx, s.takes[name])
+	clock.Sleep(ctx, s.takes[name])
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.errs[name]; err != nil {
@@ -220,7 +219,7 @@ func (s *testServer) Read(ctx context.Context) (*protocol.MySQL, error) {
 	slow := s.slow
 	s.mu.Unlock()
 	if slow > 0 {
-		wake.Sleep(ctx, slow)
+		clock.Sleep(ctx, slow)
 	}
 	if err := s.answer(ctx); err != nil {
 		return nil, err
@@ -382,7 +381,7 @@ func (p *testPeers) Ask(ctx context.Context, instances []string) []protocol.Repo
 		}
 	}
 	if silence > 0 {
-		wake.Sleep(ctx, silence)
+		clock.Sleep(ctx, silence)
 	}
 	return out
 }

@@ -72,10 +72,10 @@ func restoreChild(ctx context.Context, dir string) error {
 		return err
 	}
 	r := restore.Restore{
-		Host:    isolated.Host{Reaper: mysqltest.Reaper(), RunDir: dir, Command: mysqltest.Mysqld(os.Getenv(mysqltest.RootVariable), filepath.Join(dir, "my.cnf"))},
+		Host:    scratch.Host{Reaper: mysqltest.Reaper(), RunDir: dir, Command: mysqltest.Mysqld(os.Getenv(mysqltest.RootVariable), filepath.Join(dir, "my.cnf"))},
 		DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "binlog"), Progress: func(protocol.Progress) {},
 	}
-	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, archive.Server{}); err != nil {
+	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, format.Server{}); err != nil {
 		return err
 	}
 	if err := errors.Join(os.Mkdir(r.DataDir, 0o750), r.Unpack(ctx)); err != nil {

@@ -111,7 +111,7 @@ type source struct {
 	destination protocol.Destination
 	repo        *repository.Repository
 	db          *sql.DB
-	index       *archive.Index
+	index       *format.Index
 	archived    gtid.Set
 	chunks      int64
 	// chunkSize is where archive cuts chunks.
@@ -220,7 +220,7 @@ func (s *source) archive(t testing.TB) {
 	check(t, s.repo.Init(t.Context()))
 	first := s.index == nil
 	if first {
-		s.index = new(archive.Catalog{}.Takeover(1, gtid.Set{}, ""))
+		s.index = new(format.Catalog{}.Takeover(1, gtid.Set{}, ""))
 		s.index.Timeline = s.timeline
 	}
 	for _, file := range s.binlogs(t) {
@@ -238,7 +238,7 @@ func (s *source) archiveFile(t testing.TB, file string) {
 	scanner, err := binlog.NewScanner(in, preamble.Description)
 	check(t, err)
 	line := branch.LineOf(s.timeline.Primary(executed(t, s.db)))
-	var c archive.Chunk
+	var c format.Chunk
 	var body []byte
 	put := func() {
 		if len(body) > 0 {
@@ -249,7 +249,7 @@ func (s *source) archiveFile(t testing.TB, file string) {
 			check(t, s.repo.PutChunk(t.Context(), sealed))
 			s.index.Append(sealed.Chunk)
 		}
-		s.archived, c, body = s.archived.Union(c.GTIDs), archive.Chunk{}, nil
+		s.archived, c, body = s.archived.Union(c.GTIDs), format.Chunk{}, nil
 	}
 	defer put()
 	for {

@@ -204,7 +204,7 @@ func TestAForkedMariaDBArchive(t *testing.T) {
 	requirePoint(t, db, outcome, want)
 	requireNewMariaDBPrimary(t, g, db, outcome.End)
 
-	_, _, err := repository.Resolve(t.Context(), a.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: parse(t, fmt.Sprintf("0-%d-%d", a.Port, fork+1))}), archive.Server{})
+	_, _, err := repository.Resolve(t.Context(), a.request(protocol.Target{Kind: protocol.TargetGTID, GTIDs: parse(t, fmt.Sprintf("0-%d-%d", a.Port, fork+1))}), format.Server{})
 	if protocol.CauseOf(err) != protocol.CauseTargetDisowned {
 		t.Errorf("a target on the dead branch: %v", err)
 	}

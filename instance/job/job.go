@@ -52,7 +52,7 @@ func Run(ctx context.Context, o Options) error {
 	defer stop()
 	// A StorageClass with reclaimPolicy Retain keeps the volume. This runs last, so that it cannot delay the result.
 	defer func() {
-		if err := (isolated.Scratch{Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir)}).Empty(); err != nil {
+		if err := (scratch.Scratch{Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir)}).Empty(); err != nil {
 			o.Log.Error(err, "a copy of the data stays on the scratch volume")
 		}
 	}()
@@ -96,19 +96,19 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		r, err := repo.Delete(ctx, *job.Delete, time.Now())
 		return protocol.JobResult{Delete: &r}, err
 	}
-	scratch := isolated.Scratch{
+	space := scratch.Scratch{
 		Reaper: o.Reaper, Mysqld: o.Mysqld, Program: o.Program, Log: o.Log.WithName("mysqld"),
 		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
 	}
-	if scratch.Reaper == nil {
-		scratch.Reaper = mysqld.NewReaper(o.Log)
-		defer scratch.Reaper.Close()
+	if space.Reaper == nil {
+		space.Reaper = mysqld.NewReaper(o.Log)
+		defer space.Reaper.Close()
 	}
 	if job.Backup != nil {
-		r, err := backup.Take(ctx, repo, scratch, *job.Backup, progress)
+		r, err := base.Take(ctx, repo, space, *job.Backup, progress)
 		return protocol.JobResult{Backup: &r}, err
 	}
-	r, err := restore.Verify(ctx, repo, scratch, *job.Verify, progress)
+	r, err := restore.Verify(ctx, repo, space, *job.Verify, progress)
 	return protocol.JobResult{Verify: &r}, err
 }
 

@@ -21,19 +21,19 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func tools(t testing.TB) physical.Tools {
+func tools(t testing.TB) mariabackup.Tools {
 	t.Helper()
-	return physical.Tools{Dialect: mysqltest.Dialect(t), Reaper: mysqltest.Reaper(), Program: mysqltest.Programs(t), Log: mysqltest.Log(t, "copy")}
+	return mariabackup.Tools{Dialect: mysqltest.Dialect(t), Reaper: mysqltest.Reaper(), Program: mysqltest.Programs(t), Log: mysqltest.Log(t, "copy")}
 }
 
-func donorOf(t testing.TB, s *mysqltest.Server) *physical.Donor {
+func donorOf(t testing.TB, s *mysqltest.Server) *mariabackup.Donor {
 	t.Helper()
 	programs, version := tools(t), mysqltest.Flavor(t).Version
-	login := physical.Login{Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: mysqltest.Accounts.Control.Password}
-	return &physical.Donor{
+	login := mariabackup.Login{Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: mysqltest.Accounts.Control.Password}
+	return &mariabackup.Donor{
 		Version: func(context.Context) (flavor.Version, error) { return version, nil },
 		Stream:  func(ctx context.Context, out io.Writer) error { return programs.Stream(ctx, login, out) },
-		Size:    func() int64 { return physical.Size(s.Layout.Data) }, Waiting: func() bool { return false }, Log: programs.Log,
+		Size:    func() int64 { return mariabackup.Size(s.Layout.Data) }, Waiting: func() bool { return false }, Log: programs.Log,
 	}
 }
 

@@ -40,10 +40,10 @@ func TestMoreTablesThanTheSoftLimitOfOpenFilesAreCopied(t *testing.T) {
 	t.Run("to a replica", func(t *testing.T) {
 		donor := httptest.NewServer(donorOf(t, s.Server))
 		defer donor.Close()
-		j := physical.Joiner{
+		j := mariabackup.Joiner{
 			Tools: tools(t), Dir: t.TempDir(), Progress: func(protocol.Provision) {},
-			Fetch: func(ctx context.Context) (*physical.Download, error) {
-				return physical.Fetch(ctx, donor.Client(), donor.URL, mysqltest.Flavor(t).Version)
+			Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
+				return mariabackup.Fetch(ctx, donor.Client(), donor.URL, mysqltest.Flavor(t).Version)
 			},
 		}
 		check(t, j.Run(t.Context()))

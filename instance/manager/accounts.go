@@ -12,8 +12,8 @@ import (
 )
 
 // newAccountKeeper creates the part that checks and repairs the internal accounts.
-func (m *manager) newAccountKeeper() *accounts.Keeper {
-	return accounts.NewKeeper(accounts.Options{
+func (m *manager) newAccountKeeper() *builtin.Keeper {
+	return builtin.NewKeeper(builtin.Options{
 		Server: m.server, Accounts: m.data.internalAccounts, Reaper: m.reaper, RunDir: m.Paths.Run, Awaiting: m.awaitsPasswords(),
 		RootPassword: func() (string, error) { return m.data.keyring.Local(api.BuiltinRoot) },
 		Running:      func() bool { return m.instance.Running() },
@@ -53,9 +53,9 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 }
 
 // internalAccounts needs no API server: without a request of the operator, the passwords are the mounted ones.
-func (d *data) internalAccounts() (control, replication accounts.Account, err error) {
-	control = accounts.Account{User: api.AccountControl}
-	replication = accounts.Account{Replication: true, Subject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
+func (d *data) internalAccounts() (control, replication builtin.Account, err error) {
+	control = builtin.Account{User: api.AccountControl}
+	replication = builtin.Account{Replication: true, Subject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
 	var errs [3]error
 	control.Password, control.Changing, errs[0] = d.keyring.Wanted(api.BuiltinControl)
 	replication.Password, replication.Changing, errs[1] = d.keyring.Wanted(api.BuiltinReplication)

@@ -24,11 +24,11 @@ import (
 const confirmTimeout = 5 * time.Second
 
 // RunArchiver is the process that Config.Archiver starts. It returns when ctx ends or after its final upload.
-func RunArchiver(ctx context.Context, log logr.Logger) error { return archiving.RunArchiver(ctx, log) }
+func RunArchiver(ctx context.Context, log logr.Logger) error { return supervisor.RunArchiver(ctx, log) }
 
 // assembleArchiving creates the parts of continuous archiving. They idle in a Cluster without it.
 func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
-	m.archiving = &archiving.Source{
+	m.archiving = &supervisor.Source{
 		ClusterName: m.Cluster, ClusterUID: m.ClusterUID, Instance: m.Instance, Dialect: m.Dialect,
 		Cluster: m.watcher.Cluster, Read: m.read, Ask: m.server.Ask, FromPeer: others.Binlog,
 		LiveCluster: func(ctx context.Context) (*api.Cluster, error) {
@@ -40,11 +40,11 @@ func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 		Version:   func() string { return m.reporter.Report().Server.Version },
 		Changed:   func() { m.reporter.Wake() },
 	}
-	m.archiver = &archiving.Process{
+	m.archiver = &supervisor.Process{
 		Source: m.archiving, Command: m.Archiver, RunDir: m.Paths.Run, StoreDir: m.Paths.Store, Reaper: m.reaper, Log: m.log.WithName("archiver"),
 		Writable: func() bool { return m.instance.Running() && m.reporter.Report().MySQL.Writable() },
 	}
-	m.purger = &archiving.Purger{
+	m.purger = &supervisor.Purger{
 		Source: m.archiving, Execute: m.server.Execute, Peers: others,
 		ReadRetention: m.readRetention, Configure: m.configurer.setArchiving, Log: m.log.WithName("purge"),
 		ServerSince: func() time.Time {
@@ -106,7 +106,7 @@ func (c *configurer) write(text string) error {
 	}
 	before := string(stored)
 	if cluster := c.cluster(); cluster != nil {
-		return c.replace(before, mycnf.WithArchiving(text, archiving.Options(cluster)))
+		return c.replace(before, mycnf.WithArchiving(text, supervisor.Options(cluster)))
 	}
 	return c.replace(before, text+before[len(withoutArchiving(before)):])
 }

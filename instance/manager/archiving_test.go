@@ -102,8 +102,8 @@ func (c *cluster) expectRecovery(r *repository.Repository, want gtid.Set) {
 }
 
 func (c *cluster) putBase(r *repository.Repository, donor *member, set gtid.Set) {
-	_, err := r.PutManifest(c.t.Context(), archive.Manifest{
-		Method: archive.MethodClone, ID: "b", GTIDs: set, ConsistentAt: time.Now(), Server: archive.ServerOf(donor.reporter.Report().Server.Version),
+	_, err := r.PutManifest(c.t.Context(), format.Manifest{
+		Method: format.MethodClone, ID: "b", GTIDs: set, ConsistentAt: time.Now(), Server: format.ServerOf(donor.reporter.Report().Server.Version),
 	})
 	c.must(err)
 	c.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
@@ -151,7 +151,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
 	m.awaitRetention("0 16777216")
 	m.await("purging", time.Minute, func(r protocol.Report) bool {
-		usage, err := archiving.VolumeUsage(m.archiving.BinlogDir())
+		usage, err := supervisor.VolumeUsage(m.archiving.BinlogDir())
 		c.must(err)
 		c.must(m.purger.Purge(t.Context(), m.watcher.Cluster(), usage))
 		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1

@@ -15,9 +15,8 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/group/loop"
-	"cnmsql.co/operator/instance/internal/group/sql"
-	"cnmsql.co/operator/instance/internal/wake"
+	grouploop "cnmsql.co/operator/instance/internal/group/loop"
+	groupsql "cnmsql.co/operator/instance/internal/group/sql"
 	membership "cnmsql.co/operator/instance/member"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/pace"
@@ -78,7 +77,7 @@ func (g *group) mayOpen() error {
 
 // donor waits for a member that is ONLINE in the group that the status describes.
 func (g *group) donor(ctx context.Context) (string, error) {
-	for ; ctx.Err() == nil; wake.Sleep(ctx, donorPause) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, donorPause) {
 		c := g.m.watcher.Cluster()
 		if c == nil {
 			continue

@@ -52,11 +52,11 @@ type manager struct {
 	supervisor   *mysqld.Supervisor
 	instance     *agent.Instance
 	server       *mysql.Server
-	accounts     *accounts.Keeper
+	accounts     *builtin.Keeper
 	declared     *declared.Applier
-	queries      *queries.Runner
+	queries      *customqueries.Runner
 	configurer   *configurer
-	settings     *settings.Watcher
+	settings     *drift.Watcher
 	timeZones    *loader.Loader
 	bufferPool   *bufferpool.Keeper
 	versions     *upgrade.Guard
@@ -69,9 +69,9 @@ type manager struct {
 	reporter     *report.Reporter
 	// read reads the server as the replication mode requires.
 	read      func(context.Context) (*protocol.MySQL, error)
-	archiving *archiving.Source
-	archiver  *archiving.Process
-	purger    *archiving.Purger
+	archiving *supervisor.Source
+	archiver  *supervisor.Process
+	purger    *supervisor.Purger
 	access    *storecheck.Checker
 	copies    *copies
 	relayLog  *relaylog.Guard // nil with Group Replication

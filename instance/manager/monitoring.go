@@ -33,8 +33,8 @@ func (m *manager) metrics() server.OptionalTLS {
 	return server.OptionalTLS{Listener: *l, Required: func() bool { return m.monitored().MetricsTLSEnabled() }}
 }
 
-func (m *manager) newQueries() *queries.Runner {
-	return queries.New(queries.Options{
+func (m *manager) newQueries() *customqueries.Runner {
+	return customqueries.New(customqueries.Options{
 		Dialect: m.Dialect, Socket: m.Paths.socket(), EnsureAccount: m.declared.EnsureInternal, State: m.queryState,
 		ControlPassword: m.data.controlPassword,
 		Interval:        func() time.Duration { return m.monitored().MetricsQueriesTTL() },
@@ -43,12 +43,12 @@ func (m *manager) newQueries() *queries.Runner {
 	})
 }
 
-func (m *manager) queryState() queries.State {
+func (m *manager) queryState() customqueries.State {
 	switch r := m.reporter.Report(); {
 	case r.MySQL == nil || r.MySQL.Offline || r.Stopping || r.Provision != nil:
-		return queries.Unavailable
+		return customqueries.Unavailable
 	case r.Role.Name == role.Primary && r.MySQL.Writable():
-		return queries.Primary
+		return customqueries.Primary
 	}
-	return queries.ReadOnly
+	return customqueries.ReadOnly
 }

@@ -26,9 +26,9 @@ const pauseTimeout = 2 * time.Second
 // copies sends and receives physical copies, and upgrades the data, for a flavor whose server does not do that itself.
 // It is nil for other flavors.
 type copies struct {
-	physical.Donor
+	mariabackup.Donor
 	m      *manager
-	tools  physical.Tools
+	tools  mariabackup.Tools
 	client *http.Client
 }
 
@@ -37,11 +37,11 @@ func (m *manager) newCopies(client *http.Client) *copies {
 		return nil
 	}
 	log := m.log.WithName("copy")
-	c := &copies{m: m, client: client, tools: physical.Tools{Dialect: m.Dialect, Reaper: m.reaper, Program: m.Program, Log: log}}
+	c := &copies{m: m, client: client, tools: mariabackup.Tools{Dialect: m.Dialect, Reaper: m.reaper, Program: m.Program, Log: log}}
 	c.tools.DataDir = func() string { return m.configurer.layout().Data }
-	c.Donor = physical.Donor{
+	c.Donor = mariabackup.Donor{
 		Version: c.runningVersion, Stream: c.stream, Log: log,
-		Size: func() int64 { return physical.Size(m.configurer.layout().Data) },
+		Size: func() int64 { return mariabackup.Size(m.configurer.layout().Data) },
 		Waiting: func() bool {
 			s := m.reporter.Report().MySQL
 			return s != nil && s.SemiSync.Waiting > 0
@@ -106,9 +106,9 @@ func (c *copies) runningVersion(ctx context.Context) (flavor.Version, error) {
 	return c.version(ctx)
 }
 
-func (c *copies) login() (physical.Login, error) {
+func (c *copies) login() (mariabackup.Login, error) {
 	password, err := c.m.data.controlPassword()
-	return physical.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, err
+	return mariabackup.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, err
 }
 
 func (c *copies) stream(ctx context.Context, out io.Writer) error {
@@ -130,10 +130,10 @@ func (c *copies) join() func(context.Context, mysql.Source, func(protocol.Provis
 			return err
 		}
 		base := "https://" + net.JoinHostPort(donor.Host, strconv.Itoa(api.PortControl))
-		return physical.Joiner{
+		return mariabackup.Joiner{
 			Tools: c.tools, Dir: c.m.configurer.layout().Data, Progress: progress, PrepareLimit: c.m.data.maxStart(),
-			Fetch: func(ctx context.Context) (*physical.Download, error) {
-				return physical.Fetch(ctx, c.client, base, version)
+			Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
+				return mariabackup.Fetch(ctx, c.client, base, version)
 			},
 		}.Run(ctx)
 	}
@@ -150,7 +150,7 @@ func (c *copies) upgrade(ctx context.Context, command mysqld.Command) error {
 	}
 	dir := c.m.configurer.layout().Data
 	if stage := c.m.configurer.stage(); stage == provision.Initialising || stage == provision.Joining {
-		return physical.RecordVersion(dir, version) // the data was just created by this series
+		return mariabackup.RecordVersion(dir, version) // the data was just created by this series
 	}
 	return c.tools.Upgrade(ctx, command, dir, c.m.Paths.Run, version)
 }

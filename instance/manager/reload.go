@@ -25,7 +25,7 @@ func (m *manager) newReloader() *reload.Reloader {
 
 func (m *manager) settledInRole() bool {
 	c, r := m.watcher.Cluster(), m.reporter.Report()
-	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL != nil && archiving.Settled(r.MySQL)
+	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL != nil && supervisor.Settled(r.MySQL)
 }
 
 func reloadRequest(c *api.Cluster) string { return c.Annotations[api.AnnotationReload] }

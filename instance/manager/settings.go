@@ -10,10 +10,10 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-func (m *manager) newSettingsWatcher() *settings.Watcher {
-	return &settings.Watcher{
+func (m *manager) newSettingsWatcher() *drift.Watcher {
+	return &drift.Watcher{
 		Server: m.supervisor.Watch, Read: m.server.Settings, OptionFile: m.configurer.file(),
-		Dialect: m.configurer.Dialect, Interval: settings.Interval, Log: m.log.WithName("settings"),
+		Dialect: m.configurer.Dialect, Interval: drift.Interval, Log: m.log.WithName("settings"),
 	}
 }
 

@@ -27,22 +27,22 @@ type Account struct{ User, Password string }
 
 // validate names the account whose password the server or replication cannot work with.
 func (a Accounts) validate() error {
-	if err := accounts.CheckPassword(a.Root); err != nil {
+	if err := builtin.CheckPassword(a.Root); err != nil {
 		return fmt.Errorf("the password of root %w", err)
 	}
 	return cmp.Or(a.control().Validate(), a.replication().Validate())
 }
 
 func (a Account) validate() error {
-	return accounts.Account{User: a.User, Password: a.Password}.Validate()
+	return builtin.Account{User: a.User, Password: a.Password}.Validate()
 }
 
-func (a Accounts) control() accounts.Account {
-	return accounts.Account{User: a.Control.User, Password: a.Control.Password}
+func (a Accounts) control() builtin.Account {
+	return builtin.Account{User: a.Control.User, Password: a.Control.Password}
 }
 
-func (a Accounts) replication() accounts.Account {
-	return accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true, Group: a.Group}
+func (a Accounts) replication() builtin.Account {
+	return builtin.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true, Group: a.Group}
 }
 
 // statements make the accounts in a server that is being initialised, one to a line.

@@ -15,7 +15,7 @@ import (
 
 // holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The
 // status is part of the data, so it also holds on replicas, and after a restart or a failover.
-func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (warning string, err error) {
+func holdEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) (warning string, err error) {
 	events, err := activeEvents(ctx, s, d)
 	if err != nil || len(events) == 0 {
 		return "", err
@@ -47,13 +47,13 @@ func holdEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) (war
 }
 
 // activeEvents are the enabled events, and the replicated ones that the source's primary had not recorded as disabled.
-func activeEvents(ctx context.Context, s *isolated.Server, d *flavor.Dialect) ([]map[string]string, error) {
+func activeEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) ([]map[string]string, error) {
 	events, err := s.Rows(ctx, flavor.DescribeEvents)
 	if err != nil || len(events) == 0 {
 		return nil, err
 	}
 	record, err := s.Rows(ctx, d.Events.ReadRecord)
-	if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+	if n := scratch.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
 		return nil, err
 	}
 	var disabled [][2]string

@@ -122,7 +122,7 @@ func (m *maker) setPosition(ctx context.Context) error {
 	if tools == nil {
 		return nil
 	}
-	position, err := physical.Position(m.p.Layout.Data)
+	position, err := mariabackup.Position(m.p.Layout.Data)
 	if err != nil {
 		return err
 	}

@@ -40,17 +40,17 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 	t.Helper()
 	s, version := mysqltest.New(t, name, mysqltest.Options{PKI: from.PKI, Parameters: unusualLayout}), mysqltest.Flavor(t).Version
 	p, told := plan(t, s)
-	tools := physical.Tools{Dialect: p.Dialect, Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: p.Log}
+	tools := mariabackup.Tools{Dialect: p.Dialect, Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: p.Log}
 	tools.DataDir = func() string { return from.Layout.Data }
 	control := mysqltest.Accounts.Control
-	web := httptest.NewServer(&physical.Donor{
+	web := httptest.NewServer(&mariabackup.Donor{
 		Version: func(context.Context) (flavor.Version, error) { return version, nil },
-		Size:    func() int64 { return physical.Size(from.Layout.Data) }, Waiting: func() bool { return false }, Log: p.Log,
+		Size:    func() int64 { return mariabackup.Size(from.Layout.Data) }, Waiting: func() bool { return false }, Log: p.Log,
 		Stream: func(ctx context.Context, out io.Writer) error {
 			if cuts--; cuts >= 0 {
 				out = &cutWriter{out, 13 << 20}
 			}
-			return tools.Stream(ctx, physical.Login{Socket: from.Socket, User: control.User, Password: control.Password}, out)
+			return tools.Stream(ctx, mariabackup.Login{Socket: from.Socket, User: control.User, Password: control.Password}, out)
 		},
 	})
 	defer web.Close()
@@ -60,10 +60,10 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 		if last := told.last(); last.Attempts > 1 {
 			t.Fatalf("the copy keeps failing: %s", last.LastError)
 		}
-		return physical.Joiner{
+		return mariabackup.Joiner{
 			Tools: tools, Dir: s.Layout.Data, Progress: progress,
-			Fetch: func(ctx context.Context) (*physical.Download, error) {
-				return physical.Fetch(ctx, web.Client(), web.URL, version)
+			Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
+				return mariabackup.Fetch(ctx, web.Client(), web.URL, version)
 			},
 		}.Run(ctx)
 	}
@@ -101,7 +101,7 @@ func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 	s, told := joinFrom(t, "c1-2", primary, 1)
 	g.Expect(os.ReadFile(filepath.Join(s.Layout.Data, flavor.BufferPoolFile))).To(gomega.Equal(dump))
 	g.Expect(told.last().Attempts).To(gomega.BeEquivalentTo(1))
-	g.Expect(told.last().LastError).To(gomega.ContainSubstring(physical.ErrIncomplete.Error()))
+	g.Expect(told.last().LastError).To(gomega.ContainSubstring(mariabackup.ErrIncomplete.Error()))
 	g.Expect(told.names()).To(gomega.ContainElement(protocol.StepCloning))
 	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
 

@@ -165,7 +165,7 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 	if err != nil {
 		return r, err
 	}
-	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, isolated.Describe(server)); err != nil {
+	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, scratch.Describe(server)); err != nil {
 		return r, err
 	}
 	r.Repository.FollowCredentials(request.Store, func(ctx context.Context) (protocol.Store, error) {
@@ -175,14 +175,14 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 		}
 		return now.Store, err
 	})
-	if err := isolated.Describe(server).Restores(r.Plan.Base.Server); err != nil {
+	if err := scratch.Describe(server).Restores(r.Plan.Base.Server); err != nil {
 		return r, err
 	}
 	if _, _, err := m.newAccounts(ctx); err != nil {
 		return r, err
 	}
 	command, err := m.p.Command(ctx)
-	r.Host = isolated.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
+	r.Host = scratch.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
 	r.DataDir, r.LogDir, r.Progress = m.p.Layout.Data, cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data), m.recoveryProgress
 	return r, err
 }

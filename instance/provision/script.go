@@ -31,7 +31,7 @@ func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []s
 func runScript(ctx context.Context, session *mysql.Server, script string) error {
 	if err := session.Execute(ctx, script); err == nil {
 		return nil
-	} else if isolated.ErrorNumber(err) != flavor.ErrnoSyntax {
+	} else if scratch.ErrorNumber(err) != flavor.ErrnoSyntax {
 		return err
 	}
 	mode, err := session.SQLMode(ctx)
@@ -49,7 +49,7 @@ func runScript(ctx context.Context, session *mysql.Server, script string) error 
 		if err == nil && len(statement.SQL) > 0 {
 			err = session.Execute(ctx, string(statement.SQL))
 		}
-		if isolated.ErrorNumber(err) == flavor.ErrnoSyntax {
+		if scratch.ErrorNumber(err) == flavor.ErrnoSyntax {
 			err = fmt.Errorf("%w; correct it, or if it has a BEGIN ... END body, use DELIMITER or give it an item of its own", err)
 		}
 		if err != nil {

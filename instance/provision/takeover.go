@@ -13,7 +13,7 @@ import (
 var errNoOwner = errors.New("correct spec.bootstrap.recovery.owner or the username in its secret")
 
 // takeOver makes recovered data this Cluster's. It writes no binary log: replicas get the result by cloning.
-func (m *maker) takeOver(ctx context.Context, s *isolated.Server) error {
+func (m *maker) takeOver(ctx context.Context, s *scratch.Server) error {
 	for {
 		err := m.resetAccounts(ctx, s)
 		if err == nil {
@@ -30,7 +30,7 @@ func (m *maker) takeOver(ctx context.Context, s *isolated.Server) error {
 	if m.p.Dialect.Stamps {
 		// The rows carry the source's generations, which would outrank this Cluster's.
 		err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
-		if n := isolated.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+		if n := scratch.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
 			return fmt.Errorf("emptying the heartbeat table: %w", err)
 		}
 	}
@@ -64,7 +64,7 @@ func (m *maker) newAccounts(ctx context.Context) (Accounts, Account, error) {
 	return accounts, owner, nil
 }
 
-func (m *maker) resetAccounts(ctx context.Context, s *isolated.Server) error {
+func (m *maker) resetAccounts(ctx context.Context, s *scratch.Server) error {
 	accounts, owner, err := m.newAccounts(ctx)
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func testInheritedHistory(t *testing.T, parent protocol.Destination, all []binlo
 	if !(protocol.Target{GTIDs: end}).IsPosition() {
 		// A released version did not record the end of the recovery.
 		released, _, r := recoveredFrom(t, parent, "released", "")
-		_, err := r.PutManifest(t.Context(), archive.Manifest{ID: "own", Method: archive.MethodClone, GTIDs: end, ConsistentAt: all[8].Commit})
+		_, err := r.PutManifest(t.Context(), format.Manifest{ID: "own", Method: format.MethodClone, GTIDs: end, ConsistentAt: all[8].Commit})
 		must(t, err)
 		dirs = append(dirs, released)
 	}

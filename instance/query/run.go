@@ -62,7 +62,7 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 		d.ArchiveID = q.Plan.ArchiveID
 	}
 	own, err := search.Open(ctx, d)
-	var plan archive.Plan
+	var plan format.Plan
 	switch {
 	case err != nil:
 		return a, err
@@ -71,7 +71,7 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 		return a, err
 	case q.Catalog != nil:
 		found, err := own.Inspector().Inspect(ctx, own.Content)
-		return protocol.Answer{Catalog: search.Catalog(own.Opening(own.Content.With(found.Findings), archive.Server{}))}, err
+		return protocol.Answer{Catalog: search.Catalog(own.Opening(own.Content.With(found.Findings), format.Server{}))}, err
 	case named:
 		plan, err = own.Plan(ctx, own.Opening(own.Content, imageServer(ctx)), q.Plan.BackupID, q.Plan.Target)
 	default:
@@ -81,13 +81,13 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 }
 
 // imageServer is the server program of this container, which a recovered Cluster inherits; zero if it cannot be run.
-func imageServer(ctx context.Context) archive.Server {
+func imageServer(ctx context.Context) format.Server {
 	for _, program := range []string{"mariadbd", "mysqld"} {
 		if version, err := exec.CommandContext(ctx, program, "--no-defaults", "--version").Output(); err == nil {
-			return archive.ServerOf(string(version))
+			return format.ServerOf(string(version))
 		}
 	}
-	return archive.Server{}
+	return format.Server{}
 }
 
 // readQuery rejects unknown fields: ignoring a newer plugin's filter would give a wrong answer.

@@ -115,7 +115,7 @@ func realBinlog(t *testing.T) []byte {
 
 // storeBinlog archives each transaction in chunks of at most 1 MiB, under a new writer after every fourth. It stores a
 // base backup from before the first, and one from after the last.
-func storeBinlog(t *testing.T, r *repository.Repository, file []byte) (all []binlog.Transaction, x archive.Index) {
+func storeBinlog(t *testing.T, r *repository.Repository, file []byte) (all []binlog.Transaction, x format.Index) {
 	in := bytes.NewReader(file)
 	preamble, err := binlog.ReadPreamble(in)
 	must(t, err)
@@ -141,7 +141,7 @@ func storeBinlog(t *testing.T, r *repository.Repository, file []byte) (all []bin
 			x.Writer.Term, x.Writer.Generation, x.Next = x.Writer.Term+1, 1, 1
 		}
 		for first, n := x.Next, x.Next; events.Len() > 0; n++ {
-			c := archive.Chunk{Writer: x.Writer, Number: n, Before: before, GTIDs: named, Continued: n > first,
+			c := format.Chunk{Writer: x.Writer, Number: n, Before: before, GTIDs: named, Continued: n > first,
 				FirstCommit: next.Commit, LastCommit: next.Commit, Description: preamble.Description}
 			body := events.Next(1 << 20)
 			if events.Len() > 0 {
@@ -153,10 +153,10 @@ func storeBinlog(t *testing.T, r *repository.Repository, file []byte) (all []bin
 		}
 		all, before, x.Until = append(all, next), before.Union(named), next.Commit
 	}
-	for _, m := range []archive.Manifest{
+	for _, m := range []format.Manifest{
 		{ID: "first", GTIDs: preamble.Previous, ConsistentAt: all[0].Commit.Add(-time.Second)}, {ID: "last", GTIDs: preamble.Previous.Union(position), ConsistentAt: x.Until},
 	} {
-		m.Method = archive.MethodClone
+		m.Method = format.MethodClone
 		_, err := r.PutManifest(t.Context(), m)
 		must(t, err)
 	}
@@ -239,7 +239,7 @@ func TestQueriesAboutTheArchiveOfARealServer(t *testing.T) {
 	}
 
 	// The middle of the large transaction is lost. A search of another time does not read it.
-	must(t, os.Remove(filepath.Join(d.Store.Directory, d.Cluster, d.ArchiveID, archive.ChunkKey(archive.Writer{Term: 2, Generation: 1}, 2))))
+	must(t, os.Remove(filepath.Join(d.Store.Directory, d.Cluster, d.ArchiveID, format.ChunkKey(format.Writer{Term: 2, Generation: 1}, 2))))
 	if a := ask(t, dir, protocol.Query{Find: &protocol.FindQuery{Limit: 20}}); a.Failure == nil || a.Failure.Cause != protocol.CauseObjectMissing {
 		t.Errorf("%+v", a)
 	}

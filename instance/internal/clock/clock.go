@@ -1,4 +1,5 @@
-// Package clock provides the monotonic clock that lease deadlines use, and stopwatches on it.
+// Package clock provides the monotonic clock that lease deadlines use, stopwatches on it, and the waits of background
+// loops: wake-up signals, cancellable sleeps and backoffs.
 package clock
 
 import (

@@ -1,4 +1,4 @@
-// Package queries runs the user's custom queries and serves their last results as metrics.
+// Package customqueries runs the user's custom queries and serves their last results as metrics.
 //
 // What must stay true:
 //
@@ -7,4 +7,4 @@
 //     a step-down kills its session like any other.
 //   - Time, rows, bytes and series are bounded, because the manager shares mysqld's memory limit.
 //   - Only the writable primary changes the account, in logged statements, so no replica gets an errant transaction.
-package queries
+package customqueries

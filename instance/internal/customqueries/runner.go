@@ -1,4 +1,4 @@
-package queries
+package customqueries
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/queryfile"
 )
@@ -57,7 +57,7 @@ type Options struct {
 // Runner runs the queries. It is a prometheus.Collector.
 type Runner struct {
 	o     Options
-	woken wake.Signal
+	woken clock.Signal
 	// client and keeper belong to Run.
 	client client
 	keeper keeper
@@ -83,7 +83,7 @@ type entry struct {
 
 // New returns a Runner without queries.
 func New(o Options) *Runner {
-	r := &Runner{o: o, woken: wake.NewSignal(), keeper: keeper{ensure: o.EnsureAccount}}
+	r := &Runner{o: o, woken: clock.NewSignal(), keeper: keeper{ensure: o.EnsureAccount}}
 	r.client = client{dialect: o.Dialect.OrDefault(), socket: o.Socket, timeout: timeLimit, password: func() (string, error) {
 		control, err := o.ControlPassword()
 		return Password(control), err

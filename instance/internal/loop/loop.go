@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 )
 
@@ -44,7 +43,7 @@ type Loop struct {
 	steps Steps
 	clock clock.Clock
 	log   logr.Logger
-	wake  wake.Signal
+	wake  clock.Signal
 	// running is held while a step runs.
 	running *semaphore.Weighted
 
@@ -56,7 +55,7 @@ type Loop struct {
 
 // New returns a Loop that is not running yet.
 func New(steps Steps, c clock.Clock, log logr.Logger) *Loop {
-	l := &Loop{steps: steps, clock: c, log: log, wake: wake.NewSignal(), running: semaphore.NewWeighted(1)}
+	l := &Loop{steps: steps, clock: c, log: log, wake: clock.NewSignal(), running: semaphore.NewWeighted(1)}
 	l.forgetFailures()
 	return l
 }
@@ -122,7 +121,7 @@ func (l *Loop) run(ctx context.Context, step Step) error {
 // failed logs a failed step and returns the pause before the retry. A repeated failure is logged once a minute.
 func (l *Loop) failed(step Step, err error) time.Duration {
 	if errors.Is(err, ErrStale) {
-		l.afterFailure = wake.Backoff(pace.FirstRepeat, pace.LastRepeat)
+		l.afterFailure = clock.Backoff(pace.FirstRepeat, pace.LastRepeat)
 		l.log.Info("deciding again", "step", step.Name, "reason", err.Error())
 		return l.afterStale.Step()
 	}
@@ -135,7 +134,7 @@ func (l *Loop) failed(step Step, err error) time.Duration {
 }
 
 func (l *Loop) forgetFailures() {
-	l.afterFailure = wake.Backoff(pace.FirstRepeat, pace.LastRepeat)
-	l.afterStale = wake.Backoff(time.Millisecond, pace.LastRepeat)
+	l.afterFailure = clock.Backoff(pace.FirstRepeat, pace.LastRepeat)
+	l.afterStale = clock.Backoff(time.Millisecond, pace.LastRepeat)
 	l.logged = ""
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -19,12 +19,12 @@ type Scheduler struct {
 	keep    func(ctx context.Context) error
 	current func() protocol.Report
 	log     logr.Logger
-	wake    wake.Signal
+	wake    clock.Signal
 }
 
 // New returns a Scheduler. keep is mysql.Server's KeepEvents, and current returns the current report.
 func New(keep func(ctx context.Context) error, current func() protocol.Report, log logr.Logger) *Scheduler {
-	return &Scheduler{keep: keep, current: current, log: log, wake: wake.NewSignal()}
+	return &Scheduler{keep: keep, current: current, log: log, wake: clock.NewSignal()}
 }
 
 // Wake triggers a check. It is called after every decision of the role loop.
@@ -33,7 +33,7 @@ func (e *Scheduler) Wake() { e.wake.Set() }
 // Run checks the events until ctx is done. A check may block on semi-sync acknowledgements until the server is demoted,
 // so nothing waits for it.
 func (e *Scheduler) Run(ctx context.Context) error {
-	first := wake.Backoff(pace.FirstRepeat, pace.LastRepeat)
+	first := clock.Backoff(pace.FirstRepeat, pace.LastRepeat)
 	backoff, logged := first, false
 	for ctx.Err() == nil {
 		var err error
@@ -56,7 +56,7 @@ func (e *Scheduler) Run(ctx context.Context) error {
 				"To enable an event now, run ALTER EVENT ... ENABLE")
 			logged = true
 		}
-		wake.Sleep(ctx, pause)
+		clock.Sleep(ctx, pause)
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -27,12 +27,12 @@ type Switch struct {
 	server  Server
 	current func() protocol.Report
 	log     logr.Logger
-	wake    wake.Signal
+	wake    clock.Signal
 }
 
 // NewSwitch returns a Switch that is not running yet. current returns the current report.
 func NewSwitch(server Server, current func() protocol.Report, log logr.Logger) *Switch {
-	return &Switch{server: server, current: current, log: log, wake: wake.NewSignal()}
+	return &Switch{server: server, current: current, log: log, wake: clock.NewSignal()}
 }
 
 // Wake triggers a check. It is called after every decision of the role loop.

@@ -11,8 +11,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 )
 
@@ -103,7 +103,7 @@ func deletedBefore(ctx context.Context, o Options, deleted chan<- struct{}) {
 			return
 		}
 		o.Log.V(1).Info("cannot check whether the Pod is being stopped", "error", err.Error())
-		wake.Sleep(ctx, pace.LastRepeat)
+		clock.Sleep(ctx, pace.LastRepeat)
 	}
 }
 
@@ -113,7 +113,7 @@ func (o *Order) Patience() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(o.Hurry)
 	go func() {
 		if !o.announced(ctx) {
-			wake.Sleep(ctx, pace.Unannounced)
+			clock.Sleep(ctx, pace.Unannounced)
 			cancel()
 		}
 	}()

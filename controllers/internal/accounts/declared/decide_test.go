@@ -1,4 +1,4 @@
-package accounts
+package declared
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-// Package accounts applies Databases, DatabaseUsers and managed roles. It sends each one's desired state to the
+// Package declared applies Databases, DatabaseUsers and managed roles. It sends each one's desired state to the
 // primary's instance manager, which runs only the difference.
 //
 // One pass handles all of a Cluster's declarations, because they compete for names. It reads from caches, and remembers
@@ -10,4 +10,4 @@
 //   - An account passes to another declaration only once its owner no longer declares it.
 //   - A declaration that is applied keeps its status while there is no primary, so a failover causes no writes here.
 //   - Passwords exist only between reading a Secret and sending the request. User-provided Secrets are never written.
-package accounts
+package declared

@@ -1,4 +1,4 @@
-// Package scheduledbackup creates the Backups of ScheduledBackups and deletes the old ones.
+// Package schedule creates the Backups of ScheduledBackups and deletes the old ones.
 //
 // Invariants:
 //   - A slot gives at most one Backup, because the slot is in its name.
@@ -6,4 +6,4 @@
 //   - Limits never delete an unfinished Backup or the newest completed one.
 //
 // decide.go and history.go are pure.
-package scheduledbackup
+package schedule

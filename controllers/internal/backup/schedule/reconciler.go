@@ -1,4 +1,4 @@
-package scheduledbackup
+package schedule
 
 import (
 	"context"

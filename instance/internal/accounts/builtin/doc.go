@@ -1,4 +1,4 @@
-// Package accounts defines the internal MySQL accounts, and repairs them when a user's statements or a loaded dump
+// Package builtin defines the internal MySQL accounts, and repairs them when a user's statements or a loaded dump
 // have changed them.
 //
 // A writable primary repairs itself while it runs: first without the binary log and then, unless semi-sync is on, again
@@ -12,4 +12,4 @@
 //   - Nothing is repaired from a Secret that is missing or unusable.
 //   - While a password is being rotated, its hash is left to package rotation, unless it keeps a server out of its group.
 //   - A server is restarted at most once for the same credentials, until its accounts are intact again.
-package accounts
+package builtin

@@ -1,4 +1,4 @@
-package accounts_test
+package builtin_test
 
 import (
 	"context"
@@ -27,7 +27,7 @@ const (
 // instance is a real server under a Keeper.
 type instance struct {
 	*mysqltest.Server
-	keeper            *accounts.Keeper
+	keeper            *builtin.Keeper
 	primary, noSecret atomic.Bool
 	paused            atomic.Bool // no checks of the running server
 	outside           atomic.Bool // of its replication group
@@ -38,15 +38,15 @@ func start(t *testing.T, name string, o mysqltest.Options) *instance {
 	i := &instance{Server: mysqltest.New(t, name, o)}
 	i.FromTemplate(t)
 	log := mysqltest.Log(t, name+" accounts")
-	i.keeper = accounts.NewKeeper(accounts.Options{
+	i.keeper = builtin.NewKeeper(builtin.Options{
 		Server: i.SQL, Reaper: i.Reaper, RunDir: i.Dir, Changed: func() {}, Log: log, Interval: 100 * time.Millisecond,
-		Accounts: func() (control, replication accounts.Account, err error) {
+		Accounts: func() (control, replication builtin.Account, err error) {
 			a := mysqltest.Accounts
 			if i.noSecret.Load() {
 				err = fs.ErrNotExist
 			}
-			return accounts.Account{User: a.Control.User, Password: a.Control.Password},
-				accounts.Account{User: a.Replication.User, Password: a.Replication.Password, Replication: true, Subject: a.ReplicationSubject, Group: o.Group != nil}, err
+			return builtin.Account{User: a.Control.User, Password: a.Control.Password},
+				builtin.Account{User: a.Replication.User, Password: a.Replication.Password, Replication: true, Subject: a.ReplicationSubject, Group: o.Group != nil}, err
 		},
 		Outside:      func() (string, bool) { return mysqltest.Accounts.Replication.Password, i.outside.Load() },
 		RootPassword: func() (string, error) { return mysqltest.Accounts.Root, nil },

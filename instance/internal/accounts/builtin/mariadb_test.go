@@ -1,4 +1,4 @@
-package accounts_test
+package builtin_test
 
 import (
 	"testing"

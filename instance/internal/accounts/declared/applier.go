@@ -85,7 +85,7 @@ func (a *Applier) Apply(ctx context.Context, d protocol.Declaration) (protocol.D
 		var unusable string
 		want, err := server.Want(rules, account)
 		if err == nil && seen[want.Name] {
-			err = &accountplan.Refusal{Outcome: protocol.ItemInvalid, Message: "the account is declared twice: remove one"}
+			err = &plan.Refusal{Outcome: protocol.ItemInvalid, Message: "the account is declared twice: remove one"}
 		}
 		if err == nil {
 			seen[want.Name] = true
@@ -121,7 +121,7 @@ func (a *Applier) result(owner protocol.Owner, name string, changes []string, er
 		return r
 	}
 	r.Outcome, r.Message = protocol.ItemFailed, err.Error()
-	if refusal, ok := errors.AsType[*accountplan.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*plan.Refusal](err); ok {
 		r.Outcome = refusal.Outcome
 	} else if errors.Is(err, ErrBusy) {
 		r.Outcome = protocol.ItemBusy
@@ -129,19 +129,19 @@ func (a *Applier) result(owner protocol.Owner, name string, changes []string, er
 	return r
 }
 
-func (a *Applier) applySchema(ctx context.Context, generation int64, server accountplan.Server, d protocol.DeclaredSchema) ([]string, error) {
+func (a *Applier) applySchema(ctx context.Context, generation int64, server plan.Server, d protocol.DeclaredSchema) ([]string, error) {
 	want, err := server.WantSchema(d)
 	if err != nil {
 		return nil, err
 	}
-	return a.converge(ctx, generation, func(ctx context.Context) (any, []accountplan.Step, error) {
+	return a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 		have, err := a.readSchema(ctx, want.Name)
-		return have, accountplan.NextForSchema(want, have), err
+		return have, plan.NextForSchema(want, have), err
 	})
 }
 
-func (a *Applier) applyAccount(ctx context.Context, generation int64, server accountplan.Server, want accountplan.Want) ([]string, error) {
-	return a.converge(ctx, generation, func(ctx context.Context) (any, []accountplan.Step, error) {
+func (a *Applier) applyAccount(ctx context.Context, generation int64, server plan.Server, want plan.Want) ([]string, error) {
+	return a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 		have, err := a.readAccount(ctx, want.Name, string(want.Password))
 		if err == nil && have.Exists && !want.Absent {
 			have.Shown, err = a.readGrants(ctx, want.Name)
@@ -154,15 +154,15 @@ func (a *Applier) applyAccount(ctx context.Context, generation int64, server acc
 	})
 }
 
-// plan reads an item, and returns its state and the next steps.
-type plan func(ctx context.Context) (state any, steps []accountplan.Step, err error)
+// planner reads an item, and returns its state and the next steps.
+type planner func(ctx context.Context) (state any, steps []plan.Step, err error)
 
 // maxRounds is more than an account has phases. It ends a fight with another client.
 const maxRounds = 24
 
 // converge runs steps until none is left, and returns the changes. If ctx ends first it returns ErrBusy, while the
 // statement under way continues: hanging up would leave a session that a step-down no longer knows to be writing.
-func (a *Applier) converge(ctx context.Context, generation int64, next plan) ([]string, error) {
+func (a *Applier) converge(ctx context.Context, generation int64, next planner) ([]string, error) {
 	if _, steps, err := next(ctx); err != nil || len(steps) == 0 {
 		return nil, err
 	}
@@ -185,7 +185,7 @@ func (a *Applier) converge(ctx context.Context, generation int64, next plan) ([]
 	}
 }
 
-func (a *Applier) rounds(ctx context.Context, generation int64, next plan) (changes []string, err error) {
+func (a *Applier) rounds(ctx context.Context, generation int64, next planner) (changes []string, err error) {
 	var before any
 	for round := 0; ; round++ {
 		state, steps, err := next(ctx)

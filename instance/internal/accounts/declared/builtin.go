@@ -53,45 +53,45 @@ func (a *Applier) SetPassword(ctx context.Context, user, host, password string, 
 		return fmt.Errorf("the password of %s %w", user, err)
 	}
 	n := grantsql.Name{User: user, Host: host}
-	return a.change(ctx, n, password, func(have accountplan.Have) []accountplan.Step {
+	return a.change(ctx, n, password, func(have plan.Have) []plan.Step {
 		if !have.Exists || have.PasswordMatches {
 			return nil
 		}
 		if keep == 0 {
-			if steps := accountplan.Discard(a.d, n, have); len(steps) > 0 {
+			if steps := plan.Discard(a.d, n, have); len(steps) > 0 {
 				return steps
 			}
-			return []accountplan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, nil)}}
+			return []plan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, nil)}}
 		}
 		retain := have.Annotation
 		if retain.Mark.DiscardAt = 0; keep > 0 {
-			retain.Mark.DiscardAt = accountplan.Deadline(time.Now(), keep)
+			retain.Mark.DiscardAt = plan.Deadline(time.Now(), keep)
 		}
-		return []accountplan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, &retain)}}
+		return []plan.Step{{Change: "set the password", SQL: a.d.SetPassword(n, password, have.Current, &retain)}}
 	})
 }
 
 // DiscardOldPassword ends the validity of an account's old password on the writable primary, if it has one.
 func (a *Applier) DiscardOldPassword(ctx context.Context, user, host string) error {
 	n := grantsql.Name{User: user, Host: host}
-	return a.change(ctx, n, "", func(have accountplan.Have) []accountplan.Step { return accountplan.Discard(a.d, n, have) })
+	return a.change(ctx, n, "", func(have plan.Have) []plan.Step { return plan.Discard(a.d, n, have) })
 }
 
 // Lock locks an account on the writable primary, unless it is locked or missing.
 func (a *Applier) Lock(ctx context.Context, user, host string) error {
 	n := grantsql.Name{User: user, Host: host}
-	return a.change(ctx, n, "", func(have accountplan.Have) []accountplan.Step {
+	return a.change(ctx, n, "", func(have plan.Have) []plan.Step {
 		if !have.Exists || have.Locked {
 			return nil
 		}
-		return []accountplan.Step{{Change: "locked the account", SQL: []string{grantsql.Lock(n)}}}
+		return []plan.Step{{Change: "locked the account", SQL: []string{grantsql.Lock(n)}}}
 	})
 }
 
 // change converges one account, whoever owns it.
-func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, next func(accountplan.Have) []accountplan.Step) error {
+func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, next func(plan.Have) []plan.Step) error {
 	generation, _ := a.o.Primary()
-	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []accountplan.Step, error) {
+	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 		have, err := a.readAccount(ctx, n, password)
 		return have, next(have), err
 	})
@@ -102,16 +102,16 @@ func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, 
 // creates a missing account, and keeps the limits and the TLS requirement of an existing one.
 func (a *Applier) EnableSuperuser(ctx context.Context, user, host, password string) error {
 	account := protocol.DeclaredAccount{Name: user, Host: host, Password: protocol.Password(password), Superuser: true}
-	return a.ensure(ctx, account, func(w *accountplan.Want) { w.Options = nil })
+	return a.ensure(ctx, account, func(w *plan.Want) { w.Options = nil })
 }
 
 // EnsureInternal applies one of the instance manager's own accounts on the writable primary, and takes over an existing
 // one. It may have a reserved name and grants on system schemas.
 func (a *Applier) EnsureInternal(ctx context.Context, account protocol.DeclaredAccount) error {
-	return a.ensure(ctx, account, func(*accountplan.Want) {})
+	return a.ensure(ctx, account, func(*plan.Want) {})
 }
 
-func (a *Applier) ensure(ctx context.Context, account protocol.DeclaredAccount, adjust func(*accountplan.Want)) error {
+func (a *Applier) ensure(ctx context.Context, account protocol.DeclaredAccount, adjust func(*plan.Want)) error {
 	server, err := a.readServer(ctx)
 	if err != nil {
 		return err

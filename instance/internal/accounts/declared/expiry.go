@@ -69,12 +69,12 @@ func (a *Applier) discardExpired(ctx context.Context) (time.Time, error) {
 			continue
 		}
 		n := grantsql.Name{User: row[0], Host: row[1]}
-		err = errors.Join(err, a.change(ctx, n, "", func(have accountplan.Have) []accountplan.Step {
+		err = errors.Join(err, a.change(ctx, n, "", func(have plan.Have) []plan.Step {
 			// Another rotation may have moved the deadline since it was listed.
 			if have.Mark.DiscardAt == 0 || have.Mark.DiscardAt > time.Now().Unix() {
 				return nil
 			}
-			return accountplan.Discard(a.d, n, have)
+			return plan.Discard(a.d, n, have)
 		}))
 	}
 	return due, err

@@ -12,7 +12,7 @@ import (
 )
 
 // applyWithCompanions applies a declared account and those that it implies.
-func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, server accountplan.Server, want accountplan.Want, host string) ([]string, error) {
+func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, server plan.Server, want plan.Want, host string) ([]string, error) {
 	have, err := a.readAccount(ctx, want.Name, "")
 	if err != nil {
 		return nil, err
@@ -22,7 +22,7 @@ func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, ser
 	// its companions only if an older manager created it.
 	order := append(slices.Clone(companions), want)
 	if exists {
-		order = append([]accountplan.Want{want}, companions...)
+		order = append([]plan.Want{want}, companions...)
 	}
 	var changes []string
 	for _, w := range order {
@@ -49,7 +49,7 @@ func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, ser
 }
 
 func isConflict(err error) bool {
-	refusal, ok := errors.AsType[*accountplan.Refusal](err)
+	refusal, ok := errors.AsType[*plan.Refusal](err)
 	return ok && refusal.Outcome == protocol.ItemConflict
 }
 
@@ -67,7 +67,7 @@ func (a *Applier) exists(ctx context.Context, n grantsql.Name) (bool, error) {
 }
 
 // unusable returns why an account that was just applied cannot log in; empty if it can.
-func (a *Applier) unusable(ctx context.Context, want accountplan.Want) (string, error) {
+func (a *Applier) unusable(ctx context.Context, want plan.Want) (string, error) {
 	have, err := a.readAccount(ctx, want.Name, string(want.Password))
 	if err != nil {
 		return "", err

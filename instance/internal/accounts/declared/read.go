@@ -23,8 +23,8 @@ func (a *Applier) rows(ctx context.Context, what, query string) ([][]string, err
 }
 
 // readSettings reads all but the privileges.
-func (a *Applier) readSettings(ctx context.Context) (accountplan.Server, error) {
-	server := accountplan.Server{Dialect: a.d, PartialRevokesWanted: a.d.PartialRevokes && a.o.WantsPartialRevokes()}
+func (a *Applier) readSettings(ctx context.Context) (plan.Server, error) {
+	server := plan.Server{Dialect: a.d, PartialRevokesWanted: a.d.PartialRevokes && a.o.WantsPartialRevokes()}
 	settings, err := a.rows(ctx, "the server's settings", a.d.ReadSettings)
 	for _, row := range settings {
 		server.PartialRevokes, server.FoldsCase, server.ResolvesNames = row[0] != "0", row[1] != "0", row[2] == "0"
@@ -32,7 +32,7 @@ func (a *Applier) readSettings(ctx context.Context) (accountplan.Server, error) 
 	return server, err
 }
 
-func (a *Applier) readServer(ctx context.Context) (accountplan.Server, error) {
+func (a *Applier) readServer(ctx context.Context) (plan.Server, error) {
 	server, err := a.readSettings(ctx)
 	if err != nil {
 		return server, err
@@ -46,18 +46,18 @@ func (a *Applier) readServer(ctx context.Context) (accountplan.Server, error) {
 	return server, err
 }
 
-func (a *Applier) readSchema(ctx context.Context, name string) (accountplan.Schema, error) {
+func (a *Applier) readSchema(ctx context.Context, name string) (plan.Schema, error) {
 	rows, err := a.rows(ctx, "the schema", grantsql.ReadSchema(name))
 	for _, row := range rows {
 		if row[0] == name {
-			return accountplan.Schema{Name: name, CharacterSet: row[1], Collation: row[2]}, nil
+			return plan.Schema{Name: name, CharacterSet: row[1], Collation: row[2]}, nil
 		}
 	}
-	return accountplan.Schema{}, err
+	return plan.Schema{}, err
 }
 
 // readAccount reads all but the grants. password may be empty.
-func (a *Applier) readAccount(ctx context.Context, n grantsql.Name, password string) (have accountplan.Have, err error) {
+func (a *Applier) readAccount(ctx context.Context, n grantsql.Name, password string) (have plan.Have, err error) {
 	rows, err := a.rows(ctx, "the account", a.d.ReadAccount(n))
 	if have.Exists = len(rows) > 0; have.Exists {
 		have.Account, err = a.d.ParseAccount(rows[0])

@@ -9,7 +9,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 // InitDB is the owner and the database of spec.bootstrap.initdb. Both are unknown, and so empty, after a recovery.
@@ -31,7 +31,7 @@ func (a *Applier) followPartialRevokes(ctx context.Context) {
 	}
 	var seen, done state
 	var due time.Time
-	for ; ctx.Err() == nil; wake.Sleep(ctx, specEvery) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, specEvery) {
 		generation, primary := a.o.Primary()
 		wanted := a.o.WantsPartialRevokes()
 		if !primary || generation == seen.generation && wanted == seen.wanted && time.Now().Before(due) {
@@ -64,7 +64,7 @@ func (a *Applier) respell(ctx context.Context, generation int64, initdb InitDB) 
 		if !needed || !marked && !initdb.includes(n, from, server.Literal()) {
 			continue
 		}
-		changes, failed := a.converge(ctx, generation, func(ctx context.Context) (any, []accountplan.Step, error) {
+		changes, failed := a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 			shown, err := a.readGrants(ctx, n)
 			return shown, server.MoveGrants(n, shown, from, to), err
 		})

@@ -28,7 +28,7 @@ func classify(err error) error {
 }
 
 // write runs steps in one session, and returns the changes of those that completed.
-func (a *Applier) write(ctx context.Context, generation int64, steps []accountplan.Step) (changes []string, err error) {
+func (a *Applier) write(ctx context.Context, generation int64, steps []plan.Step) (changes []string, err error) {
 	if err := a.mayWrite(generation); err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (a *Applier) write(ctx context.Context, generation int64, steps []accountpl
 }
 
 // runSteps stops at the first error, and returns the changes of the steps before it.
-func runSteps(steps []accountplan.Step, run func(statements []string) error) (changes []string, err error) {
+func runSteps(steps []plan.Step, run func(statements []string) error) (changes []string, err error) {
 	for _, s := range steps {
 		err := run(s.SQL)
 		if mysql.MissingTable(err) && s.IfNoTable != nil {

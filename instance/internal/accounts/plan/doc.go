@@ -1,4 +1,4 @@
-// Package accountplan decides which statements bring a schema or an account to its declared state.
+// Package plan decides which statements bring a schema or an account to its declared state.
 //
 // The package is pure. [Server.Next] returns only the steps of the first phase that has any, because one GRANT or REVOKE
 // can change what the next one means. The caller runs them, reads the account again, and repeats until none is left.
@@ -11,4 +11,4 @@
 //   - A privilege that stays declared is not revoked meanwhile, except where the server offers no other way to remove a
 //     role, Dialect.Bypass, or the grant option of a dynamic privilege.
 //   - After an interruption at any statement, the next plan completes the change.
-package accountplan
+package plan

@@ -1,4 +1,4 @@
-package accountplan
+package plan
 
 import (
 	"encoding/binary"

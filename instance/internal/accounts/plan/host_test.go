@@ -1,4 +1,4 @@
-package accountplan_test
+package plan_test
 
 import (
 	"testing"

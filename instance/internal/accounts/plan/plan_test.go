@@ -1,4 +1,4 @@
-package accountplan_test
+package plan_test
 
 import (
 	"errors"
@@ -21,19 +21,19 @@ const fingerprint = "0a19"
 
 // situation is an account that matches its declaration, until a case changes either.
 type situation struct {
-	server   accountplan.Server
+	server   plan.Server
 	declared protocol.DeclaredAccount
 	adopt    bool
 	grace    time.Duration
-	have     accountplan.Have
+	have     plan.Have
 	shown    []string
 }
 
 func converged(f flavor.Flavor) situation {
 	s := situation{
-		server:   accountplan.Server{Dialect: grantsql.For(f)},
+		server:   plan.Server{Dialect: grantsql.For(f)},
 		declared: protocol.DeclaredAccount{Name: "u", Password: "p", Grants: on("a_b.*", "SELECT")},
-		have: accountplan.Have{Exists: true, PasswordMatches: true, Account: grantsql.Account{
+		have: plan.Have{Exists: true, PasswordMatches: true, Account: grantsql.Account{
 			Current: grantsql.Credential{Plugin: flavor.AuthPlugin, Hash: "h"}, Options: grantsql.Options{Require: "NONE"},
 			Annotation: grantsql.Annotation{Mark: grantsql.Mark{Owner: "me", Fingerprint: fingerprint}},
 		}},
@@ -58,13 +58,13 @@ func (s situation) next(t *testing.T, f flavor.Flavor) []string {
 	if s.have.Shown, err = grants.ParseShown(s.server.Dialect, s.shown); err != nil {
 		t.Fatal(err)
 	}
-	var steps []accountplan.Step
+	var steps []plan.Step
 	want, err := s.server.Want(grants.Rules{Flavor: f}, s.declared)
 	if err == nil {
 		want.Owner, want.Adopt, want.Grace = "me", s.adopt, s.grace
 		steps, err = s.server.Next(want, s.have, now)
 	}
-	if refusal, ok := errors.AsType[*accountplan.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*plan.Refusal](err); ok {
 		return []string{string(refusal.Outcome)}
 	}
 	var sql []string
@@ -86,8 +86,8 @@ func TestTheNextStatements(t *testing.T) {
 		want []string
 	}{
 		"converged":          {change: func(*situation) {}},
-		"missing":            {change: func(s *situation) { s.have = accountplan.Have{} }, want: []string{"IDENTIFIED BY 'p' ACCOUNT LOCK ATTRIBUTE"}},
-		"missing on MariaDB": {flavor.MariaDB, func(s *situation) { s.have = accountplan.Have{} }, []string{"REPLACE INTO", "USING '*"}},
+		"missing":            {change: func(s *situation) { s.have = plan.Have{} }, want: []string{"IDENTIFIED BY 'p' ACCOUNT LOCK ATTRIBUTE"}},
+		"missing on MariaDB": {flavor.MariaDB, func(s *situation) { s.have = plan.Have{} }, []string{"REPLACE INTO", "USING '*"}},
 		"interrupted while locked": {
 			change: func(s *situation) { s.have.Locked, s.have.Mark.Incomplete = true, true }, want: []string{"ACCOUNT UNLOCK"},
 		},
@@ -161,26 +161,26 @@ func TestAPasswordThatWasSetByHandGetsNoGracePeriod(t *testing.T) {
 
 func TestASchemaIsComparedByMeaning(t *testing.T) {
 	type declared = protocol.DeclaredSchema
-	schema := func(characterSet, collation string) accountplan.Schema {
-		return accountplan.Schema{Name: "a", CharacterSet: characterSet, Collation: collation}
+	schema := func(characterSet, collation string) plan.Schema {
+		return plan.Schema{Name: "a", CharacterSet: characterSet, Collation: collation}
 	}
 	for _, c := range []struct {
 		declared declared
-		have     accountplan.Schema
+		have     plan.Schema
 		want     string
 	}{
-		{declared{Name: "a", CharacterSet: "latin1"}, accountplan.Schema{}, "CREATE DATABASE IF NOT EXISTS `a` CHARACTER SET 'latin1'"},
+		{declared{Name: "a", CharacterSet: "latin1"}, plan.Schema{}, "CREATE DATABASE IF NOT EXISTS `a` CHARACTER SET 'latin1'"},
 		{declared{Name: "a"}, schema("latin1", "latin1_bin"), ""},
 		{declared{Name: "a", CharacterSet: "latin1"}, schema("latin1", "latin1_bin"), ""},
 		{declared{Name: "a", CharacterSet: "UTF8", Collation: "utf8mb3_bin"}, schema("utf8mb3", "utf8_bin"), ""},
 		{declared{Name: "a", Collation: "uca1400_ai_ci"}, schema("utf8mb4", "utf8mb4_uca1400_ai_ci"), ""},
 		{declared{Name: "a", Collation: "ascii_bin"}, schema("latin1", "latin1_bin"), "ALTER DATABASE `a` COLLATE 'ascii_bin'"},
 		{declared{Name: "a", Absent: true}, schema("latin1", "latin1_bin"), "DROP DATABASE IF EXISTS `a`"},
-		{declared{Name: "a", Absent: true}, accountplan.Schema{}, ""},
+		{declared{Name: "a", Absent: true}, plan.Schema{}, ""},
 	} {
-		want, err := accountplan.Server{}.WantSchema(c.declared)
+		want, err := plan.Server{}.WantSchema(c.declared)
 		var got string
-		for _, step := range accountplan.NextForSchema(want, c.have) {
+		for _, step := range plan.NextForSchema(want, c.have) {
 			got += strings.Join(step.SQL, ";")
 		}
 		if err != nil || got != c.want {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -53,7 +53,7 @@ func NewReconnector(o Options) *Reconnector {
 
 // Run works until ctx is done. It sends no query while acknowledgements arrive.
 func (r *Reconnector) Run(ctx context.Context) error {
-	for ; ctx.Err() == nil; wake.Sleep(ctx, compareEvery) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, compareEvery) {
 		if !r.overdue(r.o.Report(), time.Now()) {
 			r.confirmed = false
 			continue

@@ -11,8 +11,8 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -58,7 +58,7 @@ func (r *Requester) Run(ctx context.Context) error {
 			r.o.Log.Error(err, "cannot check or resolve waiting commits; retrying")
 		}
 		failed = err != nil
-		wake.Sleep(ctx, interval)
+		clock.Sleep(ctx, interval)
 	}
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -41,7 +40,7 @@ type Options struct {
 // age of the newest applied heartbeat.
 type Heartbeat struct {
 	o    Options
-	wake wake.Signal
+	wake clock.Signal
 	// running tracks the heartbeat write and the gap filling. Both may block on semi-sync acknowledgements.
 	running sync.WaitGroup
 
@@ -58,7 +57,7 @@ type Heartbeat struct {
 }
 
 // New returns a Heartbeat that is not running yet.
-func New(o Options) *Heartbeat { return &Heartbeat{o: o, wake: wake.NewSignal()} }
+func New(o Options) *Heartbeat { return &Heartbeat{o: o, wake: clock.NewSignal()} }
 
 // Wake makes the Heartbeat check for a role change now.
 func (h *Heartbeat) Wake() { h.wake.Set() }

@@ -16,7 +16,6 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -68,7 +67,7 @@ type Holder struct {
 	// call serializes writes of the Lease, so that a renewal never follows a release.
 	call *semaphore.Weighted
 	// urgent wakes the self-fencing goroutine, due the renewals and asking the peer confirmations.
-	urgent, due, asking wake.Signal
+	urgent, due, asking clock.Signal
 
 	// started is when this process began to hold or confirm leases.
 	started time.Duration
@@ -90,7 +89,7 @@ type Holder struct {
 func New(o Options) *Holder {
 	return &Holder{
 		o: o, log: o.Log, started: o.Clock.Now(), state: lease.New(o.Holder, leaseTimes),
-		call: semaphore.NewWeighted(1), urgent: wake.NewSignal(), due: wake.NewSignal(), asking: wake.NewSignal(),
+		call: semaphore.NewWeighted(1), urgent: clock.NewSignal(), due: clock.NewSignal(), asking: clock.NewSignal(),
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 )
 
@@ -144,7 +144,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 					k.api.Mu.Lock()
 					l := k.api.StoredLease.DeepCopy()
 					k.api.Mu.Unlock()
-					wake.Sleep(ctx, rand.N(time.Second))
+					clock.Sleep(ctx, rand.N(time.Second))
 					observer.Observe(l, 0)
 				}
 				return nil

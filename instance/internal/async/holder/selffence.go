@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/pace"
 )
@@ -52,7 +52,7 @@ func (h *Holder) renewals(ctx context.Context) {
 			}
 			continue
 		}
-		if wake.Sleep(ctx, max(0, s.RenewalAt()-now)); ctx.Err() != nil {
+		if clock.Sleep(ctx, max(0, s.RenewalAt()-now)); ctx.Err() != nil {
 			return
 		}
 		h.renewOnce(ctx)
@@ -146,7 +146,7 @@ func (h *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup
 				close(confirmed)
 				return
 			}
-			wake.Sleep(ctx, pace.FenceRetry)
+			clock.Sleep(ctx, pace.FenceRetry)
 		}
 	})
 	return confirmed, cancel

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -46,7 +46,7 @@ func (h *Holder) confirmations(ctx context.Context) {
 		case s.Due(now).Vouch:
 			h.confirmOnce(ctx)
 		default:
-			wake.Sleep(ctx, max(clockCheck, s.VouchAt()-now))
+			clock.Sleep(ctx, max(clockCheck, s.VouchAt()-now))
 		}
 	}
 }

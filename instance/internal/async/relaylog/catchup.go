@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -45,7 +45,7 @@ func (g *Guard) repeat(ctx context.Context, interval time.Duration, failure stri
 	const errorPause = time.Second
 	failing := false
 	for pause := interval; ; {
-		if wake.Sleep(ctx, pause); ctx.Err() != nil {
+		if clock.Sleep(ctx, pause); ctx.Err() != nil {
 			return
 		}
 		if !g.checked.Load() {

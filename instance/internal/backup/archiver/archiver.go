@@ -90,7 +90,7 @@ type Archiver struct {
 	term    *term
 	checker checker
 	// ended is the index of the last term, with the time up to which that term knew it to be complete.
-	ended archive.Index
+	ended format.Index
 
 	failure      *protocol.Failure
 	failingSince time.Time

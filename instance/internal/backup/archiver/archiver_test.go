@@ -84,7 +84,7 @@ func TestChunksEndAtFilesAndAtSkippedTransactions(t *testing.T) {
 	waiting := n.w.newTransaction(n.uuid, 100)
 	n.write(waiting.events[:90]) // a torn tail
 	var got []string
-	_, err := (&Log{Dir: n.dir}).cut(n.server(), n.executed.Minus(g[2]), make([]byte, 1000), func(c archive.Chunk, _ []byte) error {
+	_, err := (&Log{Dir: n.dir}).cut(n.server(), n.executed.Minus(g[2]), make([]byte, 1000), func(c format.Chunk, _ []byte) error {
 		if !c.Before.Contains(cloned) {
 			t.Errorf("%s lacks the cloned transactions", c.Before)
 		}

@@ -43,7 +43,7 @@ type outcome struct {
 	err  error
 	repository.Inspection
 	// catalog is set if the check has read its own.
-	catalog archive.Catalog
+	catalog format.Catalog
 }
 
 // restart forgets everything, for a new term or new settings of the store.
@@ -57,10 +57,10 @@ func (c *checker) restart(r *repository.Repository) {
 func (c *checker) recheck() { c.wanted, c.pending = true, true }
 
 // cost estimates the requests of a check.
-func cost(c archive.Catalog) int64 { return 1 + c.Objects()/listingPage }
+func cost(c format.Catalog) int64 { return 1 + c.Objects()/listingPage }
 
 // affordable reports whether a periodic check stays within its share of the requests.
-func (c *checker) affordable(catalog archive.Catalog) bool {
+func (c *checker) affordable(catalog format.Catalog) bool {
 	return cost(catalog)-refreshRequests <= c.writes/checkShare || time.Since(c.last.at) >= maxCheckInterval
 }
 
@@ -134,10 +134,10 @@ func (t *term) adoptInspection(found repository.Inspection) {
 }
 
 // program is what decides whether the server can open a backup.
-func (s Server) program() archive.Server { return archive.Server{Flavor: s.Flavor, Version: s.Version} }
+func (s Server) program() format.Server { return format.Server{Flavor: s.Flavor, Version: s.Version} }
 
 // verdict plans a recovery to the latest point, as a recovery would.
-func verdict(c archive.Catalog) protocol.StoreCheck {
+func verdict(c format.Catalog) protocol.StoreCheck {
 	_, err := c.Latest()
 	check := protocol.StoreCheck{Done: true, Failure: protocol.FailureOf(err), NeedsBackup: err != nil, OldestBase: c.OldestBase()}
 	if n := len(c.Bases); n > 0 {

@@ -22,10 +22,10 @@ func TestALossInTheStoreIsReportedAndANewBackupEndsIt(t *testing.T) {
 		"the last":   {func(w *world) { w.remove("0003.chunk") }, protocol.CauseObjectMissing},
 		"a manifest": {func(w *world) { w.remove("manifest.json") }, protocol.CauseBackupNotFound},
 		"a damaged chunk": {func(w *world) {
-			key := "c/u/" + archive.ChunkKey(archive.Writer{Term: 2, Generation: 1}, 2)
+			key := "c/u/" + format.ChunkKey(format.Writer{Term: 2, Generation: 1}, 2)
 			w.store.Set(key, append(w.store.Bytes(key)[:len(w.store.Bytes(key))-1:len(w.store.Bytes(key))-1], 0xa5, 0x5a))
 		}, protocol.CauseObjectDamaged},
-		"the documents, which are written again": {func(w *world) { w.remove("index/"); w.remove(archive.InfoKey) }, ""},
+		"the documents, which are written again": {func(w *world) { w.remove("index/"); w.remove(format.InfoKey) }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 1, func(w *world, nodes ...*node) {
@@ -72,7 +72,7 @@ func TestANewArchiverTakesOverADamagedArchive(t *testing.T) {
 	for name, damage := range map[string]func(*world){
 		"a hole after the index": func(w *world) { w.remove("0002.chunk") },
 		"a damaged index": func(w *world) {
-			w.store.Set("c/u/"+archive.IndexKey(archive.Writer{Term: 2, Generation: 1}), []byte("x"))
+			w.store.Set("c/u/"+format.IndexKey(format.Writer{Term: 2, Generation: 1}), []byte("x"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestAnUnreachableStoreIsNotRecoverable(t *testing.T) {
 func TestChecksAddAtMostATenthToTheRequests(t *testing.T) {
 	for _, chunks := range []int64{0, 5_000, 260_000} {
 		t.Run(fmt.Sprint(chunks, " chunks"), func(t *testing.T) {
-			catalog := archive.Catalog{Index: &archive.Index{Spans: []archive.Span{{First: 1, Last: chunks}}}}
+			catalog := format.Catalog{Index: &format.Index{Spans: []format.Span{{First: 1, Last: chunks}}}}
 			c := checker{last: outcome{at: time.Now()}}
 			// A day with a chunk every ten seconds. Each period also has an index and, without checks, a refresh.
 			const periods, writes = 288, 31

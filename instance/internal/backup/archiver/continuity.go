@@ -57,7 +57,7 @@ func (l *Log) digest(file string, offset int64) (string, binlog.Preamble, error)
 }
 
 // markStart marks the beginning of the active file. It is nil if that is unreadable, which the upload reports.
-func (l *Log) markStart(s Server) *archive.Mark {
+func (l *Log) markStart(s Server) *format.Mark {
 	files, _ := l.files()
 	if len(files) == 0 {
 		return nil
@@ -67,14 +67,14 @@ func (l *Log) markStart(s Server) *archive.Mark {
 	if err != nil {
 		return nil
 	}
-	return &archive.Mark{Source: source(s, active), Offset: p.Size, SHA256: sum, Logged: p.Previous.WithoutSource(flavor.HeartbeatSource)}
+	return &format.Mark{Source: source(s, active), Offset: p.Size, SHA256: sum, Logged: p.Previous.WithoutSource(flavor.HeartbeatSource)}
 }
 
 // owns reports whether a mark is in this server's log.
-func (s Server) owns(m *archive.Mark) bool { return m != nil && path.Dir(m.Source) == s.UUID }
+func (s Server) owns(m *format.Mark) bool { return m != nil && path.Dir(m.Source) == s.UUID }
 
 // lost reports whether the server's log certainly no longer has a mark of its own. Purging does not lose it.
-func (l *Log) lost(s Server, m *archive.Mark) bool {
+func (l *Log) lost(s Server, m *format.Mark) bool {
 	if !s.owns(m) {
 		return false
 	}
@@ -125,7 +125,7 @@ func (l *Log) lastCommit(s Server, of gtid.Set) (last time.Time, err error) {
 
 // departure explains why a server does not continue the catalog's history; empty if it does. A failover that loses
 // transactions is no departure: those are disowned.
-func (l *Log) departure(ctx context.Context, r *repository.Repository, c archive.Catalog, s Server) (string, error) {
+func (l *Log) departure(ctx context.Context, r *repository.Repository, c format.Catalog, s Server) (string, error) {
 	if c.Index == nil {
 		return "", nil
 	}
@@ -154,7 +154,7 @@ func (l *Log) departure(ctx context.Context, r *repository.Repository, c archive
 
 // mismatch compares the last transaction that a server shares with a span. A former primary has the original of one
 // that was lost and applied again, with an earlier time and after other transactions.
-func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span archive.Span, s Server) (string, error) {
+func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span format.Span, s Server) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	archived, before, err := r.Last(ctx, span, span.GTIDs.Intersect(s.Executed))
@@ -189,7 +189,7 @@ func (l *Log) startedAt() time.Time {
 
 // foreign returns the IDs of the base backups that have other transactions under the server's GTIDs: the server
 // committed those after the backup, or has yet to. The server must have been read after the backups were listed.
-func (l *Log) foreign(bases []archive.Manifest, s Server) (ids []string, err error) {
+func (l *Log) foreign(bases []format.Manifest, s Server) (ids []string, err error) {
 	if s.Group != nil {
 		return nil, nil
 	}
@@ -218,7 +218,7 @@ func (l *Log) foreign(bases []archive.Manifest, s Server) (ids []string, err err
 
 // seal completes the mark of a chunk from the server's own files. It fails if the log was replaced while the chunk was
 // read.
-func (l *Log) seal(s Server, previous, next *archive.Mark) (err error) {
+func (l *Log) seal(s Server, previous, next *format.Mark) (err error) {
 	next.SHA256, _, err = l.digest(path.Base(next.Source), next.Offset)
 	switch {
 	case l.lost(s, previous):

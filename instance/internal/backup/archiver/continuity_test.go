@@ -33,14 +33,14 @@ func (n *node) commitMany(count int) {
 
 // timedBackup is a base backup that takes a few seconds.
 func (w *world) timedBackup(id string, of gtid.Set) {
-	m := archive.Manifest{Method: archive.MethodClone, ID: id, GTIDs: of, StartedAt: time.Now(), ConsistentAt: time.Now()}
+	m := format.Manifest{Method: format.MethodClone, ID: id, GTIDs: of, StartedAt: time.Now(), ConsistentAt: time.Now()}
 	pass(5 * time.Second)
 	_, err := open(w.store).PutManifest(w.ctx(), m)
 	check(w.t, err)
 	w.locked(func() { w.revision++ })
 }
 
-func (w *world) plan(t protocol.Target) (archive.Plan, error) {
+func (w *world) plan(t protocol.Target) (format.Plan, error) {
 	return open(w.store).Plan(w.ctx(), w.catalog(), "", t)
 }
 
@@ -100,7 +100,7 @@ func TestAResetStartsANewHistory(t *testing.T) {
 					t.Errorf("the time before the reset is %q from %s (%v)", plan.End, plan.Base.ID, err)
 				}
 				w.expectRefusal(protocol.Target{Kind: protocol.TargetGTID, GTIDs: set(n.uuid + ":1-20")}, protocol.CauseAmbiguousArchive)
-				if !bytes.HasPrefix(w.store.Bytes("c/u/"+archive.InfoKey), []byte(`{"format":2,`)) {
+				if !bytes.HasPrefix(w.store.Bytes("c/u/"+format.InfoKey), []byte(`{"format":2,`)) {
 					t.Error("a version that knows one history would still open and prune the archive")
 				}
 			})

@@ -12,14 +12,14 @@ import (
 const chunkSize = 4 << 20
 
 // emitter takes a chunk without writer and number. It must not keep the events.
-type emitter func(c archive.Chunk, events []byte) error
+type emitter func(c format.Chunk, events []byte) error
 
 // cutter packs transactions into chunks by the rules of archive.Chunk.
 type cutter struct {
 	server Server
 	emit   emitter
 	// chunk and events are the chunk being filled. Its capacity is the size limit.
-	chunk  archive.Chunk
+	chunk  format.Chunk
 	events []byte
 	// whole is how many of the events belong to complete transactions.
 	whole int
@@ -67,7 +67,7 @@ func (c *cutter) add(e entry) error {
 		return damaged(err)
 	}
 	c.chunk.GTIDs, c.after = c.chunk.GTIDs.Union(e.GTID), e.before.Union(e.GTID)
-	c.chunk.Mark = &archive.Mark{Source: c.chunk.Source, Offset: e.offset + size}
+	c.chunk.Mark = &format.Mark{Source: c.chunk.Source, Offset: e.offset + size}
 	c.date(e, size)
 	if c.chunk.Continued {
 		c.file = "" // A large transaction shares no chunk.
@@ -99,7 +99,7 @@ func (c *cutter) date(e entry, size int64) {
 func (c *cutter) begin() {
 	e := c.current
 	c.file, c.count = e.file, 0
-	c.chunk = archive.Chunk{
+	c.chunk = format.Chunk{
 		Before: e.before, FirstCommit: e.Commit, LastCommit: e.Commit,
 		Source: source(c.server, e.file), Description: e.description,
 	}

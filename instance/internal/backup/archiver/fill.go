@@ -83,7 +83,7 @@ func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) e
 		return err
 	}
 	defer func() { _ = answer.Close() }()
-	return receive(stallReader{answer, stall}, want, a.buffer, func(c archive.Chunk, events []byte) error {
+	return receive(stallReader{answer, stall}, want, a.buffer, func(c format.Chunk, events []byte) error {
 		if c.FirstCommit.Before(t.index().From) {
 			return errEarlierHistory
 		}

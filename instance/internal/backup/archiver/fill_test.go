@@ -103,7 +103,7 @@ func TestAnInvalidAnswerOfAPeerIsRefused(t *testing.T) {
 		"cut short":       `{"gtids":"` + a + `:1","dataSize":2}` + "\nx",
 	} {
 		emitted := false
-		err := receive(strings.NewReader(answer), set(a+":1"), make([]byte, 10), func(archive.Chunk, []byte) error {
+		err := receive(strings.NewReader(answer), set(a+":1"), make([]byte, 10), func(format.Chunk, []byte) error {
 			emitted = true
 			return nil
 		})

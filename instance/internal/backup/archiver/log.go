@@ -34,8 +34,8 @@ type Server struct {
 	// MariaDB is nil on MySQL. With it, the sets are named by package branch.
 	MariaDB *MariaDB `json:"mariadb,omitempty"`
 	// Group is nil without Group Replication. Received is what the group has delivered to the server.
-	Group    *archive.Group `json:"group,omitempty"`
-	Received gtid.Set       `json:"received,omitzero"`
+	Group    *format.Group `json:"group,omitempty"`
+	Received gtid.Set      `json:"received,omitzero"`
 	// Member reports whether the server is ONLINE in the group, with a majority.
 	Member bool `json:"member,omitempty"`
 }

@@ -18,7 +18,7 @@ func TestACommitThatWaitsForAnAcknowledgementIsNotArchived(t *testing.T) {
 	s.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
 	log, buffer := Log{Dir: s.Layout.Binlog}, make([]byte, chunkSize)
 	var archived gtid.Set
-	var last archive.Chunk
+	var last format.Chunk
 	archiveAll := func() *walk {
 		server := Server{ReadAt: time.Now()}
 		m, err := s.SQL.Read(t.Context())
@@ -26,7 +26,7 @@ func TestACommitThatWaitsForAnAcknowledgementIsNotArchived(t *testing.T) {
 		server.Executed, server.Purged = m.Executed, m.Purged
 		server, err = log.Complete(t.Context(), server, mysqltest.Dialect(t), branch.Timeline{{Generation: 1, ServerID: uint32(s.Port)}}, s.SQL.Ask)
 		check(t, err)
-		w, err := log.cut(server, server.Executed.Minus(archived), buffer, func(c archive.Chunk, _ []byte) error {
+		w, err := log.cut(server, server.Executed.Minus(archived), buffer, func(c format.Chunk, _ []byte) error {
 			archived, last = archived.Union(c.GTIDs), c
 			return nil
 		})

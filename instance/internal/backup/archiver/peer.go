@@ -23,7 +23,7 @@ func Export(out io.Writer, dir string, s Server, want gtid.Set) error {
 		return nil
 	}
 	headers := json.NewEncoder(out)
-	_, err := (&Log{Dir: dir}).cut(s, want, make([]byte, 0, chunkSize), func(c archive.Chunk, events []byte) error {
+	_, err := (&Log{Dir: dir}).cut(s, want, make([]byte, 0, chunkSize), func(c format.Chunk, events []byte) error {
 		c.DataSize, c.Mark = int64(len(events)), nil
 		if err := headers.Encode(c); err != nil {
 			return err
@@ -43,7 +43,7 @@ func receive(answer io.Reader, want gtid.Set, buffer []byte, emit emitter) error
 		if errors.Is(err, io.EOF) && len(line) == 0 {
 			return nil
 		}
-		var c archive.Chunk
+		var c format.Chunk
 		if err == nil {
 			err = json.Unmarshal(line, &c)
 		}

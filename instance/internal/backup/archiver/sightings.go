@@ -101,8 +101,8 @@ func (s *sightings) forget(file string, offset int64) {
 }
 
 // bound returns the bounds of a transaction of a size. s is nil for a log that was not watched.
-func (s *sightings) bound(e entry, size int64, now time.Time) archive.Seen {
-	seen := archive.Seen{By: now}
+func (s *sightings) bound(e entry, size int64, now time.Time) format.Seen {
+	seen := format.Seen{By: now}
 	if s != nil {
 		if i := s.first(e.file, e.offset+size-1); i < len(s.list) {
 			seen.After, seen.By = s.list[i].after, s.list[i].by

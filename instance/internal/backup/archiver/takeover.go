@@ -64,7 +64,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 
 // succeed returns the catalog with the first index of a primary. It starts a new history if the primary does not
 // continue the archived one.
-func (a *Archiver) succeed(ctx context.Context, stored archive.Catalog, v View) (archive.Catalog, error) {
+func (a *Archiver) succeed(ctx context.Context, stored format.Catalog, v View) (format.Catalog, error) {
 	// The mark comes first: a reset after it is found in the next round, and one before it is found below.
 	mark, timeline := a.log.markStart(*v.Server), v.Server.timeline()
 	c := stored.Following(timeline)
@@ -149,7 +149,7 @@ func (a *Archiver) judge(ctx context.Context) error {
 		return nil
 	}
 	// The mark vouches for a backup that began during this term.
-	apart, err := a.log.foreign(slices.DeleteFunc(catalog.Usable(), func(m archive.Manifest) bool {
+	apart, err := a.log.foreign(slices.DeleteFunc(catalog.Usable(), func(m format.Manifest) bool {
 		return known.Has(m.ID) || m.StartedAt.After(t.startedAt)
 	}), t.server)
 	if err != nil {
@@ -158,9 +158,9 @@ func (a *Archiver) judge(ctx context.Context) error {
 	catalog = catalog.Judge(t.server.ReadAt, apart)
 	catalog.Index.Drop(catalog.Expired)
 	catalog.Index.Disowned = catalog.Disown(t.server.Executed, t.server.UUID)
-	vanished := slices.ContainsFunc(known.Bases, func(m archive.Manifest) bool { return !catalog.Has(m.ID) && !catalog.Expired.HasBase(m.ID) })
+	vanished := slices.ContainsFunc(known.Bases, func(m format.Manifest) bool { return !catalog.Has(m.ID) && !catalog.Expired.HasBase(m.ID) })
 	// A lost expired.json brings back bases that no check has covered.
-	returned := slices.ContainsFunc(catalog.Bases, func(m archive.Manifest) bool { return known.Expired.HasBase(m.ID) })
+	returned := slices.ContainsFunc(catalog.Bases, func(m format.Manifest) bool { return known.Expired.HasBase(m.ID) })
 	if vanished || returned || t.verdict.Failure != nil && len(known.Bases) > 0 {
 		a.checker.recheck()
 	}

@@ -24,7 +24,7 @@ var errTermOver = errors.New("the archive must be taken over again")
 // term is the state of an archiver that has taken over an archive.
 type term struct {
 	// catalog has only judged bases, and its index only stored chunks.
-	catalog archive.Catalog
+	catalog format.Catalog
 	covered gtid.Set
 	bases   int
 	// next is the number of the next chunk. The index's lags inside a large transaction.
@@ -71,9 +71,9 @@ type term struct {
 	verdict protocol.StoreCheck
 }
 
-func (t *term) index() *archive.Index { return t.catalog.Index }
+func (t *term) index() *format.Index { return t.catalog.Index }
 
-func (t *term) adopt(c archive.Catalog) {
+func (t *term) adopt(c format.Catalog) {
 	t.catalog, t.covered, t.bases, t.summary = c, c.Covered(), len(c.Usable()), nil
 }
 

@@ -33,7 +33,7 @@ func (a *Archiver) uploadDue() bool {
 func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 	t := a.term
 	server, want := t.server, t.wanted()
-	w, err := a.log.cut(server, want, a.buffer, func(c archive.Chunk, events []byte) error { return a.put(ctx, c, events) })
+	w, err := a.log.cut(server, want, a.buffer, func(c format.Chunk, events []byte) error { return a.put(ctx, c, events) })
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -56,7 +56,7 @@ func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 
 // put stores the term's next chunk. It retries with the same bytes for as long as the term lasts, because an attempt
 // that failed may still arrive.
-func (a *Archiver) put(ctx context.Context, c archive.Chunk, events []byte) error {
+func (a *Archiver) put(ctx context.Context, c format.Chunk, events []byte) error {
 	t := a.term
 	c.Writer, c.Number = t.index().Writer, t.next
 	if c.Mark != nil {

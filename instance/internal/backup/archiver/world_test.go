@@ -151,7 +151,7 @@ func (w *world) mount(d protocol.Destination) {
 
 func open(s store.Store) *repository.Repository {
 	codec, _ := store.NewCodec("")
-	return repository.New(s, codec, archive.Info{ID: "u", Cluster: "c"})
+	return repository.New(s, codec, format.Info{ID: "u", Cluster: "c"})
 }
 
 // promote makes n the primary. The former one does not notice: its cache is stale and its server stays writable.
@@ -181,12 +181,12 @@ func (w *world) storeDown() {
 }
 
 func (w *world) backup(id string, of gtid.Set) {
-	_, err := open(w.store).PutManifest(w.ctx(), archive.Manifest{Format: archive.Format, Method: archive.MethodClone, ID: id, GTIDs: of, ConsistentAt: time.Now()})
+	_, err := open(w.store).PutManifest(w.ctx(), format.Manifest{Format: format.Format, Method: format.MethodClone, ID: id, GTIDs: of, ConsistentAt: time.Now()})
 	check(w.t, err)
 	w.locked(func() { w.revision++ })
 }
 
-func (w *world) catalog() archive.Catalog {
+func (w *world) catalog() format.Catalog {
 	c, err := open(w.store).Catalog(w.ctx())
 	if err != nil {
 		w.t.Errorf("reading the catalog: %v", err)
@@ -202,7 +202,7 @@ func (w *world) stored() (all gtid.Set) {
 	}
 	var events, description []byte
 	for _, span := range c.Index.Spans {
-		for e, err := range open(w.store).Chunks(w.ctx(), []archive.Span{span}, span.GTIDs) {
+		for e, err := range open(w.store).Chunks(w.ctx(), []format.Span{span}, span.GTIDs) {
 			if err != nil {
 				w.t.Errorf("reading chunks: %v", err)
 				return all

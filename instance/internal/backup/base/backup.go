@@ -1,4 +1,4 @@
-package backup
+package base
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 )
 
 // Take takes a base backup. If an earlier attempt completed it, Take reports that one.
-func Take(ctx context.Context, repo *repository.Repository, scratch isolated.Scratch, job protocol.BackupJob, progress transfer.Report) (protocol.BackupResult, error) {
+func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratch, job protocol.BackupJob, progress transfer.Report) (protocol.BackupResult, error) {
 	if err := repo.Init(ctx); err != nil {
 		return protocol.BackupResult{}, err
 	}
@@ -39,18 +39,18 @@ func Take(ctx context.Context, repo *repository.Repository, scratch isolated.Scr
 		return protocol.BackupResult{}, err
 	}
 	progress.Start(protocol.StepInitialising, 0)
-	w, err := scratch.Prepare(ctx, job.Server)
+	w, err := space.Prepare(ctx, job.Server)
 	if err != nil {
 		return protocol.BackupResult{}, err
 	}
 	b := &taker{repo: repo, job: job, progress: progress, work: w, copyDir: filepath.Join(w.Dir, "copy")}
-	b.manifest = archive.Manifest{
-		ID: job.ID, Name: job.Name, Instance: job.Donor.Instance, Method: archive.MethodClone, Server: w.Server, StartedAt: time.Now().UTC(),
+	b.manifest = format.Manifest{
+		ID: job.ID, Name: job.Name, Instance: job.Donor.Instance, Method: format.MethodClone, Server: w.Server, StartedAt: time.Now().UTC(),
 		DonorChosenAt: job.DonorChosenAt,
 	}
 	copyDonor, describe := b.clone, b.describe
 	if w.Dialect.DataTools() != nil {
-		b.tools = physical.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: scratch.Program, Log: w.Log}
+		b.tools = mariabackup.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: space.Program, Log: w.Log}
 		copyDonor, describe = b.stream, b.adoptPosition
 	}
 	inspect := func(ctx context.Context) error { return b.inspect(ctx, describe) }
@@ -67,17 +67,17 @@ type taker struct {
 	repo     *repository.Repository
 	job      protocol.BackupJob
 	progress transfer.Report
-	work     isolated.Workspace
+	work     scratch.Workspace
 	copyDir  string
-	tools    physical.Tools
+	tools    mariabackup.Tools
 
-	manifest  archive.Manifest
+	manifest  format.Manifest
 	checksums restore.Checksums
 	result    protocol.BackupResult
 }
 
 // inspect starts the copy, which proves that it recovers, and reads what it holds.
-func (b *taker) inspect(ctx context.Context, describe func(context.Context, *isolated.Server) error) error {
+func (b *taker) inspect(ctx context.Context, describe func(context.Context, *scratch.Server) error) error {
 	b.progress.Start(protocol.StepRestarting, 0)
 	if err := os.RemoveAll(b.work.DataDir); err != nil {
 		return fmt.Errorf("removing the empty server: %w", err)
@@ -120,7 +120,7 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *iso
 }
 
 // describe reads the donor's binary log file.
-func (b *taker) describe(ctx context.Context, s *isolated.Server) error {
+func (b *taker) describe(ctx context.Context, s *scratch.Server) error {
 	status, err := s.Rows(ctx, "SELECT BINLOG_FILE FROM performance_schema.clone_status")
 	if err != nil {
 		return fmt.Errorf("reading the status of the clone: %w", err)
@@ -134,7 +134,7 @@ func (b *taker) describe(ctx context.Context, s *isolated.Server) error {
 }
 
 // warnOfEngines names the tables that lost their rows.
-func (b *taker) warnOfEngines(ctx context.Context, s *isolated.Server) error {
+func (b *taker) warnOfEngines(ctx context.Context, s *scratch.Server) error {
 	tables, err := s.Rows(ctx, restore.UserTables+" AND "+b.work.Dialect.Replay().NotCopied+" ORDER BY 1, 2")
 	if err != nil || len(tables) == 0 {
 		return err
@@ -182,14 +182,14 @@ func (b *taker) upload(ctx context.Context) error {
 		mu.Lock()
 		defer mu.Unlock()
 		for len(m.Parts) <= p.Number {
-			m.Parts = append(m.Parts, archive.Part{})
+			m.Parts = append(m.Parts, format.Part{})
 		}
 		m.Parts[p.Number], m.Size = stored, m.Size+stored.Size
 		return nil
 	})
 }
 
-func (b *taker) put(ctx context.Context, n int, data []byte) (part archive.Part, err error) {
+func (b *taker) put(ctx context.Context, n int, data []byte) (part format.Part, err error) {
 	err = transfer.Retry(ctx, func() (err error) {
 		part, err = b.repo.PutPart(ctx, b.job.ID, n, data)
 		return err

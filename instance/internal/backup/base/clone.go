@@ -1,4 +1,4 @@
-package backup
+package base
 
 import (
 	"context"
@@ -100,7 +100,7 @@ func (b *taker) giveUp(err error, number uint16, failures int) error {
 var donorError = regexp.MustCompile(`: (\d+) : `)
 
 func cloneErrorNumber(err error) uint16 {
-	number := isolated.ErrorNumber(err)
+	number := scratch.ErrorNumber(err)
 	if match := donorError.FindStringSubmatch(err.Error()); number == errDonor && match != nil {
 		if inner, err := strconv.ParseUint(match[1], 10, 16); err == nil && inner != 0 {
 			return uint16(inner)
@@ -110,7 +110,7 @@ func cloneErrorNumber(err error) uint16 {
 }
 
 // trustDonor gives the server the donor's address and the replication certificate.
-func (b *taker) trustDonor(ctx context.Context, s *isolated.Server) error {
+func (b *taker) trustDonor(ctx context.Context, s *scratch.Server) error {
 	d := b.job.Donor
 	statements := []string{flavor.SetGlobal("clone_valid_donor_list", flavor.Quote(d.Host+":"+strconv.Itoa(int(d.Port))))}
 	for variable, pem := range map[string]string{"clone_ssl_ca": d.CA, "clone_ssl_cert": d.Certificate, "clone_ssl_key": d.Key} {
@@ -126,7 +126,7 @@ func (b *taker) trustDonor(ctx context.Context, s *isolated.Server) error {
 	return nil
 }
 
-func (b *taker) cloneOnce(ctx context.Context, s *isolated.Server) error {
+func (b *taker) cloneOnce(ctx context.Context, s *scratch.Server) error {
 	if err := os.RemoveAll(b.copyDir); err != nil {
 		return fmt.Errorf("removing an incomplete clone: %w", err)
 	}
@@ -149,7 +149,7 @@ func (b *taker) cloneOnce(ctx context.Context, s *isolated.Server) error {
 }
 
 // watchClone reports progress until the context ends or the clone stalls.
-func watchClone(ctx context.Context, s *isolated.Server, meter *transfer.Meter) error {
+func watchClone(ctx context.Context, s *scratch.Server, meter *transfer.Meter) error {
 	var last int64
 	for advanced := time.Now(); time.Since(advanced) < stallTimeout; {
 		if err := transfer.Sleep(ctx, progressPoll); err != nil {

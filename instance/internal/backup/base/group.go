@@ -1,4 +1,4 @@
-package backup
+package base
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 
 // forgetGroup removes the channels of Group Replication from the copy of a member. One of them has the replication
 // password, and resetting all channels skips them.
-func forgetGroup(ctx context.Context, s *isolated.Server) error {
+func forgetGroup(ctx context.Context, s *scratch.Server) error {
 	if s.SQL.GroupChannels == "" {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package backup
+package base
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 // checkKeyring refuses a copy that cannot be decrypted. A clone encrypts the tablespace keys with a master key of the
 // Job's own keyring, and a keyring file is lost with the Job's Pod.
-func (b *taker) checkKeyring(ctx context.Context, s *isolated.Server) error {
+func (b *taker) checkKeyring(ctx context.Context, s *scratch.Server) error {
 	f := b.work.Dialect.Replay()
 	if f.LocalKeyring == "" {
 		return restore.CheckKeys(ctx, s, f)

@@ -1,4 +1,4 @@
-package backup
+package base
 
 import (
 	"context"
@@ -42,12 +42,12 @@ func (b *taker) stream(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.manifest.Method, b.manifest.Timeline = archive.MethodMariaDBBackup, b.job.Timeline
+	b.manifest.Method, b.manifest.Timeline = format.MethodMariaDBBackup, b.job.Timeline
 	for failures, pause := 1, time.Second; ; failures, pause = failures+1, min(2*pause, maxClonePause) {
 		err := b.streamOnce(ctx, client, version)
 		switch donor := b.job.Donor.Instance; {
 		case err == nil:
-			return physical.RecordVersion(b.copyDir, version)
+			return mariabackup.RecordVersion(b.copyDir, version)
 		case isFull(b.work.Dir):
 			return protocol.Failf(protocol.CauseVolumeFull, "copying %s: %v; raise jobTemplate.scratch.size", donor, err)
 		case failures >= cloneAttempts, errors.As(err, new(*tls.CertificateVerificationError)):
@@ -89,14 +89,14 @@ func (b *taker) streamOnce(ctx context.Context, client *http.Client, version fla
 }
 
 // fetch waits for as long as the donor is sending another copy.
-func (b *taker) fetch(ctx context.Context, client *http.Client, version flavor.Version) (*physical.Download, error) {
+func (b *taker) fetch(ctx context.Context, client *http.Client, version flavor.Version) (*mariabackup.Download, error) {
 	b.progress.Start(protocol.StepWaiting, 0)
 	d := b.job.Donor
 	// net/http sends the password as basic authentication, and leaves it out of errors.
 	base := url.URL{Scheme: "https", User: url.UserPassword("replication", d.Password), Host: net.JoinHostPort(d.Host, strconv.Itoa(int(d.ControlPort)))}
 	for {
-		download, err := physical.Fetch(ctx, client, base.String(), version)
-		if !errors.Is(err, physical.ErrBusy) {
+		download, err := mariabackup.Fetch(ctx, client, base.String(), version)
+		if !errors.Is(err, mariabackup.ErrBusy) {
 			return download, err
 		}
 		if err := transfer.Sleep(ctx, progressPoll); err != nil {
@@ -129,7 +129,7 @@ func isFull(dir string) bool {
 }
 
 // adoptPosition stores the stream's position in the copy, whose own is that of the donor's last replicated transaction.
-func (b *taker) adoptPosition(ctx context.Context, s *isolated.Server) error {
+func (b *taker) adoptPosition(ctx context.Context, s *scratch.Server) error {
 	if err := s.Exec(ctx, s.SQL.SetExecuted(b.manifest.GTIDs.String())); err != nil {
 		return fmt.Errorf("setting the position of the copy: %w", err)
 	}

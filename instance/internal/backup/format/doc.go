@@ -1,4 +1,4 @@
-// Package archive holds the formats of the backup store and every decision about its content: what is covered, what a
+// Package format holds the formats of the backup store and every decision about its content: what is covered, what a
 // failover disowned, how a recovery reaches its target, and what retention may delete. It is pure; package repository
 // reads and writes the objects.
 //
@@ -11,4 +11,4 @@
 //     stays dead when its GTID is used again.
 //   - A plan ends exactly at the target or is refused. It never contains a disowned transaction.
 //   - Retention keeps every point of the recovery window, and always the last usable base backup.
-package archive
+package format

@@ -1,4 +1,4 @@
-package physical_test
+package mariabackup_test
 
 import (
 	"context"
@@ -25,8 +25,8 @@ const timeout = time.Minute
 
 var version = flavor.Version{Major: 11, Minor: 8, Patch: 2}
 
-func donor(stream func(context.Context, io.Writer) error) *physical.Donor {
-	return &physical.Donor{
+func donor(stream func(context.Context, io.Writer) error) *mariabackup.Donor {
+	return &mariabackup.Donor{
 		Version: func(context.Context) (flavor.Version, error) { return version, nil },
 		Stream:  stream, Size: func() int64 { return 8 }, Waiting: func() bool { return false }, Log: logr.Discard(),
 	}
@@ -38,12 +38,12 @@ func sendData(_ context.Context, out io.Writer) error {
 }
 
 // serve returns a function that fetches from h.
-func serve(t *testing.T, h http.Handler, v flavor.Version) func(context.Context) (*physical.Download, error) {
+func serve(t *testing.T, h http.Handler, v flavor.Version) func(context.Context) (*mariabackup.Download, error) {
 	t.Helper()
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
-	return func(ctx context.Context) (*physical.Download, error) {
-		return physical.Fetch(ctx, s.Client(), s.URL, v)
+	return func(ctx context.Context) (*mariabackup.Download, error) {
+		return mariabackup.Fetch(ctx, s.Client(), s.URL, v)
 	}
 }
 
@@ -60,10 +60,10 @@ func TestACopyCountsOnlyWithAValidTrailer(t *testing.T) {
 		says    string
 	}{
 		"complete":       {handler: donor(sendData)},
-		"truncated":      {handler: altered(func(http.ResponseWriter) { panic(http.ErrAbortHandler) }), want: physical.ErrIncomplete},
-		"no trailer":     {handler: altered(func(w http.ResponseWriter) { w.Header().Del(protocol.CopyStatus) }), want: physical.ErrIncomplete},
-		"wrong checksum": {handler: altered(func(w http.ResponseWriter) { _, _ = io.WriteString(w, "more") }), want: physical.ErrChecksum},
-		"failed backup": {want: physical.ErrIncomplete, says: "exit code 1", handler: donor(func(ctx context.Context, out io.Writer) error {
+		"truncated":      {handler: altered(func(http.ResponseWriter) { panic(http.ErrAbortHandler) }), want: mariabackup.ErrIncomplete},
+		"no trailer":     {handler: altered(func(w http.ResponseWriter) { w.Header().Del(protocol.CopyStatus) }), want: mariabackup.ErrIncomplete},
+		"wrong checksum": {handler: altered(func(w http.ResponseWriter) { _, _ = io.WriteString(w, "more") }), want: mariabackup.ErrChecksum},
+		"failed backup": {want: mariabackup.ErrIncomplete, says: "exit code 1", handler: donor(func(ctx context.Context, out io.Writer) error {
 			return errors.Join(sendData(ctx, out), errors.New("exit code 1:\nno room"))
 		})},
 	} {
@@ -102,19 +102,19 @@ func TestASecondCallerWaitsUntilTheFirstHasLeft(t *testing.T) {
 	fetch := serve(t, donor(hang), version)
 	first, err := fetch(t.Context())
 	g.Expect(err).NotTo(gomega.HaveOccurred())
-	g.Expect(fetch(t.Context())).Error().To(gomega.MatchError(physical.ErrBusy))
+	g.Expect(fetch(t.Context())).Error().To(gomega.MatchError(mariabackup.ErrBusy))
 	g.Expect(first.Close()).To(gomega.Succeed())
 	g.Eventually(fetch, timeout).WithArguments(t.Context()).ShouldNot(gomega.BeNil())
 }
 
 // fakeTools runs a shell script in place of each program.
-func fakeTools(t *testing.T, script string) physical.Tools {
+func fakeTools(t *testing.T, script string) mariabackup.Tools {
 	t.Helper()
 	server, err := flavor.For(flavor.MariaDB, version)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return physical.Tools{
+	return mariabackup.Tools{
 		Dialect: server.Dialect(), Reaper: mysqltest.Reaper(), Log: logr.Discard(),
 		Program: func(string, ...string) mysqld.Command { return mysqld.Command{Args: []string{"sh", "-c", script}} },
 	}
@@ -123,11 +123,11 @@ func fakeTools(t *testing.T, script string) physical.Tools {
 func TestAStalledCopyIsAborted(t *testing.T) {
 	g := gomega.NewWithT(t)
 	var last protocol.Provision
-	err := physical.Joiner{
+	err := mariabackup.Joiner{
 		Tools: fakeTools(t, "exec cat >/dev/null"), Dir: t.TempDir(), Standstill: 500 * time.Millisecond,
 		Fetch: serve(t, donor(hang), version), Progress: func(p protocol.Provision) { last = p },
 	}.Run(t.Context())
-	g.Expect(err).To(gomega.MatchError(physical.ErrStalled))
+	g.Expect(err).To(gomega.MatchError(mariabackup.ErrStalled))
 	g.Expect(last.Step).To(gomega.Equal(protocol.StepCloning))
 }
 
@@ -144,9 +144,9 @@ func TestThePositionOfACopyIsTheLaterOfItsTwoFiles(t *testing.T) {
 	} {
 		g, dir := gomega.NewWithT(t), t.TempDir()
 		g.Expect(os.WriteFile(filepath.Join(dir, "cnmsql_position"), []byte(c.logged), 0o600)).To(gomega.Succeed())
-		g.Expect(physical.Position(dir)).Error().To(gomega.MatchError(os.ErrNotExist), "a copy without mariadb-backup's file is incomplete")
+		g.Expect(mariabackup.Position(dir)).Error().To(gomega.MatchError(os.ErrNotExist), "a copy without mariadb-backup's file is incomplete")
 		g.Expect(os.WriteFile(filepath.Join(dir, "xtrabackup_binlog_info"), []byte(c.backup), 0o600)).To(gomega.Succeed())
-		got, err := physical.Position(dir)
+		got, err := mariabackup.Position(dir)
 		g.Expect(got.String(), err).To(gomega.Equal(c.want))
 	}
 }

@@ -1,4 +1,4 @@
-package physical_test
+package mariabackup_test
 
 import (
 	"io"

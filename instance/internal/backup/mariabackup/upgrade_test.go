@@ -1,4 +1,4 @@
-package physical_test
+package mariabackup_test
 
 import (
 	"os"
@@ -65,7 +65,7 @@ func TestAnUpgradeIsUnloggedAndGrantsNoReadOnlyAdmin(t *testing.T) {
 	g.Expect(s.Supervisor.Stop(t.Context())).To(gomega.Succeed())
 
 	s.Root = current
-	tools := physical.Tools{Dialect: mysqltest.Dialect(t), Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: log}
+	tools := mariabackup.Tools{Dialect: mysqltest.Dialect(t), Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: log}
 	g.Expect(tools.Upgrade(t.Context(), s.Command(), s.Layout.Data, s.Dir, v)).To(gomega.Succeed())
 	g.Expect(tools.Upgrade(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, v)).To(gomega.Succeed(), "the second start needs none")
 	g.Expect(tools.Upgrade(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, flavor.Version{Major: 10, Minor: 6})).

@@ -294,7 +294,7 @@ func loseObjects(w *world, c *cluster) {
 		w.lose(keys[n])
 		// Nothing in the store shows that a writer's last chunk, a manifest or an index ever existed.
 		key := strings.TrimPrefix(keys[n], prefix)
-		_, _, chunk := archive.ParseChunkKey(key)
+		_, _, chunk := format.ParseChunkKey(key)
 		followed := chunk && n+1 < len(keys) && keys[n+1][:len(keys[n+1])-len("0000000000.chunk")] == keys[n][:len(keys[n])-len("0000000000.chunk")]
 		if !followed && !strings.HasSuffix(key, ".part") {
 			w.forgetArchived()

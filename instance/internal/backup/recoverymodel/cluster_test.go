@@ -27,7 +27,7 @@ const (
 // A cluster is a Cluster with the parts of the operator that matter to its archive.
 type cluster struct {
 	world      *world
-	info       archive.Info
+	info       format.Info
 	production bool
 	secret     *directory
 
@@ -73,7 +73,7 @@ func (w *world) newCluster(spec clusterSpec) *cluster {
 	c := &cluster{
 		world: w, production: spec.production, archiving: spec.archiving, secret: w.directory(prefix),
 		// The random part keeps the order of IDs from being that of creation.
-		info: archive.Info{ID: fmt.Sprintf("%c%d", 'p'+w.random.IntN(8), w.next()), Cluster: clusterName, Namespace: spec.namespace, Parent: spec.parent},
+		info: format.Info{ID: fmt.Sprintf("%c%d", 'p'+w.random.IntN(8), w.next()), Cluster: clusterName, Namespace: spec.namespace, Parent: spec.parent},
 	}
 	for id := 1; id <= spec.instances; id++ {
 		s := &server{cluster: c, id: uint32(id), release: spec.release, dir: w.directory(fmt.Sprint(prefix, id))}
@@ -179,7 +179,7 @@ func (c *cluster) replicate() {
 
 // A backup is a base backup. Its parts are the donor's data and executed set.
 type backup struct {
-	manifest archive.Manifest
+	manifest format.Manifest
 	state    *state
 	release  release
 	key      string
@@ -188,12 +188,12 @@ type backup struct {
 func (c *cluster) startBackup(donor *server) {
 	c.finishBackup()
 	w := c.world
-	m := archive.Manifest{
-		ID: fmt.Sprint("b", w.next()), Instance: donor.String(), Method: archive.MethodClone, Server: w.software(donor.release),
+	m := format.Manifest{
+		ID: fmt.Sprint("b", w.next()), Instance: donor.String(), Method: format.MethodClone, Server: w.software(donor.release),
 		GTIDs: donor.state.executed, Timeline: c.timeline.Entries(), Settings: w.sourceSettings(), StartedAt: time.Now(),
 	}
 	if w.mariadb {
-		m.Method = archive.MethodMariaDBBackup
+		m.Method = format.MethodMariaDBBackup
 	}
 	time.Sleep(time.Second)
 	m.ConsistentAt = time.Now()

@@ -39,7 +39,7 @@ func (w *world) sourceSettings() settings {
 }
 
 // replaySettings are those of the server that replays, by the shipped tables. The recovering Cluster may allow all engines.
-func (w *world) replaySettings(base archive.Manifest) settings {
+func (w *world) replaySettings(base format.Manifest) settings {
 	rules := w.dialect.Replay()
 	s := settings{rules.Engines: rules.Restrict(base.Settings[rules.Engines], pick(w, "", w.sourceSettings()[rules.Engines]))}
 	for _, option := range slices.Concat(w.dialect.Recovery().Isolate, rules.Permissive) {
@@ -51,7 +51,7 @@ func (w *world) replaySettings(base archive.Manifest) settings {
 
 // recovered is the server at the end of a recovery.
 type recovered struct {
-	plan     archive.Plan
+	plan     format.Plan
 	data     string
 	executed gtid.Set
 }
@@ -104,7 +104,7 @@ func (w *world) replay(repo *repository.Repository, r *recovered) error {
 			return err
 		}
 		if e.Chunk.Continued != (len(events) > 0) {
-			return fmt.Errorf("chunk %s does not continue the one before it", archive.ChunkKey(e.Chunk.Writer, e.Chunk.Number))
+			return fmt.Errorf("chunk %s does not continue the one before it", format.ChunkKey(e.Chunk.Writer, e.Chunk.Number))
 		}
 		if events = append(events, e.Data...); !e.Chunk.Partial.IsEmpty() {
 			continue

@@ -28,7 +28,7 @@ func (c *cluster) lose(key string) { c.world.lose(clusterName + "/" + c.info.ID 
 var scenarios = []scenario{
 	{"retention does not postpone the check of the store", false, func(w *world, c *cluster) {
 		begin(w, c)
-		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		c.lose(format.PartKey(w.backups[0].manifest.ID, 0))
 		for range 3 {
 			time.Sleep(2 * time.Minute)
 			c.prune()
@@ -89,7 +89,7 @@ var scenarios = []scenario{
 	}},
 	{"a lagging backup does not stand in for an older one that is lost", false, func(w *world, c *cluster) {
 		begin(w, c)
-		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		c.lose(format.PartKey(w.backups[0].manifest.ID, 0))
 		c.backUp(c.servers[1])
 		w.expect(w.latestQuery(status{}))
 	}},
@@ -131,19 +131,19 @@ var scenarios = []scenario{
 		rehearsal := w.newCluster(clusterSpec{namespace: "staging", parent: c.info.ID, instances: 1, data: w.tip()})
 		rehearsal.insert()
 		rehearsal.backUp(rehearsal.primary)
-		c.lose(archive.ManifestKey(w.backups[0].manifest.ID))
+		c.lose(format.ManifestKey(w.backups[0].manifest.ID))
 		w.rehearsed = true
 		w.expect(query{request: protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetLatest}}})
 	}},
 	{"a damaged backup that a lost expired.json brings back is in no window", false, func(w *world, c *cluster) {
 		begin(w, c)
-		c.lose(archive.PartKey(w.backups[0].manifest.ID, 0))
+		c.lose(format.PartKey(w.backups[0].manifest.ID, 0))
 		time.Sleep(retention + day)
 		c.insert()
 		c.backUp(c.primary)
 		c.prune()
 		w.observe()
-		c.lose(archive.ExpiredKey)
+		c.lose(format.ExpiredKey)
 		time.Sleep(checkInterval)
 		w.observe()
 		for _, window := range w.observe().windows {
@@ -211,7 +211,7 @@ var scenarios = []scenario{
 		c.insert()
 		w.observe()
 		toggleArchiving(w, c)
-		c.lose(archive.IndexKey(archive.Writer{Term: 2, Generation: 1}))
+		c.lose(format.IndexKey(format.Writer{Term: 2, Generation: 1}))
 		w.forgetArchived()
 	}},
 	{"the primary is the donor if a replica's backup has another version", false, func(_ *world, c *cluster) {

@@ -122,9 +122,9 @@ func (w *world) chance(percent int) bool { return w.random.IntN(100) < percent }
 
 func pick[T any](w *world, among ...T) T { return among[w.random.IntN(len(among))] }
 
-func (w *world) software(r release) archive.Server {
+func (w *world) software(r release) format.Server {
 	if w.mariadb {
-		return archive.Server{Flavor: string(flavor.MariaDB), Version: fmt.Sprintf("%s.%d-MariaDB", []string{"10.11", "11.8"}[r.series], 10+r.patch)}
+		return format.Server{Flavor: string(flavor.MariaDB), Version: fmt.Sprintf("%s.%d-MariaDB", []string{"10.11", "11.8"}[r.series], 10+r.patch)}
 	}
-	return archive.Server{Flavor: string(flavor.MySQL), Version: fmt.Sprintf("%s.%d", []string{"8.4", "9.7"}[r.series], r.patch)}
+	return format.Server{Flavor: string(flavor.MySQL), Version: fmt.Sprintf("%s.%d", []string{"8.4", "9.7"}[r.series], r.patch)}
 }

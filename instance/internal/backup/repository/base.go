@@ -10,69 +10,69 @@ import (
 )
 
 // maxStoredPart allows for incompressible data and the overhead of encryption.
-const maxStoredPart = archive.MaxPart + 1<<20
+const maxStoredPart = format.MaxPart + 1<<20
 
 // PutPart compresses, encrypts and stores one part of a base backup. It replaces the part of an earlier attempt.
-func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain []byte) (archive.Part, error) {
+func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain []byte) (format.Part, error) {
 	if err := checkNames(backupID); err != nil {
-		return archive.Part{}, err
+		return format.Part{}, err
 	}
-	key := archive.PartKey(backupID, n)
+	key := format.PartKey(backupID, n)
 	stored, err := r.codec.Encode(r.parts.get(int64(len(plain))), plain)
 	if err == nil {
 		err = r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true})
 	}
 	if err != nil {
 		// The buffer is not recycled: a failed request may still be reading it.
-		return archive.Part{}, fmt.Errorf("writing %s: %w", key, err)
+		return format.Part{}, fmt.Errorf("writing %s: %w", key, err)
 	}
 	defer r.parts.put(stored)
 	return describe(stored), nil
 }
 
 // Part reads and verifies one part. The result reuses dst.
-func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n int, p archive.Part) ([]byte, error) {
-	key := archive.PartKey(backupID, n)
+func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n int, p format.Part) ([]byte, error) {
+	key := format.PartKey(backupID, n)
 	if p.Size <= 0 || p.Size > maxStoredPart {
-		return nil, damaged(archive.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
+		return nil, damaged(format.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
 	}
 	stored, err := r.read(ctx, r.parts.get(p.Size), key, store.Range{Length: p.Size}, p.Size)
 	if err != nil {
 		return nil, err
 	}
 	defer r.parts.put(stored)
-	return r.decode(dst, key, stored, p, archive.MaxPart)
+	return r.decode(dst, key, stored, p, format.MaxPart)
 }
 
 // PutManifest makes a base backup exist, and returns the SHA-256 of the manifest's object.
-func (r *Repository) PutManifest(ctx context.Context, m archive.Manifest) (string, error) {
+func (r *Repository) PutManifest(ctx context.Context, m format.Manifest) (string, error) {
 	if err := checkNames(m.ID); err != nil {
 		return "", err
 	}
-	m.Format, m.Recipient = archive.Format, r.recipient()
-	return put(ctx, r, archive.ManifestKey(m.ID), m, store.PutOptions{Immutable: true})
+	m.Format, m.Recipient = format.Format, r.recipient()
+	return put(ctx, r, format.ManifestKey(m.ID), m, store.PutOptions{Immutable: true})
 }
 
 // Manifest reads a base backup's manifest; the cause is protocol.CauseObjectMissing if there is none.
-func (r *Repository) Manifest(ctx context.Context, id string) (archive.Manifest, error) {
+func (r *Repository) Manifest(ctx context.Context, id string) (format.Manifest, error) {
 	if err := checkNames(id); err != nil {
-		return archive.Manifest{}, err
+		return format.Manifest{}, err
 	}
-	key := archive.ManifestKey(id)
-	m, err := get[archive.Manifest](ctx, r, key)
+	key := format.ManifestKey(id)
+	m, err := get[format.Manifest](ctx, r, key)
 	switch {
 	case err != nil:
 		return m, err
 	case m.ID != id:
 		return m, damaged(key, "it describes backup "+m.ID)
-	case m.Method != archive.MethodClone && m.Method != archive.MethodMariaDBBackup:
+	case m.Method != format.MethodClone && m.Method != format.MethodMariaDBBackup:
 		return m, protocol.Failf(protocol.CauseUnknownFormat, "%s was taken with method %q, which this version cannot restore: upgrade the operator", key, m.Method)
 	}
 	return m, nil
 }
 
 // ManifestSHA256 is what PutManifest returned for a manifest.
-func ManifestSHA256(m archive.Manifest) (string, error) {
+func ManifestSHA256(m format.Manifest) (string, error) {
 	line, err := marshal(m)
 	return describe(line).SHA256, err
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Catalog reads the archive's content. An archive that does not exist is empty.
-func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
+func (r *Repository) Catalog(ctx context.Context) (format.Catalog, error) {
 	c, err := r.withWriter(ctx)
 	if err != nil {
 		return c, err
@@ -24,12 +24,12 @@ func (r *Repository) Catalog(ctx context.Context) (archive.Catalog, error) {
 }
 
 // Salvage is Catalog for a writer, which can archive again what the store has lost. It passes over damaged indexes.
-func (r *Repository) Salvage(ctx context.Context) (archive.Catalog, error) {
+func (r *Repository) Salvage(ctx context.Context) (format.Catalog, error) {
 	c, err := r.withWriter(ctx)
 	if err != nil {
 		return c, err
 	}
-	writers, err := r.writers(ctx, archive.IndexPrefix, archive.ParseIndexKey)
+	writers, err := r.writers(ctx, format.IndexPrefix, format.ParseIndexKey)
 	if err != nil {
 		return c, err
 	}
@@ -48,7 +48,7 @@ func (r *Repository) Salvage(ctx context.Context) (archive.Catalog, error) {
 }
 
 // withIndex completes a catalog whose index was read with a result.
-func withIndex(c archive.Catalog, err error) (archive.Catalog, error) {
+func withIndex(c format.Catalog, err error) (format.Catalog, error) {
 	if c.Index != nil {
 		c.Index.Drop(c.Expired)
 		c.Truncated, err = protocol.FailureOf(err), nil
@@ -56,21 +56,21 @@ func withIndex(c archive.Catalog, err error) (archive.Catalog, error) {
 	return c.Named(), err
 }
 
-func (r *Repository) withWriter(ctx context.Context) (archive.Catalog, error) {
+func (r *Repository) withWriter(ctx context.Context) (format.Catalog, error) {
 	c, err := r.withoutIndex(ctx)
 	if err == nil {
 		// Before the indexes are listed: a writer stores its index before its first chunk.
-		c.LastWriter, err = r.highest(ctx, archive.BinlogPrefix, archive.ParseChunkDir)
+		c.LastWriter, err = r.highest(ctx, format.BinlogPrefix, format.ParseChunkDir)
 	}
 	return c, err
 }
 
-func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) {
-	info, err := get[archive.Info](ctx, r, archive.InfoKey)
+func (r *Repository) withoutIndex(ctx context.Context) (format.Catalog, error) {
+	info, err := get[format.Info](ctx, r, format.InfoKey)
 	if lost(err) {
 		info, err = r.info, nil
 	}
-	c := archive.Catalog{Info: info}
+	c := format.Catalog{Info: info}
 	if err == nil {
 		_, err = r.Refresh(ctx, &c)
 	}
@@ -78,9 +78,9 @@ func (r *Repository) withoutIndex(ctx context.Context) (archive.Catalog, error) 
 }
 
 // index reads the highest writer's index; nil if there is none.
-func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
-	w, err := r.highest(ctx, archive.IndexPrefix, archive.ParseIndexKey)
-	if err != nil || w == (archive.Writer{}) {
+func (r *Repository) index(ctx context.Context) (*format.Index, error) {
+	w, err := r.highest(ctx, format.IndexPrefix, format.ParseIndexKey)
+	if err != nil || w == (format.Writer{}) {
 		return nil, err
 	}
 	return r.indexOf(ctx, w)
@@ -88,13 +88,13 @@ func (r *Repository) index(ctx context.Context) (*archive.Index, error) {
 
 // indexOf reads a writer's index and the chunks that it does not list yet. If one of those is lost, it returns the
 // index up to there along with the error.
-func (r *Repository) indexOf(ctx context.Context, w archive.Writer) (*archive.Index, error) {
-	key := archive.IndexKey(w)
-	x, err := get[archive.Index](ctx, r, key)
+func (r *Repository) indexOf(ctx context.Context, w format.Writer) (*format.Index, error) {
+	key := format.IndexKey(w)
+	x, err := get[format.Index](ctx, r, key)
 	if err != nil {
 		return nil, err
 	}
-	if archive.IndexKey(x.Writer) != key || x.Next < 1 {
+	if format.IndexKey(x.Writer) != key || x.Next < 1 {
 		return nil, damaged(key, "it is another writer's index")
 	}
 	for n := x.Next; ; n++ {
@@ -115,7 +115,7 @@ func (r *Repository) indexOf(ctx context.Context, w archive.Writer) (*archive.In
 
 // checkEnd makes sure that an absent chunk is the end of the archive and not a lost object, which would silently cut
 // a recovery short. A writer stores chunks one after the other, so n exists if n+1 does.
-func (r *Repository) checkEnd(ctx context.Context, w archive.Writer, n int64) error {
+func (r *Repository) checkEnd(ctx context.Context, w format.Writer, n int64) error {
 	_, err := r.header(ctx, w, n+1)
 	if absent(err) {
 		return nil
@@ -127,32 +127,32 @@ func (r *Repository) checkEnd(ctx context.Context, w archive.Writer, n int64) er
 }
 
 // highest is the highest writer that a key under the prefix names; zero if there is none.
-func (r *Repository) highest(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (archive.Writer, error) {
+func (r *Repository) highest(ctx context.Context, prefix string, parse func(string) (format.Writer, bool)) (format.Writer, error) {
 	writers, err := r.writers(ctx, prefix, parse)
 	if len(writers) == 0 {
-		return archive.Writer{}, err
+		return format.Writer{}, err
 	}
 	return writers[len(writers)-1], err
 }
 
 // writers are those that the keys under a prefix name, in ascending order.
-func (r *Repository) writers(ctx context.Context, prefix string, parse func(string) (archive.Writer, bool)) (writers []archive.Writer, err error) {
+func (r *Repository) writers(ctx context.Context, prefix string, parse func(string) (format.Writer, bool)) (writers []format.Writer, err error) {
 	objects, err := r.list(ctx, prefix, store.Shallow)
 	for _, o := range objects {
 		if w, ok := parse(o.Key); ok {
 			writers = append(writers, w)
 		}
 	}
-	slices.SortFunc(writers, archive.Writer.Compare)
+	slices.SortFunc(writers, format.Writer.Compare)
 	return writers, err
 }
 
 // Refresh rereads which base backups exist and what has expired. It reads only manifests that c does not have, and
 // leaves c as it was on an error.
-func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed bool, err error) {
-	expired, err := get[archive.Expired](ctx, r, archive.ExpiredKey)
+func (r *Repository) Refresh(ctx context.Context, c *format.Catalog) (changed bool, err error) {
+	expired, err := get[format.Expired](ctx, r, format.ExpiredKey)
 	if lost(err) { // Whatever it listed is found missing, or expires again.
-		expired = archive.Expired{}
+		expired = format.Expired{}
 	} else if err != nil {
 		return false, err
 	}
@@ -164,7 +164,7 @@ func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed b
 	if err != nil {
 		return false, err
 	}
-	changed = !slices.EqualFunc(bases, c.Bases, func(a, b archive.Manifest) bool { return a.ID == b.ID }) ||
+	changed = !slices.EqualFunc(bases, c.Bases, func(a, b format.Manifest) bool { return a.ID == b.ID }) ||
 		!expired.GTIDs.Equal(c.Expired.GTIDs) || !slices.Equal(expired.Spans, c.Expired.Spans)
 	c.Bases, c.Unreadable, c.Expired = bases, unreadable, expired
 	*c = c.Named()
@@ -173,8 +173,8 @@ func (r *Repository) Refresh(ctx context.Context, c *archive.Catalog) (changed b
 
 // baseIDs are the directories under base/, with or without a manifest.
 func (r *Repository) baseIDs(ctx context.Context) ([]string, error) {
-	objects, err := r.list(ctx, archive.BasePrefix, store.Shallow)
-	return directories(objects, archive.BasePrefix), err
+	objects, err := r.list(ctx, format.BasePrefix, store.Shallow)
+	return directories(objects, format.BasePrefix), err
 }
 
 // directories are the names of a shallow listing's directories that could be ours.
@@ -188,12 +188,12 @@ func directories(objects []store.Object, prefix string) (names []string) {
 }
 
 // manifests reads those that are not known, and returns all that exist, oldest first.
-func (r *Repository) manifests(ctx context.Context, ids []string, known []archive.Manifest) (bases []archive.Manifest, unreadable []archive.Unreadable, err error) {
-	cached := map[string]archive.Manifest{}
+func (r *Repository) manifests(ctx context.Context, ids []string, known []format.Manifest) (bases []format.Manifest, unreadable []format.Unreadable, err error) {
+	cached := map[string]format.Manifest{}
 	for _, m := range known {
 		cached[m.ID] = m
 	}
-	read, errs := make([]archive.Manifest, len(ids)), make([]error, len(ids))
+	read, errs := make([]format.Manifest, len(ids)), make([]error, len(ids))
 	var group errgroup.Group
 	group.SetLimit(parallelReads)
 	for i, id := range ids {
@@ -214,12 +214,12 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []archiv
 			bases = append(bases, read[i])
 		case protocol.CauseObjectMissing: // The backup is unfinished.
 		case protocol.CauseObjectDamaged, protocol.CauseUnknownFormat:
-			unreadable = append(unreadable, archive.Unreadable{ID: ids[i], Failure: *protocol.FailureOf(err)})
+			unreadable = append(unreadable, format.Unreadable{ID: ids[i], Failure: *protocol.FailureOf(err)})
 		default:
 			return nil, nil, err
 		}
 	}
-	slices.SortFunc(bases, func(a, b archive.Manifest) int {
+	slices.SortFunc(bases, func(a, b format.Manifest) int {
 		return cmp.Or(a.ConsistentAt.Compare(b.ConsistentAt), cmp.Compare(a.ID, b.ID))
 	})
 	return bases, unreadable, nil

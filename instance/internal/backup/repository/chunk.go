@@ -27,20 +27,20 @@ const (
 
 // Sealed is a chunk that is ready to be stored. A retry must store the same one: an attempt that timed out may still arrive.
 type Sealed struct {
-	Chunk  archive.Chunk
+	Chunk  format.Chunk
 	object []byte
 }
 
 // Seal compresses and encrypts a chunk's events and completes its header.
-func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
-	if len(events) > archive.MaxChunk {
-		return Sealed{}, fmt.Errorf("a chunk holds at most %d bytes, not %d", archive.MaxChunk, len(events))
+func (r *Repository) Seal(c format.Chunk, events []byte) (Sealed, error) {
+	if len(events) > format.MaxChunk {
+		return Sealed{}, fmt.Errorf("a chunk holds at most %d bytes, not %d", format.MaxChunk, len(events))
 	}
 	body, err := r.codec.EncodeFast(nil, events)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk: %w", err)
 	}
-	c.Format, c.DataSize, c.Body, c.Recipient = archive.Format, int64(len(events)), describe(body), r.recipient()
+	c.Format, c.DataSize, c.Body, c.Recipient = format.Format, int64(len(events)), describe(body), r.recipient()
 	header, err := marshal(c)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
@@ -51,7 +51,7 @@ func (r *Repository) Seal(c archive.Chunk, events []byte) (Sealed, error) {
 
 // PutChunk stores a chunk.
 func (r *Repository) PutChunk(ctx context.Context, s Sealed) error {
-	key := archive.ChunkKey(s.Chunk.Writer, s.Chunk.Number)
+	key := format.ChunkKey(s.Chunk.Writer, s.Chunk.Number)
 	if err := r.store.Put(ctx, r.key(key), s.object, store.PutOptions{Immutable: true}); err != nil {
 		return fmt.Errorf("writing %s: %w", key, err)
 	}
@@ -60,25 +60,25 @@ func (r *Repository) PutChunk(ctx context.Context, s Sealed) error {
 
 // PutIndex stores a writer's index. The first one must not exist yet: protocol.CauseObjectExists means that another
 // archiver has taken the same term.
-func (r *Repository) PutIndex(ctx context.Context, x archive.Index, first bool) error {
+func (r *Repository) PutIndex(ctx context.Context, x format.Index, first bool) error {
 	x.Format = x.Version()
-	_, err := put(ctx, r, archive.IndexKey(x.Writer), x, store.PutOptions{Immutable: first})
+	_, err := put(ctx, r, format.IndexKey(x.Writer), x, store.PutOptions{Immutable: first})
 	if err == nil && first {
 		// Fencing and recovery find the index by listing.
-		err = store.CheckListed(ctx, r.store, r.key(archive.IndexKey(x.Writer)))
+		err = store.CheckListed(ctx, r.store, r.key(format.IndexKey(x.Writer)))
 	}
 	return err
 }
 
 // header reads a chunk's header without its events.
-func (r *Repository) header(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
+func (r *Repository) header(ctx context.Context, w format.Writer, n int64) (format.Chunk, error) {
 	c, _, err := r.head(ctx, w, n)
 	return c, err
 }
 
 // head is header that also returns where the body begins.
-func (r *Repository) head(ctx context.Context, w archive.Writer, n int64) (c archive.Chunk, body int64, err error) {
-	key := archive.ChunkKey(w, n)
+func (r *Repository) head(ctx context.Context, w format.Writer, n int64) (c format.Chunk, body int64, err error) {
+	key := format.ChunkKey(w, n)
 	for _, limit := range []int64{usualHeader, maxHeader} {
 		start, err := r.read(ctx, nil, key, store.Range{Length: limit}, limit)
 		if err != nil {
@@ -92,13 +92,13 @@ func (r *Repository) head(ctx context.Context, w archive.Writer, n int64) (c arc
 	return c, 0, damaged(key, "it has no header")
 }
 
-func parseHeader(key string, line []byte) (archive.Chunk, error) {
-	c, err := unmarshal[archive.Chunk](key, line)
+func parseHeader(key string, line []byte) (format.Chunk, error) {
+	c, err := unmarshal[format.Chunk](key, line)
 	switch {
 	case err != nil:
 		return c, err
-	case archive.ChunkKey(c.Writer, c.Number) != key:
-		return c, damaged(key, "it has the header of "+archive.ChunkKey(c.Writer, c.Number))
+	case format.ChunkKey(c.Writer, c.Number) != key:
+		return c, damaged(key, "it has the header of "+format.ChunkKey(c.Writer, c.Number))
 	case c.Body.Size <= 0 || c.Body.Size > maxStoredPart:
 		return c, damaged(key, "its header gives an impossible size")
 	}
@@ -106,8 +106,8 @@ func parseHeader(key string, line []byte) (archive.Chunk, error) {
 }
 
 // headers reads those of a span.
-func (r *Repository) headers(ctx context.Context, s archive.Span) ([]archive.Chunk, error) {
-	chunks := make([]archive.Chunk, max(0, s.Last-s.First+1))
+func (r *Repository) headers(ctx context.Context, s format.Span) ([]format.Chunk, error) {
+	chunks := make([]format.Chunk, max(0, s.Last-s.First+1))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
 	for i := range chunks {
@@ -121,15 +121,15 @@ func (r *Repository) headers(ctx context.Context, s archive.Span) ([]archive.Chu
 
 // Events are the verified content of a chunk.
 type Events struct {
-	Chunk archive.Chunk
+	Chunk format.Chunk
 	Data  []byte
 	// Skip are transactions in Data that are no part of the history. Other chunks may have others under their GTIDs.
 	Skip gtid.Set
 }
 
 // events reads a whole chunk.
-func (r *Repository) events(ctx context.Context, w archive.Writer, n int64) (Events, error) {
-	key := archive.ChunkKey(w, n)
+func (r *Repository) events(ctx context.Context, w format.Writer, n int64) (Events, error) {
+	key := format.ChunkKey(w, n)
 	object, err := r.store.Get(ctx, r.key(key), store.Range{})
 	if err != nil {
 		return Events{}, fmt.Errorf("reading %s: %w", key, err)
@@ -148,13 +148,13 @@ func (r *Repository) events(ctx context.Context, w archive.Writer, n int64) (Eve
 	if _, err := body.ReadFrom(in); err != nil {
 		return Events{}, fmt.Errorf("reading %s: %w", key, err)
 	}
-	data, err := r.decode(nil, key, body.Bytes(), c.Body, archive.MaxChunk)
+	data, err := r.decode(nil, key, body.Bytes(), c.Body, format.MaxChunk)
 	return Events{Chunk: c, Data: data}, err
 }
 
 // Chunks yields, in order, the chunks of the spans that hold any of the wanted transactions. A transaction that two
 // spans hold may come twice. The caller owns each Data.
-func (r *Repository) Chunks(ctx context.Context, spans []archive.Span, want gtid.Set) iter.Seq2[Events, error] {
+func (r *Repository) Chunks(ctx context.Context, spans []format.Span, want gtid.Set) iter.Seq2[Events, error] {
 	return func(yield func(Events, error) bool) {
 		for _, s := range spans {
 			numbers, err := r.wanted(ctx, s, want)
@@ -173,7 +173,7 @@ func (r *Repository) Chunks(ctx context.Context, spans []archive.Span, want gtid
 }
 
 // wanted are the numbers of a span's chunks that hold any of a set. Headers are read only if some do not.
-func (r *Repository) wanted(ctx context.Context, s archive.Span, want gtid.Set) (numbers []int64, err error) {
+func (r *Repository) wanted(ctx context.Context, s format.Span, want gtid.Set) (numbers []int64, err error) {
 	switch {
 	case want.Contains(s.GTIDs) && s.Dead.IsEmpty():
 		for n := s.First; n <= s.Last; n++ {

@@ -15,7 +15,7 @@ const maxDocument = 64 << 20
 
 // document is a JSON document of the store.
 type document interface {
-	archive.Info | archive.Manifest | archive.Index | archive.Expired | archive.Chunk
+	format.Info | format.Manifest | format.Index | format.Expired | format.Chunk
 }
 
 // envelope wraps every document with its format and checksum, so that damage that leaves valid JSON is noticed too.
@@ -38,21 +38,21 @@ func marshal[D document](d D) ([]byte, error) {
 // formatOf is the version in a document's envelope.
 func formatOf[D document](d D) int {
 	switch d := any(d).(type) {
-	case archive.Info:
-		return max(d.Format, archive.Format)
-	case archive.Index:
-		return max(d.Format, archive.Format)
+	case format.Info:
+		return max(d.Format, format.Format)
+	case format.Index:
+		return max(d.Format, format.Format)
 	}
-	return archive.Format
+	return format.Format
 }
 
 // newestFormat is the highest version that a kind of document has.
 func newestFormat[D document](d D) int {
 	switch any(d).(type) {
-	case archive.Info, archive.Index:
-		return archive.FormatReused
+	case format.Info, format.Index:
+		return format.FormatReused
 	}
-	return archive.Format
+	return format.Format
 }
 
 func unmarshal[D document](key string, line []byte) (D, error) {
@@ -61,7 +61,7 @@ func unmarshal[D document](key string, line []byte) (D, error) {
 	if err := json.Unmarshal(line, &e); err != nil || e.Format == 0 {
 		return d, damaged(key, "it is not a JSON document with a format version")
 	}
-	if newest := newestFormat(d); e.Format < archive.Format || e.Format > newest {
+	if newest := newestFormat(d); e.Format < format.Format || e.Format > newest {
 		return d, protocol.Failf(protocol.CauseUnknownFormat,
 			"%s has format %d and this version reads up to format %d: upgrade the operator", key, e.Format, newest)
 	}

@@ -28,7 +28,7 @@ type Inspector struct {
 
 // Inspection is the result for a whole archive.
 type Inspection struct {
-	archive.Findings
+	format.Findings
 	// Stale reports that the base backups or expired.json have changed since the catalog was read.
 	Stale bool
 	// Incomplete reports that archive.json or the catalog's index must be written again.
@@ -43,7 +43,7 @@ func (r *Repository) Inspector() *Inspector {
 }
 
 // Inspect checks everything in a catalog, with one listing.
-func (i *Inspector) Inspect(ctx context.Context, c archive.Catalog) (Inspection, error) {
+func (i *Inspector) Inspect(ctx context.Context, c format.Catalog) (Inspection, error) {
 	v, before := newInventory(c.Bases), i.previous
 	var modified []string
 	err := i.r.take(ctx, v, "", func(o store.Object) {
@@ -64,11 +64,11 @@ func (i *Inspector) Inspect(ctx context.Context, c archive.Catalog) (Inspection,
 	}
 	changed := func(key string) bool { return before != nil && before.documents[key] != v.documents[key] }
 	result := Inspection{
-		Stale:      v.differs(c) || changed(archive.ExpiredKey),
-		Incomplete: !v.hasDocument(archive.InfoKey) || changed(archive.InfoKey) || c.Index != nil && !v.hasDocument(archive.IndexKey(c.Index.Writer)),
+		Stale:      v.differs(c) || changed(format.ExpiredKey),
+		Incomplete: !v.hasDocument(format.InfoKey) || changed(format.InfoKey) || c.Index != nil && !v.hasDocument(format.IndexKey(c.Index.Writer)),
 	}
 	for key := range v.documents {
-		w, isIndex := archive.ParseIndexKey(key)
+		w, isIndex := format.ParseIndexKey(key)
 		result.Outranked = result.Outranked || isIndex && c.Index != nil && w.Compare(c.Index.Writer) > 0
 	}
 	if result.Findings, err = i.examine(ctx, v, c.Bases, c.Index.AllSpans()); err == nil {
@@ -78,19 +78,19 @@ func (i *Inspector) Inspect(ctx context.Context, c archive.Catalog) (Inspection,
 }
 
 // inspectSome checks some base backups and spans, and lists only their directories.
-func (i *Inspector) inspectSome(ctx context.Context, bases []archive.Manifest, spans []archive.Span) (archive.Findings, error) {
+func (i *Inspector) inspectSome(ctx context.Context, bases []format.Manifest, spans []format.Span) (format.Findings, error) {
 	var prefixes []string
 	for _, m := range bases {
-		prefixes = append(prefixes, archive.BaseDir(m.ID))
+		prefixes = append(prefixes, format.BaseDir(m.ID))
 	}
 	for _, s := range spans {
-		prefixes = append(prefixes, archive.ChunkDir(s.Writer))
+		prefixes = append(prefixes, format.ChunkDir(s.Writer))
 	}
 	slices.Sort(prefixes)
 	v := newInventory(bases)
 	for _, prefix := range slices.Compact(prefixes) {
 		if err := i.r.take(ctx, v, prefix, func(store.Object) {}); err != nil {
-			return archive.Findings{}, err
+			return format.Findings{}, err
 		}
 	}
 	return i.examine(ctx, v, bases, spans)
@@ -111,13 +111,13 @@ func unreadable(err error) bool {
 	return lost(err) || protocol.CauseOf(err) == protocol.CauseWrongEncryptionKey
 }
 
-func (i *Inspector) examine(ctx context.Context, v *inventory, bases []archive.Manifest, spans []archive.Span) (archive.Findings, error) {
+func (i *Inspector) examine(ctx context.Context, v *inventory, bases []format.Manifest, spans []format.Span) (format.Findings, error) {
 	for key, fault := range i.faults {
 		if fault.Cause == protocol.CauseObjectMissing { // The listing tells.
 			delete(i.faults, key)
 		}
 	}
-	f := archive.Findings{Bases: map[string]*protocol.Failure{}}
+	f := format.Findings{Bases: map[string]*protocol.Failure{}}
 	sampled := false
 	for _, m := range slices.Backward(bases) {
 		fault, err := i.base(ctx, v, m, !sampled)
@@ -132,7 +132,7 @@ func (i *Inspector) examine(ctx context.Context, v *inventory, bases []archive.M
 			return f, err
 		}
 		if len(pieces) != 1 || pieces[0].Fault != s.Fault || pieces[0].Recipient != s.Recipient || pieces[0].Last != s.Last {
-			f.Spans = append(f.Spans, archive.SpanFinding{Span: s, Pieces: pieces})
+			f.Spans = append(f.Spans, format.SpanFinding{Span: s, Pieces: pieces})
 		}
 	}
 	return f, nil
@@ -144,18 +144,18 @@ func missing(what string) *protocol.Failure {
 
 // base returns a base backup's fault, or nil. With sample, it reads one part. A key that the manifest names is judged
 // by Catalog.For.
-func (i *Inspector) base(ctx context.Context, v *inventory, m archive.Manifest, sample bool) (*protocol.Failure, error) {
+func (i *Inspector) base(ctx context.Context, v *inventory, m format.Manifest, sample bool) (*protocol.Failure, error) {
 	switch total := v.parts[m.ID]; {
-	case !v.hasDocument(archive.ManifestKey(m.ID)):
-		return missing(archive.ManifestKey(m.ID)), nil
+	case !v.hasDocument(format.ManifestKey(m.ID)):
+		return missing(format.ManifestKey(m.ID)), nil
 	case total.count < m.PartCount:
 		return missing("a part of backup " + m.ID), nil
 	case total.size < m.Size: // Some stores list the larger size after their own encryption.
-		return protocol.FailureOf(damaged(archive.BaseDir(m.ID), "its parts are smaller than recorded")), nil
+		return protocol.FailureOf(damaged(format.BaseDir(m.ID), "its parts are smaller than recorded")), nil
 	case m.PartCount == 0:
 		return nil, nil
 	}
-	last := archive.PartKey(m.ID, m.PartCount-1)
+	last := format.PartKey(m.ID, m.PartCount-1)
 	if m.Recipient == "" {
 		if _, err := i.recipient(ctx, last, 0); err != nil {
 			return nil, err
@@ -167,11 +167,11 @@ func (i *Inspector) base(ctx context.Context, v *inventory, m archive.Manifest, 
 		}
 		i.sampledBase = m.ID
 	}
-	if fault := i.faults[archive.ManifestKey(m.ID)]; fault != nil {
+	if fault := i.faults[format.ManifestKey(m.ID)]; fault != nil {
 		return fault, nil
 	}
 	for key, fault := range i.faults {
-		if id, n, ok := archive.ParsePartKey(key); ok && id == m.ID && n < m.PartCount {
+		if id, n, ok := format.ParsePartKey(key); ok && id == m.ID && n < m.PartCount {
 			return fault, nil
 		}
 	}
@@ -189,7 +189,7 @@ func (i *Inspector) recipient(ctx context.Context, key string, offset int64) (st
 }
 
 // span returns a span as it is, or its pieces if some of its chunks are unreadable.
-func (i *Inspector) span(ctx context.Context, v *inventory, s archive.Span) ([]archive.Span, error) {
+func (i *Inspector) span(ctx context.Context, v *inventory, s format.Span) ([]format.Span, error) {
 	if s.Recipient == "" && v.hasChunks(s.Writer, s.First, s.Last) {
 		// An earlier version wrote it. Its key may have changed within the span.
 		first, err := i.chunk(ctx, s.Writer, s.First)
@@ -197,19 +197,19 @@ func (i *Inspector) span(ctx context.Context, v *inventory, s archive.Span) ([]a
 			return nil, err
 		}
 		last, err := i.chunk(ctx, s.Writer, s.Last)
-		switch fault := i.faults[archive.ChunkKey(s.Writer, s.Last)]; {
+		switch fault := i.faults[format.ChunkKey(s.Writer, s.Last)]; {
 		case err != nil:
 			return nil, err
 		case first.Recipient != last.Recipient:
 			return i.split(ctx, v, s)
 		case last.Recipient == "" && fault != nil && fault.Cause == protocol.CauseWrongEncryptionKey:
 			s.Fault = fault
-			return []archive.Span{s}, nil
+			return []format.Span{s}, nil
 		}
 		s.Recipient = last.Recipient
 	}
 	if !i.sampledChunk && i.firstFault(v, s) == nil && i.r.opens(s.Recipient) {
-		key := archive.ChunkKey(s.Writer, s.Last)
+		key := format.ChunkKey(s.Writer, s.Last)
 		if err := i.note(key, i.r.verify(ctx, key)); err != nil {
 			return nil, err
 		}
@@ -219,16 +219,16 @@ func (i *Inspector) span(ctx context.Context, v *inventory, s archive.Span) ([]a
 		return i.split(ctx, v, s)
 	}
 	s.Fault = nil
-	return []archive.Span{s}, nil
+	return []format.Span{s}, nil
 }
 
 // firstFault is that of the span's first unreadable chunk; nil if none is known.
-func (i *Inspector) firstFault(v *inventory, s archive.Span) *protocol.Failure {
+func (i *Inspector) firstFault(v *inventory, s format.Span) *protocol.Failure {
 	if len(i.faults) == 0 && v.hasChunks(s.Writer, s.First, s.Last) {
 		return nil
 	}
 	for n := s.First; n <= s.Last; n++ {
-		key := archive.ChunkKey(s.Writer, n)
+		key := format.ChunkKey(s.Writer, n)
 		if !v.hasChunks(s.Writer, n, n) {
 			return missing(key)
 		}
@@ -240,23 +240,23 @@ func (i *Inspector) firstFault(v *inventory, s archive.Span) *protocol.Failure {
 }
 
 // chunk reads a header with its Recipient. It returns the zero value for a chunk with a fault.
-func (i *Inspector) chunk(ctx context.Context, w archive.Writer, n int64) (archive.Chunk, error) {
-	key := archive.ChunkKey(w, n)
+func (i *Inspector) chunk(ctx context.Context, w format.Writer, n int64) (format.Chunk, error) {
+	key := format.ChunkKey(w, n)
 	if i.faulty(key) {
-		return archive.Chunk{}, nil
+		return format.Chunk{}, nil
 	}
 	c, body, err := i.r.head(ctx, w, n)
 	if err == nil && c.Recipient == "" {
 		c.Recipient, err = i.recipient(ctx, key, body)
 	}
 	if err = i.note(key, err); err != nil || i.faulty(key) {
-		return archive.Chunk{}, err
+		return format.Chunk{}, err
 	}
 	return c, nil
 }
 
-func (i *Inspector) split(ctx context.Context, v *inventory, s archive.Span) ([]archive.Span, error) {
-	var readable []archive.Chunk
+func (i *Inspector) split(ctx context.Context, v *inventory, s format.Span) ([]format.Span, error) {
+	var readable []format.Chunk
 	for n := s.First; n <= s.Last; n++ {
 		if !v.hasChunks(s.Writer, n, n) {
 			continue

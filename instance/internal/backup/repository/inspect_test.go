@@ -20,7 +20,7 @@ func TestARecoveryPassesOverABackupThatItCannotRead(t *testing.T) {
 			f.commit(2, time.Second)
 			f.backup("new")
 			f.commit(1, time.Second)
-			spoil(f, "c1/first/"+archive.PartKey("new", 0))
+			spoil(f, "c1/first/"+format.PartKey("new", 0))
 			f.expect(protocol.Recovery{Target: latest}, "old<1><2><3>")
 			if _, err := f.recovered(protocol.Recovery{Target: protocol.Target{Kind: protocol.TargetImmediate}}); err == nil {
 				t.Error("an older backup was taken for the newest")
@@ -34,7 +34,7 @@ func TestAReplacedKeyIsFoundByPlanningAndANewBackupNeedsNothingOlder(t *testing.
 	f.backup("old")
 	f.commit(2, time.Second)
 	f.codec = newCodec(t)
-	f.Repository = repository.New(f.memory, f.codec, archive.Info{ID: "first", Cluster: "c1"})
+	f.Repository = repository.New(f.memory, f.codec, format.Info{ID: "first", Cluster: "c1"})
 	f.commit(1, time.Second)
 	if _, err := f.Plan(t.Context(), f.catalog(), "", latest); protocol.CauseOf(err) != protocol.CauseWrongEncryptionKey {
 		t.Errorf("a dry run gives %v", err)
@@ -49,7 +49,7 @@ func TestSeveralLostChunksDoNotMoveTheLatestPoint(t *testing.T) {
 	f.backup("base")
 	f.commit(4, time.Second)
 	for _, n := range []int64{2, 3} {
-		must(t, f.memory.Delete(t.Context(), "c1/first/"+archive.ChunkKey(f.current.Writer, n)))
+		must(t, f.memory.Delete(t.Context(), "c1/first/"+format.ChunkKey(f.current.Writer, n)))
 	}
 	f.refuses(protocol.Recovery{Target: latest}, protocol.CauseObjectMissing)
 	f.expect(protocol.Recovery{Target: protocol.Target{Kind: protocol.TargetImmediate}}, "base")
@@ -62,7 +62,7 @@ func TestRetentionKeepsTheBackupBeforeAnUnreadableOne(t *testing.T) {
 	f.backup("bad")
 	f.commit(1, time.Second)
 	f.flush()
-	must(t, f.memory.Delete(t.Context(), "c1/first/"+archive.PartKey("bad", 0)))
+	must(t, f.memory.Delete(t.Context(), "c1/first/"+format.PartKey("bad", 0)))
 	for range 3 {
 		f.now = f.now.Add(30 * day)
 		_, err := f.Prune(t.Context(), protocol.PruneJob{Retention: day}, f.now)

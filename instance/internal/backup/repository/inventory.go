@@ -17,7 +17,7 @@ type inventory struct {
 	// documents are archive.json, expired.json, the indexes and the manifests, by key.
 	documents map[string]store.Object
 	parts     map[string]*partTotal
-	chunks    map[archive.Writer][]numbers
+	chunks    map[format.Writer][]numbers
 	// newest is the latest modification time, by the store's clock.
 	newest time.Time
 }
@@ -31,8 +31,8 @@ type partTotal struct {
 // numbers is a range of chunks, both ends included.
 type numbers struct{ first, last int64 }
 
-func newInventory(bases []archive.Manifest) *inventory {
-	v := &inventory{documents: map[string]store.Object{}, parts: map[string]*partTotal{}, chunks: map[archive.Writer][]numbers{}}
+func newInventory(bases []format.Manifest) *inventory {
+	v := &inventory{documents: map[string]store.Object{}, parts: map[string]*partTotal{}, chunks: map[format.Writer][]numbers{}}
 	for _, m := range bases {
 		v.parts[m.ID] = &partTotal{expected: m.PartCount}
 	}
@@ -60,12 +60,12 @@ func (v *inventory) add(o store.Object) {
 	if strings.HasSuffix(o.Key, ".json") {
 		v.documents[o.Key] = o
 	}
-	if id, n, ok := archive.ParsePartKey(o.Key); ok {
+	if id, n, ok := format.ParsePartKey(o.Key); ok {
 		if total := v.parts[id]; total != nil && n < total.expected {
 			total.count, total.size = total.count+1, total.size+o.Size
 		}
 	}
-	if w, n, ok := archive.ParseChunkKey(o.Key); ok {
+	if w, n, ok := format.ParseChunkKey(o.Key); ok {
 		if runs := v.chunks[w]; len(runs) > 0 && runs[len(runs)-1].last == n-1 {
 			runs[len(runs)-1].last = n
 		} else {
@@ -75,7 +75,7 @@ func (v *inventory) add(o store.Object) {
 }
 
 // hasChunks reports whether all chunks of a range were listed.
-func (v *inventory) hasChunks(w archive.Writer, first, last int64) bool {
+func (v *inventory) hasChunks(w format.Writer, first, last int64) bool {
 	runs := v.chunks[w]
 	i := sort.Search(len(runs), func(i int) bool { return runs[i].last >= last })
 	return i < len(runs) && runs[i].first <= first
@@ -91,20 +91,20 @@ func (v *inventory) rewritten(o store.Object) bool {
 	if !o.Modified.After(v.newest) {
 		return false
 	}
-	if w, n, ok := archive.ParseChunkKey(o.Key); ok {
+	if w, n, ok := format.ParseChunkKey(o.Key); ok {
 		return v.hasChunks(w, n, n)
 	}
-	id, _, _ := strings.Cut(strings.TrimPrefix(o.Key, archive.BasePrefix), "/")
-	return strings.HasPrefix(o.Key, archive.BasePrefix) && v.hasDocument(archive.ManifestKey(id))
+	id, _, _ := strings.Cut(strings.TrimPrefix(o.Key, format.BasePrefix), "/")
+	return strings.HasPrefix(o.Key, format.BasePrefix) && v.hasDocument(format.ManifestKey(id))
 }
 
 // differs reports whether the listed base backups are not those of a catalog.
-func (v *inventory) differs(c archive.Catalog) bool {
+func (v *inventory) differs(c format.Catalog) bool {
 	for key := range v.documents {
-		if id, _, _ := strings.Cut(strings.TrimPrefix(key, archive.BasePrefix), "/"); key == archive.ManifestKey(id) &&
+		if id, _, _ := strings.Cut(strings.TrimPrefix(key, format.BasePrefix), "/"); key == format.ManifestKey(id) &&
 			checkNames(id) == nil && !c.Has(id) && !c.Expired.HasBase(id) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.Bases, func(m archive.Manifest) bool { return !v.hasDocument(archive.ManifestKey(m.ID)) })
+	return slices.ContainsFunc(c.Bases, func(m format.Manifest) bool { return !v.hasDocument(format.ManifestKey(m.ID)) })
 }

@@ -17,32 +17,32 @@ import (
 
 // Plan plans a recovery from this archive, and inspects the objects of the plan. If some are unreadable, it plans again
 // without them. The plan's base has its Parts.
-func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID string, t protocol.Target) (archive.Plan, error) {
+func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string, t protocol.Target) (format.Plan, error) {
 	inspector := r.Inspector()
 	if t.Kind == protocol.TargetLatest {
 		var err error
 		if c, err = r.WithEnd(ctx, c); err != nil {
-			return archive.Plan{}, err
+			return format.Plan{}, err
 		}
 	}
 	for {
-		c = r.Opening(c, archive.Server{})
-		reader := &planReader{r: r, inspector: inspector, headers: map[string][]archive.Chunk{}}
+		c = r.Opening(c, format.Server{})
+		reader := &planReader{r: r, inspector: inspector, headers: map[string][]format.Chunk{}}
 		plan, refusal := c.Plan(reader.bind(ctx), backupID, t)
-		var bases []archive.Manifest
+		var bases []format.Manifest
 		if refusal == nil {
 			bases = append(bases, plan.Base)
 		} else if plan.Spans = reader.failed; len(plan.Spans) == 0 {
-			return archive.Plan{}, refusal
+			return format.Plan{}, refusal
 		}
 		found, err := inspector.inspectSome(ctx, bases, plan.Spans)
 		switch {
 		case err != nil:
-			return archive.Plan{}, err
+			return format.Plan{}, err
 		case found.Faulty():
 			c = c.With(found) // Each round rules out at least one base or chunk.
 		case refusal != nil:
-			return archive.Plan{}, refusal
+			return format.Plan{}, refusal
 		default:
 			stored, err := r.Manifest(ctx, plan.Base.ID)
 			plan.Base.Parts = stored.Parts
@@ -52,7 +52,7 @@ func (r *Repository) Plan(ctx context.Context, c archive.Catalog, backupID strin
 }
 
 // WithEnd completes a catalog for a recovery to the latest point: it finds out whether the end of the archive is lost.
-func (r *Repository) WithEnd(ctx context.Context, c archive.Catalog) (_ archive.Catalog, err error) {
+func (r *Repository) WithEnd(ctx context.Context, c format.Catalog) (_ format.Catalog, err error) {
 	if c.Truncated == nil {
 		c.Truncated, err = r.truncated(ctx, c.Index)
 	}
@@ -60,18 +60,18 @@ func (r *Repository) WithEnd(ctx context.Context, c archive.Catalog) (_ archive.
 		return c, err
 	}
 	v := newInventory(nil)
-	err = r.take(ctx, v, archive.BinlogPrefix, func(store.Object) {})
+	err = r.take(ctx, v, format.BinlogPrefix, func(store.Object) {})
 	c.LastStored = v.newest
 	return c, err
 }
 
 // truncated returns a failure if the writer has chunks beyond one that is missing after the index.
-func (r *Repository) truncated(ctx context.Context, x *archive.Index) (*protocol.Failure, error) {
+func (r *Repository) truncated(ctx context.Context, x *format.Index) (*protocol.Failure, error) {
 	if x == nil {
 		return nil, nil
 	}
 	v := newInventory(nil)
-	if err := r.take(ctx, v, archive.ChunkDir(x.Writer), func(store.Object) {}); err != nil {
+	if err := r.take(ctx, v, format.ChunkDir(x.Writer), func(store.Object) {}); err != nil {
 		return nil, err
 	}
 	// Chunks of an unfinished transaction, or ones stored since the index was read, follow without a hole.
@@ -96,15 +96,15 @@ func (r *Repository) truncated(ctx context.Context, x *archive.Index) (*protocol
 type planReader struct {
 	r         *Repository
 	inspector *Inspector
-	headers   map[string][]archive.Chunk
-	current   archive.Span
-	failed    []archive.Span
+	headers   map[string][]format.Chunk
+	current   format.Span
+	failed    []format.Span
 }
 
-func (p *planReader) bind(ctx context.Context) archive.Reader {
-	return archive.Reader{
-		Headers: func(s archive.Span) (_ []archive.Chunk, err error) {
-			id := archive.ChunkKey(s.Writer, s.First)
+func (p *planReader) bind(ctx context.Context) format.Reader {
+	return format.Reader{
+		Headers: func(s format.Span) (_ []format.Chunk, err error) {
+			id := format.ChunkKey(s.Writer, s.First)
 			if p.current = s; p.headers[id] == nil {
 				p.headers[id], err = p.r.headers(ctx, s)
 			}
@@ -114,11 +114,11 @@ func (p *planReader) bind(ctx context.Context) archive.Reader {
 			}
 			return p.headers[id], err
 		},
-		Transactions: func(c archive.Chunk) ([]archive.Transaction, error) {
+		Transactions: func(c format.Chunk) ([]format.Transaction, error) {
 			list, err := p.r.transactions(ctx, c)
 			if unreadable(err) {
 				p.failed = append(p.failed, p.current)
-				p.inspector.faults[archive.ChunkKey(c.Writer, c.Number)] = protocol.FailureOf(err)
+				p.inspector.faults[format.ChunkKey(c.Writer, c.Number)] = protocol.FailureOf(err)
 			}
 			return list, err
 		},
@@ -126,7 +126,7 @@ func (p *planReader) bind(ctx context.Context) archive.Reader {
 }
 
 // findDamage lets the inspector read the headers of a span, since a listing does not show a damaged one.
-func (p *planReader) findDamage(ctx context.Context, s archive.Span) error {
+func (p *planReader) findDamage(ctx context.Context, s format.Span) error {
 	for n := s.First; n <= s.Last; n++ {
 		if _, err := p.inspector.chunk(ctx, s.Writer, n); err != nil {
 			return err
@@ -136,7 +136,7 @@ func (p *planReader) findDamage(ctx context.Context, s archive.Span) error {
 }
 
 // Last returns the last of some transactions in a span, and the history before it.
-func (r *Repository) Last(ctx context.Context, s archive.Span, of gtid.Set) (last archive.Transaction, before gtid.Set, err error) {
+func (r *Repository) Last(ctx context.Context, s format.Span, of gtid.Set) (last format.Transaction, before gtid.Set, err error) {
 	chunks, err := r.headers(ctx, s)
 	if err != nil {
 		return last, before, err
@@ -159,25 +159,25 @@ func (r *Repository) Last(ctx context.Context, s archive.Span, of gtid.Set) (las
 }
 
 // transactions lists those that end in a chunk.
-func (r *Repository) transactions(ctx context.Context, c archive.Chunk) ([]archive.Transaction, error) {
+func (r *Repository) transactions(ctx context.Context, c format.Chunk) ([]format.Transaction, error) {
 	if c.Continued {
-		return []archive.Transaction{c.Timed(0, archive.Transaction{GTID: c.GTIDs, Commit: c.FirstCommit})}, nil
+		return []format.Transaction{c.Timed(0, format.Transaction{GTID: c.GTIDs, Commit: c.FirstCommit})}, nil
 	}
 	e, err := r.events(ctx, c.Writer, c.Number)
 	if err != nil {
 		return nil, err
 	}
-	var list []archive.Transaction
+	var list []format.Transaction
 	line := branch.LineOf(c.GTIDs)
 	scanner, err := binlog.NewScanner(bytes.NewReader(e.Data), c.Description)
 	for err == nil {
 		var t binlog.Transaction
 		if t, err = scanner.Next(); err == nil {
-			list = append(list, c.Timed(len(list), archive.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit}))
+			list = append(list, c.Timed(len(list), format.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit}))
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		return nil, damaged(archive.ChunkKey(c.Writer, c.Number), err.Error())
+		return nil, damaged(format.ChunkKey(c.Writer, c.Number), err.Error())
 	}
 	return list, nil
 }

@@ -40,7 +40,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	if err != nil {
 		return result, err
 	}
-	c = r.Opening(c.With(found), archive.Server{})
+	c = r.Opening(c.With(found), format.Server{})
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)
 	}
@@ -49,7 +49,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 		result.KeptFrom = kept[0].ConsistentAt
 	}
 	c.Expired = c.Expire(job.Retention, now)
-	if _, err := put(ctx, r, archive.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
+	if _, err := put(ctx, r, format.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
 		return result, err
 	}
 	for _, sweep := range []func() (int, error){
@@ -61,12 +61,12 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 			return result, err
 		}
 	}
-	_, err = put(ctx, r, archive.ExpiredKey, c.Expired.Pending(listed, now), store.PutOptions{})
+	_, err = put(ctx, r, format.ExpiredKey, c.Expired.Pending(listed, now), store.PutOptions{})
 	return result, err
 }
 
 // sweepBases deletes expired bases, and the parts of backups that never got a manifest.
-func (r *Repository) sweepBases(ctx context.Context, c archive.Catalog, active []string, now time.Time) (deleted int, err error) {
+func (r *Repository) sweepBases(ctx context.Context, c format.Catalog, active []string, now time.Time) (deleted int, err error) {
 	ids, err := r.baseIDs(ctx)
 	if err != nil {
 		return 0, err
@@ -76,13 +76,13 @@ func (r *Repository) sweepBases(ctx context.Context, c archive.Catalog, active [
 		if expired && c.Expired.Pending(nil, now).HasBase(id) || !expired && (c.Has(id) || slices.Contains(active, id)) {
 			continue
 		}
-		objects, err := r.list(ctx, archive.BaseDir(id), store.Recursive)
+		objects, err := r.list(ctx, format.BaseDir(id), store.Recursive)
 		if err != nil {
 			return deleted, err
 		}
 		// A backup that started after the list of active ones was made has recent objects.
 		if !expired && slices.ContainsFunc(objects, func(o store.Object) bool {
-			return !strings.HasSuffix(o.Key, ".part") || now.Sub(o.Modified) < archive.Grace
+			return !strings.HasSuffix(o.Key, ".part") || now.Sub(o.Modified) < format.Grace
 		}) {
 			continue
 		}
@@ -95,20 +95,20 @@ func (r *Repository) sweepBases(ctx context.Context, c archive.Catalog, active [
 }
 
 // sweepChunks deletes obsolete chunks and the indexes of earlier writers.
-func (r *Repository) sweepChunks(ctx context.Context, c archive.Catalog, now time.Time) (int, error) {
+func (r *Repository) sweepChunks(ctx context.Context, c format.Catalog, now time.Time) (int, error) {
 	if c.Index == nil {
 		return 0, nil
 	}
 	var obsolete []store.Object
-	for _, prefix := range []string{archive.BinlogPrefix, archive.IndexPrefix} {
+	for _, prefix := range []string{format.BinlogPrefix, format.IndexPrefix} {
 		for o, err := range r.store.List(ctx, r.key(prefix), store.Recursive) {
 			if err != nil {
 				return 0, fmt.Errorf("listing %s: %w", r.key(prefix), err)
 			}
 			o.Key = strings.TrimPrefix(o.Key, r.key(""))
-			w, n, ok := archive.ParseChunkKey(o.Key)
+			w, n, ok := format.ParseChunkKey(o.Key)
 			if !ok {
-				w, ok = archive.ParseIndexKey(o.Key)
+				w, ok = format.ParseIndexKey(o.Key)
 				n = 0 // No span has a chunk 0, so an index is treated like a chunk that was not adopted.
 			}
 			if ok && c.Obsolete(w, n, o.Modified, now) {
@@ -136,13 +136,13 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 		if err != nil {
 			return protocol.DeleteResult{}, err
 		}
-		c = r.Opening(c.With(found), archive.Server{})
+		c = r.Opening(c.With(found), format.Server{})
 		// An expired base is left to its grace period.
 		if needed := c.Needs(job.BackupID, job.Retention, now); needed || c.Expired.HasBase(job.BackupID) {
 			return protocol.DeleteResult{Kept: needed}, nil
 		}
 	}
-	objects, err := r.list(ctx, archive.BaseDir(job.BackupID), store.Recursive)
+	objects, err := r.list(ctx, format.BaseDir(job.BackupID), store.Recursive)
 	if err == nil {
 		err = r.removeBase(ctx, job.BackupID, objects)
 	}
@@ -151,7 +151,7 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 
 // deleteAll removes manifests first and archive.json last, so that an interrupted run leaves no backup that seems whole.
 func (r *Repository) deleteAll(ctx context.Context) error {
-	if _, err := get[archive.Info](ctx, r, archive.InfoKey); protocol.CauseOf(err) == protocol.CauseUnknownFormat {
+	if _, err := get[format.Info](ctx, r, format.InfoKey); protocol.CauseOf(err) == protocol.CauseUnknownFormat {
 		return err
 	}
 	objects, err := r.list(ctx, "", store.Recursive)
@@ -161,9 +161,9 @@ func (r *Repository) deleteAll(ctx context.Context) error {
 	var manifests, data, info []store.Object
 	for _, o := range objects {
 		switch {
-		case o.Key == archive.InfoKey:
+		case o.Key == format.InfoKey:
 			info = append(info, o)
-		case strings.HasPrefix(o.Key, archive.BasePrefix) && !strings.HasSuffix(o.Key, ".part"):
+		case strings.HasPrefix(o.Key, format.BasePrefix) && !strings.HasSuffix(o.Key, ".part"):
 			manifests = append(manifests, o)
 		default:
 			data = append(data, o)
@@ -178,7 +178,7 @@ func (r *Repository) deleteAll(ctx context.Context) error {
 }
 
 func (r *Repository) removeBase(ctx context.Context, id string, objects []store.Object) error {
-	if err := r.remove(ctx, []store.Object{{Key: archive.ManifestKey(id)}}); err != nil {
+	if err := r.remove(ctx, []store.Object{{Key: format.ManifestKey(id)}}); err != nil {
 		return err
 	}
 	return r.remove(ctx, objects)

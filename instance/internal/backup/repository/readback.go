@@ -31,7 +31,7 @@ func (r *Repository) CheckListed(ctx context.Context) error {
 
 // Complete is PutManifest for a backup that can be listed and read back. The parts are checked first, so that a backup
 // with unusable parts never exists.
-func (r *Repository) Complete(ctx context.Context, m archive.Manifest) (string, error) {
+func (r *Repository) Complete(ctx context.Context, m format.Manifest) (string, error) {
 	if err := r.checkParts(ctx, m); err != nil {
 		return "", err
 	}
@@ -43,7 +43,7 @@ func (r *Repository) Complete(ctx context.Context, m archive.Manifest) (string, 
 }
 
 // ReadBack makes the checks of Complete for a backup whose manifest is stored.
-func (r *Repository) ReadBack(ctx context.Context, m archive.Manifest) error {
+func (r *Repository) ReadBack(ctx context.Context, m format.Manifest) error {
 	if err := r.checkParts(ctx, m); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (r *Repository) ReadBack(ctx context.Context, m archive.Manifest) error {
 }
 
 // checkParts lists all parts, and downloads and decrypts the first and the last.
-func (r *Repository) checkParts(ctx context.Context, m archive.Manifest) error {
+func (r *Repository) checkParts(ctx context.Context, m format.Manifest) error {
 	if len(m.Parts) == 0 {
 		return nil
 	}
@@ -66,8 +66,8 @@ func (r *Repository) checkParts(ctx context.Context, m archive.Manifest) error {
 	return nil
 }
 
-func (r *Repository) listParts(ctx context.Context, m archive.Manifest) error {
-	objects, err := r.list(ctx, archive.BaseDir(m.ID), store.Shallow)
+func (r *Repository) listParts(ctx context.Context, m format.Manifest) error {
+	objects, err := r.list(ctx, format.BaseDir(m.ID), store.Shallow)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (r *Repository) listParts(ctx context.Context, m archive.Manifest) error {
 		sizes[o.Key] = o.Size
 	}
 	for n, p := range m.Parts {
-		key := archive.PartKey(m.ID, n)
+		key := format.PartKey(m.ID, n)
 		size, listed := sizes[key]
 		if listed && size == p.Size {
 			continue
@@ -93,7 +93,7 @@ func (r *Repository) listParts(ctx context.Context, m archive.Manifest) error {
 }
 
 func (r *Repository) checkManifest(ctx context.Context, id string) error {
-	if err := awaitListing(ctx, func() error { return store.CheckListed(ctx, r.store, r.key(archive.BaseDir(id))) }); err != nil {
+	if err := awaitListing(ctx, func() error { return store.CheckListed(ctx, r.store, r.key(format.BaseDir(id))) }); err != nil {
 		return err
 	}
 	if _, err := r.Manifest(ctx, id); err != nil {

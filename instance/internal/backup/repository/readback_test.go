@@ -31,7 +31,7 @@ func (l *lagging) List(ctx context.Context, prefix string, depth store.Depth) it
 }
 
 func TestABackupCompletesOnlyIfItCanBeListedAndReadBack(t *testing.T) {
-	part := func(n int) string { return "c/u/" + archive.PartKey("b", n) }
+	part := func(n int) string { return "c/u/" + format.PartKey("b", n) }
 	for name, tc := range map[string]struct {
 		fault func(*lagging)
 		want  protocol.Cause
@@ -59,7 +59,7 @@ func TestABackupCompletesOnlyIfItCanBeListedAndReadBack(t *testing.T) {
 			defer runtime.GC()
 			synctest.Test(t, func(t *testing.T) {
 				s := &lagging{Memory: storetest.NewMemory()}
-				r, m := repository.New(s, newCodec(t), archive.Info{ID: "u", Cluster: "c"}), archive.Manifest{ID: "b", Method: archive.MethodClone}
+				r, m := repository.New(s, newCodec(t), format.Info{ID: "u", Cluster: "c"}), format.Manifest{ID: "b", Method: format.MethodClone}
 				for n := range 3 {
 					p, err := r.PutPart(t.Context(), m.ID, n, []byte("data"))
 					must(t, err)
@@ -67,7 +67,7 @@ func TestABackupCompletesOnlyIfItCanBeListedAndReadBack(t *testing.T) {
 				}
 				tc.fault(s)
 				_, err := r.Complete(t.Context(), m)
-				if exists := s.Bytes("c/u/"+archive.ManifestKey("b")) != nil; protocol.CauseOf(err) != tc.want || exists != (err == nil) {
+				if exists := s.Bytes("c/u/"+format.ManifestKey("b")) != nil; protocol.CauseOf(err) != tc.want || exists != (err == nil) {
 					t.Errorf("%v; the manifest exists: %t", err, exists)
 				}
 				if err := r.ReadBack(t.Context(), m); protocol.CauseOf(err) != tc.want {
@@ -81,12 +81,12 @@ func TestABackupCompletesOnlyIfItCanBeListedAndReadBack(t *testing.T) {
 func TestNothingStartsInAStoreThatDoesNotListItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &lagging{storetest.NewMemory(), time.Now().Add(time.Hour)}
-		r := repository.New(s, newCodec(t), archive.Info{ID: "u", Cluster: "c"})
+		r := repository.New(s, newCodec(t), format.Info{ID: "u", Cluster: "c"})
 		must(t, r.Init(t.Context()))
 		if err := r.CheckListed(t.Context()); !errors.Is(err, store.ErrUnlisted) {
 			t.Errorf("a backup: %v", err)
 		}
-		if err := r.PutIndex(t.Context(), archive.Index{Writer: archive.Writer{Term: 1, Generation: 1}, Next: 1}, true); !errors.Is(err, store.ErrUnlisted) {
+		if err := r.PutIndex(t.Context(), format.Index{Writer: format.Writer{Term: 1, Generation: 1}, Next: 1}, true); !errors.Is(err, store.ErrUnlisted) {
 			t.Errorf("a takeover: %v", err)
 		}
 	})

@@ -19,7 +19,7 @@ import (
 type Repository struct {
 	store store.Store
 	codec *store.Codec
-	info  archive.Info
+	info  format.Info
 	parts buffers
 }
 
@@ -32,7 +32,7 @@ func Open(d protocol.Destination) (*Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(s, codec, archive.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}), nil
+	return New(s, codec, format.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}), nil
 }
 
 func connect(c protocol.Store) (store.Store, *store.Codec, error) {
@@ -45,8 +45,8 @@ func connect(c protocol.Store) (store.Store, *store.Codec, error) {
 }
 
 // New returns the archive that info names in a store.
-func New(s store.Store, codec *store.Codec, info archive.Info) *Repository {
-	info.Format = archive.Format
+func New(s store.Store, codec *store.Codec, info format.Info) *Repository {
+	info.Format = format.Format
 	return &Repository{store: s, codec: codec, info: info}
 }
 
@@ -68,21 +68,21 @@ func (r *Repository) key(relative string) string {
 }
 
 // Init writes archive.json unless it exists and is intact. It fails for an archive of an unknown format.
-func (r *Repository) Init(ctx context.Context) error { return r.InitFormat(ctx, archive.Format) }
+func (r *Repository) Init(ctx context.Context) error { return r.InitFormat(ctx, format.Format) }
 
 // InitFormat is Init that also raises the format. That must precede the first index of the format, so that older
 // versions refuse the archive and prune nothing.
-func (r *Repository) InitFormat(ctx context.Context, format int) error {
-	info, err := get[archive.Info](ctx, r, archive.InfoKey)
+func (r *Repository) InitFormat(ctx context.Context, version int) error {
+	info, err := get[format.Info](ctx, r, format.InfoKey)
 	switch {
 	case lost(err):
 		info = r.info
 		info.CreatedAt = time.Now().UTC()
-	case err != nil, info.Format >= format:
+	case err != nil, info.Format >= version:
 		return err
 	}
-	info.Format = format
-	_, err = put(ctx, r, archive.InfoKey, info, store.PutOptions{})
+	info.Format = version
+	_, err = put(ctx, r, format.InfoKey, info, store.PutOptions{})
 	return err
 }
 
@@ -96,11 +96,11 @@ func (r *Repository) recipient() string {
 	if names := r.codec.Recipients(); len(names) > 0 {
 		return names[0]
 	}
-	return archive.Unencrypted
+	return format.Unencrypted
 }
 
 // Opening returns the catalog with a fault on what this repository's keys or a server cannot open.
-func (r *Repository) Opening(c archive.Catalog, server archive.Server) archive.Catalog {
+func (r *Repository) Opening(c format.Catalog, server format.Server) format.Catalog {
 	return c.For(r.codec.Recipients(), server)
 }
 
@@ -132,13 +132,13 @@ func (r *Repository) list(ctx context.Context, prefix string, depth store.Depth)
 	return objects, nil
 }
 
-func describe(stored []byte) archive.Part {
+func describe(stored []byte) format.Part {
 	sum := sha256.Sum256(stored)
-	return archive.Part{Size: int64(len(stored)), SHA256: hex.EncodeToString(sum[:])}
+	return format.Part{Size: int64(len(stored)), SHA256: hex.EncodeToString(sum[:])}
 }
 
 // decode checks stored bytes against their description and returns their content.
-func (r *Repository) decode(dst []byte, key string, stored []byte, want archive.Part, limit int) ([]byte, error) {
+func (r *Repository) decode(dst []byte, key string, stored []byte, want format.Part, limit int) ([]byte, error) {
 	if describe(stored) != want {
 		return nil, damaged(key, "its size or SHA-256 is not the recorded one")
 	}

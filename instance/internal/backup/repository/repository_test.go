@@ -54,24 +54,24 @@ type fixture struct {
 	t        *testing.T
 	memory   *storetest.Memory
 	now      time.Time
-	current  archive.Index
+	current  format.Index
 	executed int
 }
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t, memory: storetest.NewMemory(), now: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}
 	f.memory.SetClock(func() time.Time { return f.now })
-	f.begin(newCodec(t), archive.Info{ID: "first", Cluster: "c1"})
+	f.begin(newCodec(t), format.Info{ID: "first", Cluster: "c1"})
 	return f
 }
 
-func (f *fixture) begin(codec *store.Codec, info archive.Info) {
+func (f *fixture) begin(codec *store.Codec, info format.Info) {
 	f.Repository, f.codec = repository.New(f.memory, codec, info), codec
 	must(f.t, f.Init(f.t.Context()))
 	f.takeOver()
 }
 
-func (f *fixture) catalog() archive.Catalog {
+func (f *fixture) catalog() format.Catalog {
 	c, err := f.Catalog(f.t.Context())
 	must(f.t, err)
 	return c
@@ -85,7 +85,7 @@ func (f *fixture) takeOver() {
 func (f *fixture) commit(n int, interval time.Duration) {
 	for range n {
 		f.now, f.executed = f.now.Add(interval), f.executed+1
-		sealed, err := f.Seal(archive.Chunk{
+		sealed, err := f.Seal(format.Chunk{
 			Writer: f.current.Writer, Number: f.current.Next, Before: numbers(1, f.executed-1), GTIDs: numbers(f.executed, f.executed),
 			FirstCommit: f.now, LastCommit: f.now, Until: f.now,
 		}, fmt.Appendf(nil, "<%d>", f.executed))
@@ -101,8 +101,8 @@ func (f *fixture) backup(id string) {
 	f.now = f.now.Add(time.Second)
 	part, err := f.PutPart(f.t.Context(), id, 0, []byte(id))
 	must(f.t, err)
-	_, err = f.PutManifest(f.t.Context(), archive.Manifest{
-		ID: id, Method: archive.MethodClone, GTIDs: numbers(1, f.executed), ConsistentAt: f.now, Parts: []archive.Part{part},
+	_, err = f.PutManifest(f.t.Context(), format.Manifest{
+		ID: id, Method: format.MethodClone, GTIDs: numbers(1, f.executed), ConsistentAt: f.now, Parts: []format.Part{part},
 	})
 	must(f.t, err)
 }
@@ -110,7 +110,7 @@ func (f *fixture) backup(id string) {
 // recovered is the base's content followed by that of the replayed chunks.
 func (f *fixture) recovered(q protocol.Recovery) (string, error) {
 	q.Cluster = "c1"
-	r, plan, err := repository.ResolveIn(f.t.Context(), f.memory, f.codec, q, archive.Server{})
+	r, plan, err := repository.ResolveIn(f.t.Context(), f.memory, f.codec, q, format.Server{})
 	if err != nil {
 		return "", err
 	}
@@ -209,10 +209,10 @@ func TestDamageToAnyObjectIsAnErrorOrHarmless(t *testing.T) {
 func TestAnUnknownFormatIsReportedAndNeverDeleted(t *testing.T) {
 	f := newFixture(t)
 	f.backup("base")
-	f.memory.Set("c1/first/"+archive.ManifestKey("future"), []byte(`{"format":2}`))
-	f.memory.Set("c1/first/"+archive.PartKey("future", 0), []byte("data"))
-	f.memory.Set("c1/first/"+archive.PartKey("failed", 0), []byte("data"))
-	f.memory.Set("c1/first/"+archive.PartKey("running", 0), []byte("data"))
+	f.memory.Set("c1/first/"+format.ManifestKey("future"), []byte(`{"format":2}`))
+	f.memory.Set("c1/first/"+format.PartKey("future", 0), []byte("data"))
+	f.memory.Set("c1/first/"+format.PartKey("failed", 0), []byte("data"))
+	f.memory.Set("c1/first/"+format.PartKey("running", 0), []byte("data"))
 	f.refuses(protocol.Recovery{BackupID: "future", Target: latest}, protocol.CauseUnknownFormat)
 	f.refuses(protocol.Recovery{BackupID: "failed", Target: latest}, protocol.CauseBackupNotFound)
 	f.expect(protocol.Recovery{Target: latest}, "base")
@@ -299,13 +299,13 @@ func TestTheLastDescendantIsRecoveredAndItsParentOnlyForEarlierTargets(t *testin
 	f.backup("parent")
 	f.commit(1, time.Minute)
 	early := protocol.Target{Kind: protocol.TargetTime, Time: f.now}
-	f.begin(f.codec, archive.Info{ID: "second", Cluster: "c1", Parent: "first"})
+	f.begin(f.codec, format.Info{ID: "second", Cluster: "c1", Parent: "first"})
 	f.commit(1, time.Minute)
 	f.refuses(protocol.Recovery{Target: latest}, protocol.CauseAmbiguousArchive) // The parent would be older data.
 	f.backup("child")
 	f.expect(protocol.Recovery{Target: latest}, "child")
 	f.expect(protocol.Recovery{Target: early}, "parent<1>")
-	f.begin(f.codec, archive.Info{ID: "third", Cluster: "c1"})
+	f.begin(f.codec, format.Info{ID: "third", Cluster: "c1"})
 	f.backup("stranger")
 	f.refuses(protocol.Recovery{Target: latest}, protocol.CauseAmbiguousArchive)
 	f.expect(protocol.Recovery{ArchiveID: "second", Target: latest}, "child")

@@ -11,22 +11,22 @@ import (
 
 // Resolve picks the archive that a recovery request means, and plans the recovery from backups that a server can
 // open. It only reads.
-func Resolve(ctx context.Context, q protocol.Recovery, server archive.Server) (*Repository, archive.Plan, error) {
+func Resolve(ctx context.Context, q protocol.Recovery, server format.Server) (*Repository, format.Plan, error) {
 	s, codec, err := connect(q.Store)
 	if err != nil {
-		return nil, archive.Plan{}, err
+		return nil, format.Plan{}, err
 	}
 	return ResolveIn(ctx, s, codec, q, server)
 }
 
 // ResolveIn is Resolve in a store that is open already.
-func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, server archive.Server) (*Repository, archive.Plan, error) {
+func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, server format.Server) (*Repository, format.Plan, error) {
 	line, err := lineage(ctx, s, codec, q)
 	if err != nil {
-		return nil, archive.Plan{}, err
+		return nil, format.Plan{}, err
 	}
-	if archive.ReusedInLineage(line, q.Target) {
-		return nil, archive.Plan{}, archive.Ambiguous(line, fmt.Sprintf("%s names different transactions in a Cluster and the one recovered from it", q.Target.GTIDs))
+	if format.ReusedInLineage(line, q.Target) {
+		return nil, format.Plan{}, format.Ambiguous(line, fmt.Sprintf("%s names different transactions in a Cluster and the one recovered from it", q.Target.GTIDs))
 	}
 	var first error
 	for _, c := range line {
@@ -43,9 +43,9 @@ func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protoco
 		}
 	}
 	if len(line) > 1 && protocol.CauseOf(first) == protocol.CauseBackupNotFound {
-		first = archive.Ambiguous(line, first.Error())
+		first = format.Ambiguous(line, first.Error())
 	}
-	return nil, archive.Plan{}, first
+	return nil, format.Plan{}, first
 }
 
 // ancestorMayHave reports whether a target that an archive refused is looked for in the archive it was recovered from.
@@ -63,28 +63,28 @@ func ancestorMayHave(t protocol.Target, refusal protocol.Cause) bool {
 }
 
 // lineage reads the archives that a request may mean, last descendant first.
-func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]archive.Catalog, error) {
+func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]format.Catalog, error) {
 	ids, err := archiveIDs(ctx, s, q)
 	if err != nil {
 		return nil, err
 	}
-	var all []archive.Catalog
+	var all []format.Catalog
 	for _, id := range ids {
-		c, err := New(s, codec, archive.Info{ID: id, Cluster: q.Cluster}).Catalog(ctx)
+		c, err := New(s, codec, format.Info{ID: id, Cluster: q.Cluster}).Catalog(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("archive %s: %w", id, err)
 		}
 		// The keys say where the archive is, also if it was copied from elsewhere.
 		c.Info.ID, c.Info.Cluster = id, q.Cluster
 		if q.BackupID != "" && c.Has(q.BackupID) {
-			return []archive.Catalog{c}, nil
+			return []format.Catalog{c}, nil
 		}
 		all = append(all, c)
 	}
 	if q.BackupID != "" && len(all) > 1 {
 		return nil, protocol.Failf(protocol.CauseBackupNotFound, "no archive of Cluster %s has a backup %s: check backupID", q.Cluster, q.BackupID)
 	}
-	line, err := archive.Lineage(all)
+	line, err := format.Lineage(all)
 	if err == nil && len(line) == 0 {
 		err = protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", q.Cluster)
 	}

@@ -18,7 +18,7 @@ import (
 
 // opens reports whether the repository has a recipient's key. An unknown recipient may be any.
 func (r *Repository) opens(recipient string) bool {
-	return recipient == "" || recipient == archive.Unencrypted || slices.Contains(r.codec.Recipients(), recipient)
+	return recipient == "" || recipient == format.Unencrypted || slices.Contains(r.codec.Recipients(), recipient)
 }
 
 // probe finds the recipient of an object whose encoded content begins at an offset.
@@ -31,17 +31,17 @@ func (r *Repository) probe(ctx context.Context, key string, offset int64) (strin
 	if err != nil {
 		return "", fmt.Errorf("decoding %s: %w", key, err)
 	}
-	return cmp.Or(name, archive.Unencrypted), nil
+	return cmp.Or(name, format.Unencrypted), nil
 }
 
 // verify reads a chunk, a part or a manifest as a recovery would, but without holding the content in memory.
 func (r *Repository) verify(ctx context.Context, key string) error {
-	var want archive.Part
-	_, _, isChunk := archive.ParseChunkKey(key)
+	var want format.Part
+	_, _, isChunk := format.ParseChunkKey(key)
 	if !isChunk {
-		id, _, _ := strings.Cut(strings.TrimPrefix(key, archive.BasePrefix), "/")
+		id, _, _ := strings.Cut(strings.TrimPrefix(key, format.BasePrefix), "/")
 		m, err := r.Manifest(ctx, id)
-		_, n, isPart := archive.ParsePartKey(key)
+		_, n, isPart := format.ParsePartKey(key)
 		if err != nil || !isPart || n >= len(m.Parts) {
 			return err
 		}
@@ -56,7 +56,7 @@ func (r *Repository) verify(ctx context.Context, key string) error {
 	in := bufio.NewReader(source)
 	if isChunk {
 		line, _ := in.ReadBytes('\n') // source keeps the error.
-		var c archive.Chunk
+		var c format.Chunk
 		c, err = parseHeader(key, line)
 		want = c.Body
 	}
@@ -69,7 +69,7 @@ func (r *Repository) verify(ctx context.Context, key string) error {
 	return err
 }
 
-func (r *Repository) verifyBody(key string, in io.Reader, want archive.Part) error {
+func (r *Repository) verifyBody(key string, in io.Reader, want format.Part) error {
 	sum := sha256.New()
 	body := io.TeeReader(io.LimitReader(in, want.Size), sum)
 	decoded := r.codec.Verify(body)

@@ -21,7 +21,7 @@ const UserTables = "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, ENGINE AS eng
 type Checksums map[string]string
 
 // ReadChecksums reads every InnoDB table of the user. A clone has no rows of other engines.
-func ReadChecksums(ctx context.Context, s *isolated.Server) (Checksums, error) {
+func ReadChecksums(ctx context.Context, s *scratch.Server) (Checksums, error) {
 	tables, err := s.Rows(ctx, UserTables+" AND ENGINE = 'InnoDB'")
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)

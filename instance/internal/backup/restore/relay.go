@@ -53,8 +53,8 @@ const (
 )
 
 // asChunk describes the batch's transactions for a batcher.
-func (b batch) asChunk() archive.Chunk {
-	return archive.Chunk{GTIDs: b.gtids, Source: b.source, Description: b.description}
+func (b batch) asChunk() format.Chunk {
+	return format.Chunk{GTIDs: b.gtids, Source: b.source, Description: b.description}
 }
 
 // batcher writes archived transactions into batches.
@@ -91,12 +91,12 @@ func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, e
 			if body.err != nil {
 				return b.interrupted(ctx, body.err)
 			}
-			return fmt.Errorf("chunk %s: %w", archive.ChunkKey(e.Chunk.Writer, e.Chunk.Number), err)
+			return fmt.Errorf("chunk %s: %w", format.ChunkKey(e.Chunk.Writer, e.Chunk.Number), err)
 		}
 	}
 }
 
-func (b *batcher) copy(ctx context.Context, c archive.Chunk, skip gtid.Set, body io.Reader) error {
+func (b *batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body io.Reader) error {
 	scanner, err := binlog.NewScanner(body, c.Description)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (b *batcher) classify(s *binlog.Scanner) content {
 }
 
 // prepare opens a batch that the transaction fits into.
-func (b *batcher) prepare(ctx context.Context, c archive.Chunk, t binlog.Transaction, kind content) error {
+func (b *batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transaction, kind content) error {
 	restarted := t.SequenceNumber != 0 && t.SequenceNumber <= b.current.sequence
 	joins := kind != oneDDL && kind == b.current.content
 	if b.file != nil && joins && b.current.source == c.Source && b.current.size < batchSize && !restarted {
@@ -244,7 +244,7 @@ func (r *bodyReader) Read(p []byte) (int, error) {
 		e, err, more := r.next()
 		if err == nil && (!more || !e.Chunk.Continued || e.Chunk.Writer != before.Writer || e.Chunk.Number != before.Number+1) {
 			err = protocol.Failf(protocol.CauseObjectDamaged, "the transaction %s does not continue after chunk %s",
-				before.Partial, archive.ChunkKey(before.Writer, before.Number))
+				before.Partial, format.ChunkKey(before.Writer, before.Number))
 		}
 		if err != nil {
 			r.err = err

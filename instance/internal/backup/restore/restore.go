@@ -23,8 +23,8 @@ import (
 // Restore is one recovery into one data directory.
 type Restore struct {
 	Repository *repository.Repository
-	Plan       archive.Plan
-	Host       isolated.Host
+	Plan       format.Plan
+	Host       scratch.Host
 	// DataDir is the server's data directory and must be empty. LogDir takes the relay logs during replay.
 	DataDir, LogDir string
 	Progress        transfer.Report
@@ -39,7 +39,7 @@ func (r Restore) Unpack(ctx context.Context) error {
 	return checkSize(base, size, err)
 }
 
-func parts(repo *repository.Repository, base archive.Manifest, meter *transfer.Meter) pack.Get {
+func parts(repo *repository.Repository, base format.Manifest, meter *transfer.Meter) pack.Get {
 	return func(ctx context.Context, buffer []byte, n int) (data []byte, err error) {
 		err = meter.Resume(ctx, func() (progressed bool, err error) {
 			data, err = repo.Part(ctx, buffer, base.ID, n, base.Parts[n])
@@ -53,7 +53,7 @@ func parts(repo *repository.Repository, base archive.Manifest, meter *transfer.M
 }
 
 // checkSize completes the result of reading all parts of a base backup.
-func checkSize(base archive.Manifest, size int64, err error) error {
+func checkSize(base format.Manifest, size int64, err error) error {
 	// A server would initialize nothing in an empty directory, but a manifest without parts deserves a clear cause.
 	if err == nil && (size != base.DataSize || size == 0) {
 		err = protocol.Failf(protocol.CauseObjectDamaged, "its files have %d bytes, and its manifest says %d; use another backup", size, base.DataSize)
@@ -116,7 +116,7 @@ func (r Restore) writeState(name string, position gtid.Set) error {
 
 func (r Restore) relayDir() string { return filepath.Join(r.LogDir, "#replay") }
 
-func requireExecuted(ctx context.Context, s *isolated.Server, want gtid.Set, cause protocol.Cause) error {
+func requireExecuted(ctx context.Context, s *scratch.Server, want gtid.Set, cause protocol.Cause) error {
 	got, err := s.Executed(ctx)
 	if err != nil || branch.Numbers(got).Equal(branch.Numbers(want)) {
 		return err

@@ -14,7 +14,7 @@ import (
 
 // Server is the server that replays.
 type Server struct {
-	*isolated.Server
+	*scratch.Server
 	// options are those that do not depend on the rules.
 	options []string
 	// rules are in effect. usual are those to return to after a statement that needed an exception.
@@ -27,7 +27,7 @@ type Server struct {
 }
 
 // ReadSettings returns the variables that a base backup records for replay.
-func ReadSettings(ctx context.Context, s *isolated.Server, f *flavor.Replay) (map[string]string, error) {
+func ReadSettings(ctx context.Context, s *scratch.Server, f *flavor.Replay) (map[string]string, error) {
 	rows, err := s.Rows(ctx, "SHOW GLOBAL VARIABLES")
 	if err != nil {
 		return nil, fmt.Errorf("reading the server's variables: %w", err)
@@ -42,7 +42,7 @@ func ReadSettings(ctx context.Context, s *isolated.Server, f *flavor.Replay) (ma
 }
 
 // startServer starts a server under the rules of a manifest's settings.
-func startServer(ctx context.Context, h isolated.Host, recorded map[string]string, options []string) (*Server, error) {
+func startServer(ctx context.Context, h scratch.Host, recorded map[string]string, options []string) (*Server, error) {
 	s := &Server{options: options, rules: recordedRules(h.Dialect.Replay(), recorded), log: h.Log}
 	var err error
 	if s.Server, err = h.Start(ctx, slices.Concat(options, s.rules.options())...); err != nil {

@@ -18,7 +18,7 @@ func (t Table) String() string { return t[0] + "." + t[1] }
 func (t Table) quoted() string { return flavor.Identifier(t[0]) + "." + flavor.Identifier(t[1]) }
 
 // Tables lists the user's tables that meet a condition on information_schema.TABLES.
-func Tables(ctx context.Context, s *isolated.Server, condition string) ([]Table, error) {
+func Tables(ctx context.Context, s *scratch.Server, condition string) ([]Table, error) {
 	rows, err := s.Rows(ctx, UserTables+" AND ("+condition+") ORDER BY 1, 2")
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)
@@ -31,7 +31,7 @@ func Tables(ctx context.Context, s *isolated.Server, condition string) ([]Table,
 }
 
 // CheckKeys fails if the server cannot decrypt its tables.
-func CheckKeys(ctx context.Context, s *isolated.Server, f *flavor.Replay) error {
+func CheckKeys(ctx context.Context, s *scratch.Server, f *flavor.Replay) error {
 	if f.AnyEncrypted == "" {
 		return nil
 	}

@@ -21,7 +21,7 @@ import (
 // Verify restores the previous base backup, replays to the newest one and compares that one's checksums. It then
 // replays to the end of the archive and runs the user's queries. If no archived logs lead from the previous base to the
 // newest, it restores the newest.
-func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
+func Verify(ctx context.Context, repo *repository.Repository, space scratch.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
 	progress.Start(protocol.StepPlanning, 0)
 	c, err := repo.Catalog(ctx)
 	if err == nil && len(c.Bases) == 0 {
@@ -30,7 +30,7 @@ func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.S
 	if err != nil {
 		return protocol.VerifyResult{}, err
 	}
-	w, err := scratch.Prepare(ctx, job.Server)
+	w, err := space.Prepare(ctx, job.Server)
 	if err != nil {
 		return protocol.VerifyResult{}, err
 	}
@@ -50,7 +50,7 @@ func Verify(ctx context.Context, repo *repository.Repository, scratch isolated.S
 }
 
 // planVerification plans a recovery to the latest point that passes through the newest base.
-func planVerification(ctx context.Context, repo *repository.Repository, c archive.Catalog) (plan archive.Plan, newest archive.Manifest, err error) {
+func planVerification(ctx context.Context, repo *repository.Repository, c format.Catalog) (plan format.Plan, newest format.Manifest, err error) {
 	latest := protocol.Target{Kind: protocol.TargetLatest}
 	if plan, err = repo.Plan(ctx, c, "", latest); err != nil {
 		return plan, newest, err
@@ -63,7 +63,7 @@ func planVerification(ctx context.Context, repo *repository.Repository, c archiv
 	}
 	newest = plan.Base
 	// The image or the key may have changed since an earlier base.
-	bases := slices.DeleteFunc(c.Usable(), func(m archive.Manifest) bool { return m.Fault != nil })
+	bases := slices.DeleteFunc(c.Usable(), func(m format.Manifest) bool { return m.Fault != nil })
 	for i := 1; i < len(bases); i++ {
 		if bases[i].ID != newest.ID || !newest.GTIDs.Contains(bases[i-1].GTIDs) {
 			continue
@@ -81,7 +81,7 @@ func planVerification(ctx context.Context, repo *repository.Repository, c archiv
 
 type verification struct {
 	Restore
-	newest archive.Manifest
+	newest format.Manifest
 	result protocol.VerifyResult
 }
 

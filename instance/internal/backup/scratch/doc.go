@@ -1,8 +1,8 @@
-// Package isolated runs a mysqld that only its caller can reach, to take, restore or verify a backup.
+// Package scratch runs a mysqld that only its caller can reach, to take, restore or verify a backup.
 //
 // Invariants:
 //
 //   - The server has no network, no binary log, no event scheduler and no running replication. It generates no GTID.
 //   - The caller logs in with a temporary account, so it needs no password of the data. Shutdown drops that account.
 //   - The server does not flush. Its data is valid only after Shutdown, and durable only after a sync of the volume.
-package isolated
+package scratch

@@ -1,4 +1,4 @@
-package isolated
+package scratch
 
 import (
 	"cmp"
@@ -42,7 +42,7 @@ type Scratch struct {
 type Workspace struct {
 	Host
 	// Server is what the data directory depends on.
-	Server archive.Server
+	Server format.Server
 	// DataDir is the server's data directory, LogDir takes relay logs. Both are in Dir.
 	Dir, DataDir, LogDir string
 }
@@ -97,8 +97,8 @@ func (s Scratch) Empty() error {
 }
 
 // Describe is what the data directory of a server with this configuration depends on.
-func Describe(in mycnf.Input) archive.Server {
-	return archive.Server{
+func Describe(in mycnf.Input) format.Server {
+	return format.Server{
 		Flavor: string(in.Server.Flavor), Version: in.Server.Version.String(),
 		Options: mycnf.FixedOptions(in.Parameters, in.AdditionalFiles),
 	}

@@ -1,4 +1,4 @@
-package isolated
+package scratch
 
 import (
 	"cmp"

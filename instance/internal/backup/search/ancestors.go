@@ -17,7 +17,7 @@ import (
 // Archive is an archive with its content.
 type Archive struct {
 	*repository.Repository
-	Content archive.Catalog
+	Content format.Catalog
 
 	destination protocol.Destination
 	// inherited is set for an ancestor: its transactions that the Cluster descends from.
@@ -82,7 +82,7 @@ func (a Archive) relevant(set gtid.Set) gtid.Set {
 	return set.Intersect(*a.inherited)
 }
 
-func (a Archive) spans() []archive.Span {
+func (a Archive) spans() []format.Span {
 	if a.Content.Index == nil {
 		return nil
 	}
@@ -91,37 +91,37 @@ func (a Archive) spans() []archive.Span {
 
 // existedAt reports whether the archive shows that its Cluster existed at a time.
 func (a Archive) existedAt(t time.Time) bool {
-	return slices.ContainsFunc(a.spans(), func(s archive.Span) bool { return s.FirstCommit.Before(t) }) ||
-		slices.ContainsFunc(a.Content.Bases, func(m archive.Manifest) bool { return m.ConsistentAt.Before(t) })
+	return slices.ContainsFunc(a.spans(), func(s format.Span) bool { return s.FirstCommit.Before(t) }) ||
+		slices.ContainsFunc(a.Content.Bases, func(m format.Manifest) bool { return m.ConsistentAt.Before(t) })
 }
 
 // PlanInLineage plans a recovery from this archive or, if the target precedes it, from an ancestor. It never uses what
 // an ancestor has beyond the point at which its descendant was recovered.
-func PlanInLineage(ctx context.Context, own Archive, q protocol.PlanQuery, server archive.Server) (archive.Plan, error) {
+func PlanInLineage(ctx context.Context, own Archive, q protocol.PlanQuery, server format.Server) (format.Plan, error) {
 	plan, refusal := own.Plan(ctx, own.Opening(own.Content, server), q.BackupID, q.Target)
 	if !own.mayPrecede(q, refusal) {
 		return plan, refusal
 	}
 	for a, err := range own.ancestors(ctx) {
 		if err != nil {
-			return archive.Plan{}, err
+			return format.Plan{}, err
 		}
 		id := a.destination.ArchiveID
 		switch plan, err := a.Plan(ctx, a.Opening(a.Content, server), q.BackupID, q.Target); {
 		case err == nil && a.inherited.Contains(plan.End):
 			return plan, nil
 		case err == nil && q.Target.IsPosition() && protocol.CauseOf(refusal) == protocol.CauseTargetBeyondArchive:
-			return archive.Plan{}, refusal // This Cluster may be about to archive a transaction with the same GTID.
+			return format.Plan{}, refusal // This Cluster may be about to archive a transaction with the same GTID.
 		case err == nil:
-			return archive.Plan{}, protocol.Failf(protocol.CauseTargetDisowned,
+			return format.Plan{}, protocol.Failf(protocol.CauseTargetDisowned,
 				"the target is in the earlier archive %[1]s, but after the point that this Cluster descends from; to recover that data, use --archive-id %[1]s", id)
 		case protocol.CauseOf(err) == protocol.CauseTargetBeyondArchive && q.Target.Kind == protocol.TargetTime:
-			return archive.Plan{}, refusal
+			return format.Plan{}, refusal
 		case !a.mayPrecede(q, err):
-			return archive.Plan{}, fmt.Errorf("the earlier archive %s: %w", id, err)
+			return format.Plan{}, fmt.Errorf("the earlier archive %s: %w", id, err)
 		}
 	}
-	return archive.Plan{}, refusal
+	return format.Plan{}, refusal
 }
 
 // mayPrecede reports whether a refused target may be older than the archive. The latest point and the newest backup

@@ -9,15 +9,15 @@ import (
 )
 
 // Catalog describes an archive. Backups with an unreadable manifest come last.
-func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
+func Catalog(c format.Catalog) *protocol.CatalogAnswer {
 	a := &protocol.CatalogAnswer{ArchiveID: c.Info.ID, Backups: []protocol.StoredBackup{}}
-	var usable []archive.Manifest
+	var usable []format.Manifest
 	for _, history := range c.Histories() {
 		usable = append(usable, history.Usable()...)
 	}
 	for _, m := range c.Bases {
 		b := storedBackup(m)
-		if b.Unusable = m.Fault; !slices.ContainsFunc(usable, func(u archive.Manifest) bool { return u.ID == m.ID }) {
+		if b.Unusable = m.Fault; !slices.ContainsFunc(usable, func(u format.Manifest) bool { return u.ID == m.ID }) {
 			b.Unusable = &protocol.Failure{Cause: protocol.CauseTargetDisowned, Message: "it holds transactions that a failover or a reset disowned"}
 		}
 		a.Backups = append(a.Backups, b)
@@ -33,7 +33,7 @@ func Catalog(c archive.Catalog) *protocol.CatalogAnswer {
 }
 
 // Plan describes a recovery.
-func Plan(p archive.Plan) *protocol.PlanAnswer {
+func Plan(p format.Plan) *protocol.PlanAnswer {
 	a := &protocol.PlanAnswer{
 		ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), Transactions: p.End.Minus(p.Base.GTIDs).Count(), End: branch.Plain(p.End), EndTime: p.EndTime,
 	}
@@ -43,7 +43,7 @@ func Plan(p archive.Plan) *protocol.PlanAnswer {
 	return a
 }
 
-func storedBackup(m archive.Manifest) protocol.StoredBackup {
+func storedBackup(m format.Manifest) protocol.StoredBackup {
 	return protocol.StoredBackup{
 		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.Plain(), Size: m.Size, DataSize: m.DataSize,
 	}

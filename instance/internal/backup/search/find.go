@@ -87,7 +87,7 @@ func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protoco
 }
 
 // backupBefore is the newest base backup of a history that lacks a transaction, else its oldest; empty without any.
-func backupBefore(c archive.Catalog, transaction gtid.Set) (id string) {
+func backupBefore(c format.Catalog, transaction gtid.Set) (id string) {
 	for _, m := range c.Usable() {
 		if id == "" || !branch.Numbers(m.GTIDs).Contains(branch.Numbers(transaction)) {
 			id = m.ID
@@ -97,7 +97,7 @@ func backupBefore(c archive.Catalog, transaction gtid.Set) (id string) {
 }
 
 // findIn searches one history. It reads spans from the newest back, and stops once no older one can change the answer.
-func (a Archive) findIn(ctx context.Context, c archive.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+func (a Archive) findIn(ctx context.Context, c format.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
 	r := a.Repository
 	if c.Index == nil {
 		return &protocol.FindAnswer{Matches: []protocol.Match{}}, nil
@@ -107,7 +107,7 @@ func (a Archive) findIn(ctx context.Context, c archive.Catalog, q protocol.FindQ
 	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(a.relevant(c.Index.Missing))}
 	spans := slices.Clone(c.Index.Spans)
 	slices.Reverse(spans) // Of two with the same time, the later one was written last.
-	slices.SortStableFunc(spans, func(a, b archive.Span) int { return b.LastCommit.Compare(a.LastCommit) })
+	slices.SortStableFunc(spans, func(a, b format.Span) int { return b.LastCommit.Compare(a.LastCommit) })
 	skip := c.Index.Disowned
 	for _, s := range spans {
 		if f.answer.More && s.LastCommit.Before(f.answer.Matches[0].Commit) {
@@ -120,7 +120,7 @@ func (a Archive) findIn(ctx context.Context, c archive.Catalog, q protocol.FindQ
 		// MariaDB's commit times are whole seconds, so the order of the spans must break ties.
 		newer := f.answer.Matches
 		f.answer.Matches, f.line = []protocol.Match{}, branch.LineOf(s.GTIDs)
-		if err := f.span(r.Chunks(ctx, []archive.Span{s}, want), want); err != nil {
+		if err := f.span(r.Chunks(ctx, []format.Span{s}, want), want); err != nil {
 			return nil, err
 		}
 		f.answer.Matches, skip = append(f.answer.Matches, newer...), skip.Union(s.GTIDs)
@@ -160,12 +160,12 @@ func (f *finder) span(chunks iter.Seq2[repository.Events, error], want gtid.Set)
 		}
 		chunk := first.Chunk
 		if err := f.scan(&chunkReader{current: first, next: next}, chunk, want); err != nil {
-			return fmt.Errorf("searching %s: %w", archive.ChunkKey(chunk.Writer, chunk.Number), err)
+			return fmt.Errorf("searching %s: %w", format.ChunkKey(chunk.Writer, chunk.Number), err)
 		}
 	}
 }
 
-func (f *finder) scan(events io.Reader, chunk archive.Chunk, want gtid.Set) error {
+func (f *finder) scan(events io.Reader, chunk format.Chunk, want gtid.Set) error {
 	checksummed, err := binlog.Checksummed(chunk.Description)
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (f *finder) scan(events io.Reader, chunk archive.Chunk, want gtid.Set) erro
 			return err
 		}
 		// As a target, the earliest possible time stops before the transaction.
-		if bounded := chunk.Timed(n, archive.Transaction{Commit: t.Commit}); !bounded.Earliest.IsZero() {
+		if bounded := chunk.Timed(n, format.Transaction{Commit: t.Commit}); !bounded.Earliest.IsZero() {
 			t.Commit = bounded.Earliest
 		}
 		if !want.Contains(f.line.Last(t.GTID)) || !f.overlaps(t.Commit, t.Commit) {

@@ -16,7 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -59,8 +59,8 @@ type trigger struct {
 func (c *Checker) Run(ctx context.Context) error {
 	var last trigger
 	var due time.Time
-	retry := wake.Backoff(minRetry, maxRetry)
-	for ; ctx.Err() == nil; wake.Sleep(ctx, pollEvery) {
+	retry := clock.Backoff(minRetry, maxRetry)
+	for ; ctx.Err() == nil; clock.Sleep(ctx, pollEvery) {
 		d, now := c.observe()
 		if now.destination != last.destination {
 			c.publish(nil)
@@ -79,7 +79,7 @@ func (c *Checker) Run(ctx context.Context) error {
 		if result.Failure != nil {
 			due = time.Now().Add(retry.Step())
 		} else {
-			retry = wake.Backoff(minRetry, maxRetry)
+			retry = clock.Backoff(minRetry, maxRetry)
 		}
 	}
 	return nil
@@ -109,7 +109,7 @@ func (c *Checker) check(ctx context.Context, d protocol.Destination) *protocol.S
 	prefix, result := d.Cluster+"/"+d.ArchiveID+"/", &protocol.StoreAccess{}
 	s, err := c.open(d.Store)
 	if err == nil {
-		err = store.CheckAccess(ctx, s, prefix+archive.InfoKey)
+		err = store.CheckAccess(ctx, s, prefix+format.InfoKey)
 	}
 	if err == nil {
 		result.OldVersions, err = store.OldVersions(ctx, s, prefix)

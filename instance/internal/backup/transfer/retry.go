@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -39,7 +39,7 @@ func (m *Meter) setOutage(why string) {
 }
 
 func retry(ctx context.Context, limit time.Duration, outage func(why string), attempt func() (bool, error)) error {
-	first := wake.Backoff(250*time.Millisecond, 15*time.Second)
+	first := clock.Backoff(250*time.Millisecond, 15*time.Second)
 	backoff, waited := first, time.Duration(0)
 	for {
 		progressed, err := attempt()

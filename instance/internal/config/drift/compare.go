@@ -1,4 +1,4 @@
-package settings
+package drift
 
 import (
 	"cmp"

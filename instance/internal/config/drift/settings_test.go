@@ -1,4 +1,4 @@
-package settings_test
+package drift_test
 
 import (
 	"context"
@@ -15,9 +15,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func watch(t *testing.T, s *mysqltest.Server) (*settings.Watcher, *WithT) {
+func watch(t *testing.T, s *mysqltest.Server) (*drift.Watcher, *WithT) {
 	t.Helper()
-	w := &settings.Watcher{Server: s.Supervisor.Watch, Read: s.SQL.Settings, OptionFile: s.Cnf, Dialect: mysqltest.Dialect(t), Interval: 50 * time.Millisecond, Log: mysqltest.Log(t, "settings")}
+	w := &drift.Watcher{Server: s.Supervisor.Watch, Read: s.SQL.Settings, OptionFile: s.Cnf, Dialect: mysqltest.Dialect(t), Interval: 50 * time.Millisecond, Log: mysqltest.Log(t, "settings")}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- w.Run(ctx) }()

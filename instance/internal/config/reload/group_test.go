@@ -6,7 +6,7 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/group/sql"
+	groupsql "cnmsql.co/operator/instance/internal/group/sql"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -13,7 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -91,7 +91,7 @@ type Options struct {
 // Reloader applies each wanted my.cnf at most once.
 type Reloader struct {
 	o    Options
-	wake wake.Signal
+	wake clock.Signal
 
 	mu     sync.Mutex
 	record *record // nil until it has been read
@@ -108,7 +108,7 @@ type result struct {
 }
 
 // New returns a Reloader that is not running yet.
-func New(o Options) *Reloader { return &Reloader{o: o, wake: wake.NewSignal()} }
+func New(o Options) *Reloader { return &Reloader{o: o, wake: clock.NewSignal()} }
 
 // Wake makes the Reloader check for a change now.
 func (r *Reloader) Wake() { r.wake.Set() }
@@ -151,7 +151,7 @@ func (r *Reloader) Run(ctx context.Context) error {
 		failures, err := r.pass(ctx)
 		if err != nil && ctx.Err() == nil {
 			r.o.Log.Error(err, "cannot apply the changed parameters")
-			wake.Sleep(ctx, checkEvery<<failures) // an event must not cut this short
+			clock.Sleep(ctx, checkEvery<<failures) // an event must not cut this short
 			continue
 		}
 		r.wake.Wait(ctx, checkEvery)

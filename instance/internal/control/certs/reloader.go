@@ -19,8 +19,8 @@ import (
 	"github.com/go-logr/logr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/file"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -151,7 +151,7 @@ func (c *Reloader) await(ctx context.Context) error {
 			close(c.ready)
 			return nil
 		}
-		if wake.Sleep(ctx, time.Second); ctx.Err() != nil {
+		if clock.Sleep(ctx, time.Second); ctx.Err() != nil {
 			return fmt.Errorf("waiting for the certificate: %w", err)
 		}
 	}
@@ -170,7 +170,7 @@ func (c *Reloader) Run(ctx context.Context) error {
 		}
 	}
 	for {
-		if wake.Sleep(ctx, certificatePoll); ctx.Err() != nil {
+		if clock.Sleep(ctx, certificatePoll); ctx.Err() != nil {
 			return nil //nolint:nilerr // the end of ctx is how Run ends
 		}
 		changed, err := c.load()

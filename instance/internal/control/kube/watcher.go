@@ -14,7 +14,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 )
 
 const (
@@ -134,7 +133,7 @@ func (w *Watcher) Accept(cluster *api.Cluster, requested time.Duration) *api.Clu
 // follow keeps one watch open. Each watch starts with the current object, so no change is missed between two.
 func (w *Watcher) follow(ctx context.Context, what string, open func(context.Context) (watch.Interface, error)) {
 	// Each pause is between half and one and a half times its nominal length, to spread the load.
-	first := wake.Backoff(minRewatch/2, maxRewatch/2)
+	first := clock.Backoff(minRewatch/2, maxRewatch/2)
 	first.Jitter = 2
 	backoff, failing := first, false
 	for ctx.Err() == nil {
@@ -150,7 +149,7 @@ func (w *Watcher) follow(ctx context.Context, what string, open func(context.Con
 			w.log.Info("watch failed; continuing with the last seen state", "kind", what, "error", err.Error())
 			failing = true
 		}
-		wake.Sleep(ctx, backoff.Step())
+		clock.Sleep(ctx, backoff.Step())
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -29,7 +28,7 @@ func (r *Reporter) watchCommits(ctx context.Context) {
 			now = read
 		}
 		r.setStalled(s.Track(now.Waiting > 0, now.Done, r.o.Clock.Now()) >= protocol.StalledAfter)
-		wake.Sleep(ctx, pause)
+		clock.Sleep(ctx, pause)
 	}
 }
 

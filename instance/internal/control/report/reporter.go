@@ -9,7 +9,6 @@ import (
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/pace"
@@ -104,7 +103,7 @@ type Options struct {
 // Reporter builds this instance's reports and streams them to subscribers.
 type Reporter struct {
 	o    Options
-	wake wake.Signal
+	wake clock.Signal
 
 	mu       sync.Mutex
 	facts    *protocol.MySQL
@@ -128,7 +127,7 @@ type Reporter struct {
 
 // New returns a Reporter that is not running yet.
 func New(o Options) *Reporter {
-	return &Reporter{o: o, wake: wake.NewSignal(), readAt: -1, subscribers: map[chan []byte]struct{}{}, volumes: make([]volumeProbe, len(o.Volumes))}
+	return &Reporter{o: o, wake: clock.NewSignal(), readAt: -1, subscribers: map[chan []byte]struct{}{}, volumes: make([]volumeProbe, len(o.Volumes))}
 }
 
 // Wake makes the reporter check for changes now.

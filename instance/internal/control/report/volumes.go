@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -28,7 +27,7 @@ func (r *Reporter) measure(ctx context.Context, n int) {
 		r.volumes[n] = volumeProbe{read: protocol.JudgeVolumes(read, r.volumes[n].read), resumption: r.volumes[n].resumption}
 		r.trackResumption(ctx, n)
 		r.mu.Unlock()
-		wake.Sleep(ctx, pace.FactsEvery)
+		clock.Sleep(ctx, pace.FactsEvery)
 	}
 }
 

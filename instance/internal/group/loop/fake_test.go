@@ -1,4 +1,4 @@
-package grouploop_test
+package loop_test
 
 import (
 	"context"
@@ -42,7 +42,7 @@ func group(members ...string) *protocol.Group {
 type pod struct {
 	t       *testing.T
 	dir     string
-	loop    *grouploop.Loop
+	loop    *loop.Loop
 	signals chan os.Signal
 	exited  atomic.Bool
 
@@ -85,7 +85,7 @@ func newPod(t *testing.T) *pod {
 func (p *pod) start() {
 	instance := agent.NewInstance(p, func() {})
 	instance.Provisioned()
-	p.loop = grouploop.New(grouploop.Options{
+	p.loop = loop.New(loop.Options{
 		Name: me, Instance: instance, Server: p, Watcher: p, Peers: p, Stopping: &agent.Stopping{}, Clock: agenttest.NewClock(), StateDir: p.dir,
 		Seed:        func(instance string) string { return instance + ":3306" },
 		StaleLogin:  func() bool { return get(p, func() bool { return p.staleLogin }) },

@@ -1,4 +1,4 @@
-package grouploop
+package loop
 
 import (
 	"encoding/json"

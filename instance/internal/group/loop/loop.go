@@ -1,4 +1,4 @@
-package grouploop
+package loop
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/member"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -21,14 +21,14 @@ import (
 // Loop keeps an instance in its replication group.
 type Loop struct {
 	o       Options
-	wake    wake.Signal
+	wake    clock.Signal
 	record  record
 	history history
 	// replicating is held by a step that starts or stops replication threads, and by Pause.
 	replicating *semaphore.Weighted
 	// hurried is set by a second signal. mayExit is set once the server may stop for good.
 	hurried atomic.Bool
-	mayExit wake.Signal
+	mayExit clock.Signal
 
 	mu       sync.Mutex
 	finished []finished
@@ -50,7 +50,7 @@ type finished struct {
 // New returns a Loop that is not running yet.
 func New(o Options) *Loop {
 	return &Loop{
-		o: o, wake: wake.NewSignal(), mayExit: wake.NewSignal(), replicating: semaphore.NewWeighted(1),
+		o: o, wake: clock.NewSignal(), mayExit: clock.NewSignal(), replicating: semaphore.NewWeighted(1),
 		record: record{path: filepath.Join(o.StateDir, recordFile)}, journal: journal{log: o.Log},
 		history: history{path: filepath.Join(o.StateDir, historyFile)},
 	}

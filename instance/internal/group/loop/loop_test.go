@@ -1,4 +1,4 @@
-package grouploop_test
+package loop_test
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-// Package groupsql reads and changes Group Replication on one MySQL server. It decides nothing.
+// Package sql reads and changes Group Replication on one MySQL server. It decides nothing.
 //
 // Invariants:
 //
@@ -7,4 +7,4 @@
 //   - After Leave has succeeded, no earlier Join or Bootstrap can still take effect, even one whose context ended.
 //   - No statement writes a transaction, and nothing here makes the server writable: only the group does.
 //   - Passwords appear in no error.
-package groupsql
+package sql

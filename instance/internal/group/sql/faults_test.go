@@ -1,4 +1,4 @@
-package groupsql_test
+package sql_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package groupsql_test
+package sql_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/group/sql"
+	groupsql "cnmsql.co/operator/instance/internal/group/sql"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )

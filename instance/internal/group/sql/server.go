@@ -1,4 +1,4 @@
-package groupsql
+package sql
 
 import (
 	"context"

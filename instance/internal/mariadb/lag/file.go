@@ -10,7 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/wake"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 // stored is a sample in Options.File. With it, a replica that restarts while the primary is down can still be checked
@@ -36,7 +36,7 @@ func (m *Meter) persist(ctx context.Context) {
 		if err := m.store(cluster); err != nil {
 			m.o.Log.V(1).Info("cannot store the lag sample", "error", err.Error())
 		}
-		wake.Sleep(ctx, api.MinHeartbeatInterval)
+		clock.Sleep(ctx, api.MinHeartbeatInterval)
 	}
 }
 

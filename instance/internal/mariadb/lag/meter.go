@@ -11,7 +11,6 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -31,7 +30,7 @@ type Options struct {
 // Meter measures the lag of a replica, and how long the commits of a primary have been waiting for acknowledgements.
 type Meter struct {
 	o          Options
-	wake, save wake.Signal
+	wake, save clock.Signal
 
 	mu      sync.Mutex
 	samples samples
@@ -43,7 +42,7 @@ type Meter struct {
 }
 
 // New returns a Meter that is not running yet.
-func New(o Options) *Meter { return &Meter{o: o, wake: wake.NewSignal(), save: wake.NewSignal()} }
+func New(o Options) *Meter { return &Meter{o: o, wake: clock.NewSignal(), save: clock.NewSignal()} }
 
 // Wake makes the Meter check for a role change now.
 func (m *Meter) Wake() { m.wake.Set() }
@@ -68,7 +67,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() {
 		for ctx.Err() == nil {
-			wake.Sleep(ctx, m.samplePrimary(ctx))
+			clock.Sleep(ctx, m.samplePrimary(ctx))
 		}
 	})
 	for ctx.Err() == nil {

@@ -18,7 +18,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 )
 
 // ErrDown is the error of every request during an outage.
@@ -61,7 +60,7 @@ func (a *API) call(ctx context.Context) error {
 	latency, hanging, down := a.Latency, a.hanging, a.down
 	a.Mu.Unlock()
 	if latency != nil {
-		wake.Sleep(ctx, latency())
+		clock.Sleep(ctx, latency())
 	}
 	if hanging {
 		<-ctx.Done()

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -33,7 +32,7 @@ func (v *Voters) Vouch(ctx context.Context, instance string, q protocol.VouchQue
 	a, ok := v.Answers[instance]
 	latency, live := v.Latency, v.Live
 	v.Mu.Unlock()
-	wake.Sleep(ctx, latency)
+	clock.Sleep(ctx, latency)
 	if live != nil {
 		a, ok = live(instance, q)
 	}

@@ -1,4 +1,4 @@
-package archiving
+package supervisor
 
 import (
 	"context"
@@ -169,7 +169,7 @@ func (p *Purger) coverage(c *api.Cluster, server archiver.Server) (covered gtid.
 
 // withoutReused returns what is left of a covered set after the recoveries of a group that followed the last upload.
 // uploaded and g may be nil.
-func withoutReused(covered gtid.Set, uploaded *metav1.Time, g *archive.Group) gtid.Set {
+func withoutReused(covered gtid.Set, uploaded *metav1.Time, g *format.Group) gtid.Set {
 	if g == nil {
 		return covered
 	}

@@ -1,4 +1,4 @@
-package archiving
+package supervisor
 
 import (
 	"testing"
@@ -19,7 +19,7 @@ func TestAStatusFromBeforeARecoveryCoversNoReusedGTIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	recovered := time.Unix(1_800_000_000, 0)
-	server := archiver.Server{Group: &archive.Group{Name: name, Recoveries: []archive.GroupRecovery{{At: recovered, Kept: kept}}}}
+	server := archiver.Server{Group: &format.Group{Name: name, Recoveries: []format.GroupRecovery{{At: recovered, Kept: kept}}}}
 	for uploaded, want := range map[time.Duration]string{-time.Minute: ":1-5", time.Minute: ":1-10"} {
 		c := &api.Cluster{Status: api.ClusterStatus{ContinuousArchiving: &api.ContinuousArchivingStatus{
 			LastArchivedGTID: name + ":1-10", LastArchivedTime: new(metav1.NewTime(recovered.Add(uploaded))),

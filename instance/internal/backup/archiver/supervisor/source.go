@@ -1,6 +1,6 @@
-// Package archiving is the instance manager's side of continuous archiving. It runs the archiver as a child process
+// Package supervisor is the instance manager's side of continuous archiving. It runs the archiver as a child process
 // while the instance is the primary, serves that process and the peers, and purges the binary logs.
-package archiving
+package supervisor
 
 import (
 	"context"
@@ -97,7 +97,7 @@ func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Ser
 	}
 	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}
 	if a.Version != nil {
-		program := archive.ServerOf(a.Version())
+		program := format.ServerOf(a.Version())
 		s.Flavor, s.Version = program.Flavor, program.Version
 	}
 	var timeline gtid.Timeline
@@ -115,8 +115,8 @@ func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Ser
 }
 
 // groupOf returns the group with the recoveries that the Cluster records.
-func groupOf(c *api.Cluster, name string) (*archive.Group, error) {
-	g := &archive.Group{Name: name}
+func groupOf(c *api.Cluster, name string) (*format.Group, error) {
+	g := &format.Group{Name: name}
 	if c == nil || c.Status.GroupReplication == nil {
 		return g, nil
 	}
@@ -125,7 +125,7 @@ func groupOf(c *api.Cluster, name string) (*archive.Group, error) {
 		if err != nil {
 			return nil, fmt.Errorf("status.groupReplication.recoveries: %w", err)
 		}
-		g.Recoveries = append(g.Recoveries, archive.GroupRecovery{At: r.Time.Time, Kept: kept})
+		g.Recoveries = append(g.Recoveries, format.GroupRecovery{At: r.Time.Time, Kept: kept})
 	}
 	return g, nil
 }

@@ -15,8 +15,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/config/timezone"
-	"cnmsql.co/operator/instance/internal/wake"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -81,8 +81,8 @@ func (l *Loader) Deviations() []protocol.Deviation {
 
 // Run checks the server until ctx is done.
 func (l *Loader) Run(ctx context.Context) error {
-	first := wake.Backoff(checkEvery, maxBackoff)
-	for backoff, failures := first, 0; ctx.Err() == nil; wake.Sleep(ctx, backoff.Step()) {
+	first := clock.Backoff(checkEvery, maxBackoff)
+	for backoff, failures := first, 0; ctx.Err() == nil; clock.Sleep(ctx, backoff.Step()) {
 		intent := l.o.Intent()
 		found, err := l.check(ctx, intent)
 		if err == nil {

@@ -1,5 +1,4 @@
-// Package wake provides the waits of background loops: wake-up signals, cancellable sleeps and backoffs.
-package wake
+package clock
 
 import (
 	"context"
