@@ -353,7 +353,7 @@ func TestWritesAreSaidToGoOnOnlyWhereTheyDo(t *testing.T) {
 	}{
 		"one replica does not replicate":   {func(*Input) {}, true},
 		"the primary has failed":           {func(in *Input) { in.Cluster.Status.PrimaryFailingSince = new(microAgo(time.Second)) }, false},
-		"no client is led to the primary":  {func(in *Input) { in.Pods[0].Labels[api.LabelRole] = "" }, false},
+		"the primary is not routed":        {func(in *Input) { in.Pods[0].Labels[api.LabelRole] = "" }, false},
 		"nobody knows where clients go to": {func(in *Input) { in.Pods, in.PodsProblem = nil, "forbidden" }, false},
 		"nobody acknowledges":              {func(in *Input) { in.Cluster.Status.SemiSync.Ackers = nil }, false},
 		"commits wait": {func(in *Input) {

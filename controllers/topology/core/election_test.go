@@ -323,7 +323,7 @@ func TestMassRestartWaitsForThePrimaryOrElects(t *testing.T) {
 	w.i(1).Pod.Role = ""
 	w.add(2)
 	w.Lease = Lease{Known: true, Holder: "c1-1/pod-1"}
-	if d := Decide(w.Snapshot); d.Rule != "the primary is opening" {
+	if d := Decide(w.Snapshot); d.Rule != "the primary is not writable yet" {
 		t.Errorf("rule %q", d.Rule)
 	}
 }

@@ -159,7 +159,7 @@ func TestNewPrimaryHasItsOwnTimeToOpen(t *testing.T) {
 	since(w, time.Minute)
 	w.claimed()
 	d := Decide(w.Snapshot)
-	if d.Rule != "the primary is opening" || d.Status.PrimaryTransition != nil {
+	if d.Rule != "the primary is not writable yet" || d.Status.PrimaryTransition != nil {
 		t.Errorf("rule %q: %s", d.Rule, d.Status.PhaseReason)
 	}
 	says(t, d, "Promoted: c1-2 is the primary (failover, generation 4)")
@@ -340,7 +340,7 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 			w.i(1).Report, w.i(1).Pod = &report, &Pod{UID: uid, Running: true}
 			w.Lease = Lease{Known: true, Holder: api.LeaseHolder("c1-1", uid)}
 			d := Decide(w.Snapshot)
-			if stopped(d) || d.Rule != "the primary is opening" || d.Status.PrimaryTransition != nil {
+			if stopped(d) || d.Rule != "the primary is not writable yet" || d.Status.PrimaryTransition != nil {
 				t.Errorf("rule %q, actions %q, transition %+v", d.Rule, actions(d), d.Status.PrimaryTransition)
 			}
 			w.then(d)

@@ -127,7 +127,7 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		{"it is being removed", "c1-3", func() *world { w := sound(); w.Cluster.Spec.Instances = 2; return w }, "kubectl cnmsql destroy c1 c1-3"},
 		{"it is the primary", "c1-1", sound, "promote another instance first (kubectl cnmsql promote c1 INSTANCE)"},
 		{"it is the primary", "c1-1", deadPrimary, "it is the primary"},
-		{"the primary is not well", "c1-3", func() *world {
+		{"the primary is unhealthy", "c1-3", func() *world {
 			w := sound()
 			w.i(1).Pod.Terminating, w.Cluster.Spec.EnableSwitchoverOnDrain = true, new(false)
 			return w
@@ -139,37 +139,37 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 		{"it only lacks a connection to the primary", "c1-3", func() *world { return sound().unreached(3) }, "check the network path to port 3306"},
 		{"the primary is being changed", "c1-3", moving, "a primary change is in progress"},
 		{"the primary is being changed", "c1-3", failingOver, "a primary change is in progress"},
-		{"there is no primary, and none is about to come", "c1-3", torn, "c1-3 may have the last copy of the data"},
-		{"there is no primary, and none is about to come", "c1-3", func() *world {
+		{"there is no primary, and none is expected", "c1-3", torn, "c1-3 may have the last copy of the data"},
+		{"there is no primary, and none is expected", "c1-3", func() *world {
 			w := wiped()
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 			return w
 		}, "none is expected"},
-		{"the primary is not well", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
-		{"the primary is not well", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
-		{"the primary is not well", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
-		{"the primary runs another series of MySQL than the image has", "c1-3", func() *world {
+		{"the primary is unhealthy", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
+		{"the primary is unhealthy", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
+		{"the primary is unhealthy", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
+		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
+		{"the primary and the image are of different series", "c1-3", func() *world {
 			w := sound()
 			w.Cluster.Spec.ImageName, w.Cluster.Status.ServerVersion = "mysql:9.7", "8.4.3"
 			w.i(1).Report.Server.Version = "8.4.3"
 			return w
 		}, "cannot be cloned from the primary c1-1, which runs 8.4.3"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "waiting for credentials"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
-		{"it could not be made anew", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
-		{"a Pod is being deleted in this very moment", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
-		{"the group cannot spare it", "c1-3", func() *world { return grouped(3).offline(2).view(1, 1, 3).fence(2) }, "which is no majority"},
-		{"another has much to receive", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
-		{"it follows the primary, and another does not yet", "c1-3", func() *world {
+		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "waiting for credentials"},
+		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
+		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
+		{"another Pod or PVC is being deleted", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
+		{"the group needs it for a majority", "c1-3", func() *world { return grouped(3).offline(2).view(1, 1, 3).fence(2) }, "which is no majority"},
+		{"another replica is catching up", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
+		{"it is replicating, and another replica is not yet", "c1-3", func() *world {
 			w := sound().held(2, "1:1-100, 2:1", "")
 			w.Cluster.Status.Reinit = going("c1-2")
 			w.i(2).Pod.Terminating = true
 			w.i(2).Volumes[0].Terminating = true
 			return w
 		}, "c1-2 is not replicating from the primary yet"},
-		{"it follows the primary, and another does not yet", "c1-3", func() *world { return sound().lose(2) }, "c1-2 is not replicating from the primary yet"},
-		{"it follows the primary, and another does not yet", "c1-3", func() *world {
+		{"it is replicating, and another replica is not yet", "c1-3", func() *world { return sound().lose(2) }, "c1-2 is not replicating from the primary yet"},
+		{"it is replicating, and another replica is not yet", "c1-3", func() *world {
 			w := sound()
 			w.i(2).Report.MySQL, w.i(2).Report.Provision = nil, &protocol.Provision{Step: protocol.StepCloning}
 			return w

@@ -65,7 +65,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestartWaits, "c1-1; waiting: a primary change is in progress")
-	if m := d.Status.PrimaryTransition; d.Rule != "the primary is to be restarted" || m == nil || m.To != "c1-2" || m.Kind != api.TransitionSwitchover || m.Cause != api.CauseRestart {
+	if m := d.Status.PrimaryTransition; d.Rule != "the primary needs a restart" || m == nil || m.To != "c1-2" || m.Kind != api.TransitionSwitchover || m.Cause != api.CauseRestart {
 		t.Fatalf("rule %q, transition %+v", d.Rule, m)
 	}
 	w.then(d).stepDown("1:1-100").claimed().opened()
@@ -259,7 +259,7 @@ func TestARestartedPrimaryIsNotPreferredBeforeItsTurn(t *testing.T) {
 		t.Errorf("rule %q moves the role to %s", d.Rule, d.Status.PrimaryTransition.To)
 	}
 	w.again(3)
-	if d := Decide(w.Snapshot); d.Rule != "the primary is to be restarted" || d.Status.PrimaryTransition.To != "c1-3" {
+	if d := Decide(w.Snapshot); d.Rule != "the primary needs a restart" || d.Status.PrimaryTransition.To != "c1-3" {
 		t.Errorf("rule %q, transition %+v", d.Rule, d.Status.PrimaryTransition)
 	}
 }

@@ -98,7 +98,7 @@ func TestSwitchoverThatIsAskedForWaitsForAWritablePrimary(t *testing.T) {
 	w.Cluster.Status.TargetPrimary = "c1-2"
 	w.i(1).Report.MySQL.ReadOnly = true
 	d := Decide(w.Snapshot)
-	if d.Rule != "the primary is opening" || d.Status.TargetPrimary != "c1-2" || d.Status.PrimaryTransition != nil {
+	if d.Rule != "the primary is not writable yet" || d.Status.TargetPrimary != "c1-2" || d.Status.PrimaryTransition != nil {
 		t.Errorf("rule %q, target %s", d.Rule, d.Status.TargetPrimary)
 	}
 }

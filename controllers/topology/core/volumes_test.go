@@ -125,7 +125,7 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyWouldTakeOver(t *testing.T) {
 			w := tc.world().room(0, 1)
 			w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 			d := Decide(w.Snapshot)
-			if slices.Contains(actions(d), "delete Pod c1-1") || d.Rule != "the primary has no room to write" {
+			if slices.Contains(actions(d), "delete Pod c1-1") || d.Rule != "the primary cannot write to its volume" {
 				t.Errorf("%s: %q", d.Rule, actions(d))
 			}
 			says(t, d, tc.says)

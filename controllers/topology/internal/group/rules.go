@@ -77,7 +77,7 @@ var Rules = []primary.Rule{
 		"Switches over to a caught-up secondary on another node, unless enableSwitchoverOnDrain is false.",
 		api.PhaseSwitchover),
 	// The last member of the old version cannot switch over. Its Pod is deleted instead, and the group elects.
-	primary.NewRule("PrimaryRestart", "the primary is to be restarted", onceRouted(primaryRestarts),
+	primary.NewRule("PrimaryRestart", "the primary needs a restart", onceRouted(primaryRestarts),
 		"Switches over once the secondaries have restarted, unless they all run a later version.",
 		api.PhaseSwitchover),
 	// Not while an instance is being cloned, nor during a rollout or the failover cooldown. After an aborted attempt it

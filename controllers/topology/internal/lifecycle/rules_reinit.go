@@ -35,15 +35,15 @@ var ReinitRules = []ReinitRule{
 	{"ForeignVolume", "a volume claim is not this Cluster's", "The owner of the data is unknown. Delete that PVC and the Pod yourself.", true, foreignClaim},
 	{"OnlyDisconnected", "it only lacks a connection to the primary", "Its data is intact, and a clone would use the same network path. Fix the network.", true, onlyDisconnected},
 	{"PrimaryChanging", "the primary is being changed", "Continues after the change.", false, primaryChanges},
-	{"NoCloneSource", "there is no primary, and none is about to come", "This may be the last copy of the data. Restore a primary, then retry.", true, noSource},
-	{"PrimaryUnhealthy", "the primary is not well", "Continues once the primary is writable and has disk space.", false, sourceUnhealthy},
-	{"OtherSeries", "the primary runs another series of MySQL than the image has", "Cloning does not work across series. Finish the upgrade so that the primary runs the new image, or revert the image.", false, OtherSeries},
-	{"CannotRecreate", "it could not be made anew", "Continues once the spec, credentials and certificates are valid, the API server and the quotas would accept its Pod and PVCs, and a node fits the Pod.", false, cannotRecreate},
-	{"OtherDisruption", "a Pod is being deleted in this very moment", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
-	{"ReplicaCatchingUp", "another has much to receive", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
-	{"ReplicaAway", "it follows the primary, and another does not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
+	{"NoCloneSource", "there is no primary, and none is expected", "This may be the last copy of the data. Restore a primary, then retry.", true, noSource},
+	{"PrimaryUnhealthy", "the primary is unhealthy", "Continues once the primary is writable and has disk space.", false, sourceUnhealthy},
+	{"OtherSeries", "the primary and the image are of different series", "Cloning does not work across series. Finish the upgrade so that the primary runs the new image, or revert the image.", false, OtherSeries},
+	{"CannotRecreate", "it could not be recreated", "Continues once the spec, credentials and certificates are valid, the API server and the quotas would accept its Pod and PVCs, and a node fits the Pod.", false, cannotRecreate},
+	{"OtherDisruption", "another Pod or PVC is being deleted", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
+	{"ReplicaCatchingUp", "another replica is catching up", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
+	{"ReplicaAway", "it is replicating, and another replica is not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
 	{"NeededForAcks", "commits need its acknowledgements", "Commits would block until it is back. First raise `spec.instances`, lower a `spec.minSyncReplicas` above 1, or disable `spec.mysql.semiSync`.", true, indispensable},
-	{"NeededForMajority", "the group cannot spare it", "Group Replication only. Continues once all other members are ONLINE and make up a majority of the instances. An instance outside the group does not wait.", false, neededForMajority},
+	{"NeededForMajority", "the group needs it for a majority", "Group Replication only. Continues once all other members are ONLINE and make up a majority of the instances. An instance outside the group does not wait.", false, neededForMajority},
 }
 
 func noSuchInstance(p *plan.Plan, name string) string {

@@ -135,7 +135,7 @@ var Rules = []Rule{
 	},
 	// Waits until the promoted instance is writable. A requested switchover waits too.
 	{
-		Code: "PrimaryOpening", Name: "the primary is opening", apply: primaryOpening,
+		Code: "PrimaryOpening", Name: "the primary is not writable yet", apply: primaryOpening,
 		Does:   "Waits until the primary is writable.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning},
 	},
@@ -158,14 +158,14 @@ var Rules = []Rule{
 	// failoverPolicy.minTimeBetweenFailovers blocks that. A primary that does not renew its lease cannot hand over: its
 	// peers stop confirming its lease, it stops, and then a replica is elected.
 	{
-		Code: "PrimaryUnroutable", Name: "no client is led to the primary", apply: primaryUnroutable,
+		Code: "PrimaryUnroutable", Name: "the primary is not routed", apply: primaryUnroutable,
 		Does:   "Promotes a Ready replica once -rw has not routed to the primary for 15 s plus failoverDelay.",
 		Phases: []api.Phase{api.PhaseDegraded, api.PhaseSwitchover, api.PhaseFailingOver},
 	},
 	// Reports it. After 15 s plus failoverDelay, if a replica could take over, the primary counts as failed: commits
 	// hang on a full volume, and the server cannot hand over.
 	{
-		Code: "PrimaryStorageFailed", Name: "the primary has no room to write", apply: primaryStorageFailed,
+		Code: "PrimaryStorageFailed", Name: "the primary cannot write to its volume", apply: primaryStorageFailed,
 		Does:   "Reports it, and fails over after 15 s plus failoverDelay if a replica can take over.",
 		Phases: []api.Phase{api.PhaseDegraded},
 	},
@@ -186,7 +186,7 @@ var Rules = []Rule{
 	// enableSwitchoverOnDrain is false. A rollout switches over to an updated replica, if primaryUpdateMethod is
 	// switchover. After an aborted switchover it pauses as a failback does.
 	{
-		Code: "PrimaryRestart", Name: "the primary is to be restarted", apply: primaryRestarts,
+		Code: "PrimaryRestart", Name: "the primary needs a restart", apply: primaryRestarts,
 		Does:   "Switches over once the replicas have restarted, unless the primary is to restart in place.",
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
