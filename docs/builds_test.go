@@ -15,19 +15,19 @@ var (
 	goWanted = regexp.MustCompile(`\bGo\]?(?:\([^)]*\))? (1\.[0-9.]*[0-9]) or later`)
 )
 
-// goOf is the least Go that builds a module.
+// goOf is the minimum Go version of a module.
 func goOf(t *testing.T, module string) string {
 	t.Helper()
 	m := goLine.FindStringSubmatch(read(t, "../"+module+"/go.mod"))
 	if m == nil {
-		t.Fatalf("%s/go.mod names no Go", module)
+		t.Fatalf("%s/go.mod has no go directive", module)
 	}
 	return "go" + m[1]
 }
 
-// Whoever has the Go that a page asks for can build what the page builds: all of them the lab, and the page about
-// installation the operator and its tools.
-func TestTheGoThatPagesAskForIsNewEnough(t *testing.T) {
+// Each page must require the Go version of what it builds. The installation page builds the operator and its tools; the
+// others build the lab too.
+func TestPagesRequireTheRightGoVersion(t *testing.T) {
 	lab := "go1"
 	for _, module := range []string{".", "e2e", "e2e/lab", "config/helm", "e2e/lab/components/apps", "e2e/lab/components/certmanager",
 		"e2e/lab/components/kubernetes", "e2e/lab/components/coredns"} {
@@ -46,7 +46,7 @@ func TestTheGoThatPagesAskForIsNewEnough(t *testing.T) {
 	}
 }
 
-// released is the first release of a version that names none: 1.26 begins with 1.26.0.
+// released adds a missing patch version: 1.26 becomes 1.26.0.
 func released(v string) string {
 	if strings.Count(v, ".") == 1 {
 		return v + ".0"
@@ -54,8 +54,8 @@ func released(v string) string {
 	return v
 }
 
-// The image is built from a part of the checkout, with a Go that fetches no other.
-func TestTheDockerfileHasAllThatTheProgramsAreMadeOf(t *testing.T) {
+// The Dockerfile copies only some folders, and its Go does not download a newer toolchain.
+func TestDockerfileHasAllSourcesAndANewEnoughGo(t *testing.T) {
 	raw, err := os.ReadFile("../Dockerfile")
 	if err != nil {
 		t.Fatal(err)

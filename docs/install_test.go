@@ -13,8 +13,7 @@ var (
 	command   = regexp.MustCompile(`(?m)(?:^    |` + "`" + `)make ([a-z0-9-]+)`)
 )
 
-// Whoever follows a document finds the folder and the command that it names.
-func TestFoldersOfConfigAndTargetsOfMakeThatAreNamedExist(t *testing.T) {
+func TestNamedConfigPathsAndMakeTargetsExist(t *testing.T) {
 	files, err := filepath.Glob("*.md")
 	if err != nil {
 		t.Fatal(err)

@@ -9,14 +9,14 @@ import (
 )
 
 var (
-	link     = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	code     = regexp.MustCompile("`[^`\n]*`")
-	heading  = regexp.MustCompile(`(?m)^#+ +(.+)$`)
-	unspoken = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	code        = regexp.MustCompile("`[^`\n]*`")
+	heading     = regexp.MustCompile(`(?m)^#+ +(.+)$`)
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// Every page is in the table of contents, and no link of a page leads nowhere.
-func TestLinksLeadSomewhere(t *testing.T) {
+// Every page is in the table of contents, and every relative link has a target.
+func TestLinksResolve(t *testing.T) {
 	pages := glob(t, "*.md", "adr/*.md", "../*.md", "../e2e/lab/README.md")
 	contents := read(t, "README.md")
 	for _, page := range pages {
@@ -31,7 +31,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 				to = filepath.Join(filepath.Dir(page), path)
 			}
 			if _, err := os.Stat(to); err != nil {
-				t.Errorf("%s: %s leads nowhere", page, m[1])
+				t.Errorf("%s: the link %s is broken", page, m[1])
 			} else if fragment != "" && !anchors(read(t, to))[fragment] {
 				t.Errorf("%s: %s has no heading #%s", page, m[1], fragment)
 			}
@@ -53,7 +53,7 @@ func anchors(text string) map[string]bool {
 
 func anchor(title string) string {
 	name := strings.ToLower(link.ReplaceAllString(title, "]"))
-	return strings.ReplaceAll(unspoken.ReplaceAllString(name, ""), " ", "-")
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(name, ""), " ", "-")
 }
 
 func glob(t *testing.T, patterns ...string) []string {

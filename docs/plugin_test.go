@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/plugin/cmd"
 )
 
-// The list of verbs and flags in plugin.md is what the program says of itself.
-func TestTheDocumentListsTheVerbs(t *testing.T) {
+// The commands and flags in plugin.md are generated from the plugin's help.
+func TestPluginPageListsTheCommands(t *testing.T) {
 	var b strings.Builder
 	root := cmd.New(cmd.Options{})
 	for _, verb := range root.Commands() {
@@ -21,11 +21,11 @@ func TestTheDocumentListsTheVerbs(t *testing.T) {
 	generated(t, "plugin.md", "verbs", b.String())
 }
 
-// program is what each line begins with.
+// program is the prefix of each command line.
 const program = "kubectl cnmsql "
 
 func describe(b *strings.Builder, c *cobra.Command) {
-	if !c.HasSubCommands() || strings.Contains(c.Use, " ") { // else it is but the first word of others
+	if !c.HasSubCommands() || strings.Contains(c.Use, " ") { // skip a command that only groups subcommands
 		describeOne(b, c)
 	}
 	for _, sub := range c.Commands() {
@@ -50,7 +50,7 @@ func describeOne(b *strings.Builder, c *cobra.Command) {
 		}
 		kind, usage := pflag.UnquoteUsage(f)
 		if kind != "" {
-			kind = " " + strings.ReplaceAll(kind, "|", `\|`) // it stands in a table
+			kind = " " + strings.ReplaceAll(kind, "|", `\|`) // escaped for the Markdown table
 		}
 		text := fmt.Sprintf("| %s`--%s%s` | %s |", short, f.Name, kind, usage)
 		switch f.DefValue {

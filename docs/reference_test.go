@@ -13,7 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// The reference of the fields is what the CRD says of them.
+// The field tables are generated from the CRDs.
 func TestTheReferenceListsEveryField(t *testing.T) {
 	listed := map[reflect.Type]string{
 		reflect.TypeFor[api.ObjectStore](): "", reflect.TypeFor[api.VolumeStore](): "", reflect.TypeFor[api.JobTemplate](): "",
@@ -43,7 +43,7 @@ func TestTheReferenceListsEveryField(t *testing.T) {
 	}
 }
 
-// clusterSchema is what the CRD says of a Cluster.
+// clusterSchema is the CRD's schema of a Cluster.
 func clusterSchema(t *testing.T) *apiextensions.JSONSchemaProps {
 	t.Helper()
 	return schemaOf(t, "clusters")
@@ -70,7 +70,7 @@ type reference struct {
 	listed map[reflect.Type]string
 }
 
-// fields walks through a type and its schema. What is Kubernetes' own is named and not unfolded.
+// fields walks through a type and its schema. Kubernetes' own types are named, not expanded.
 func (r *reference) fields(path string, of reflect.Type, schema apiextensions.JSONSchemaProps) {
 	for field := range of.Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
@@ -107,7 +107,7 @@ func (r *reference) field(path string, of reflect.Type, schema apiextensions.JSO
 		break
 	}
 	if schema.Description == "" {
-		r.t.Errorf("kubectl explain says nothing of %s: give the field a comment of its own", path)
+		r.t.Errorf("kubectl explain has no description of %s: add a comment to the field", path)
 	}
 	ours := inner.Kind() == reflect.Struct && strings.HasPrefix(inner.PkgPath(), "cnmsql.co/")
 	r.rows = append(r.rows, fmt.Sprintf("| `%s` | %s%s | %s |\n", path, what, typeName(inner, element, ours), describeField(schema, element)))
