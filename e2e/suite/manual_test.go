@@ -1,0 +1,265 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// manualPage is a page whose code blocks are run in order. The blocks come from the page itself.
+type manualPage struct {
+	file, namespace string
+	// prepare supplies the prerequisites that the page declares.
+	prepare func(*testing.T, *pageRun)
+	// substitutions are the only differences between the page and what is run.
+	substitutions []pageSubstitution
+	// steps has one entry for each command and each manifest, in the page's order.
+	steps []pageStep
+}
+
+// pageStep says what is expected of one command or manifest.
+type pageStep struct {
+	// starts is the beginning of its text.
+	starts string
+	// prints is part of its output, and fails requires a nonzero exit code.
+	prints string
+	fails  bool
+	// notRun is the reason to skip it.
+	notRun string
+	// before brings about the situation that the page describes. after checks the effect.
+	before, after func(*testing.T, *pageRun)
+}
+
+// pageSubstitution replaces the matches of a pattern. ${1} in the replacement is the pattern's first group, and
+// <name> is an entry of pageRun.values.
+type pageSubstitution struct{ pattern, replacement string }
+
+// storeSubstitutions point a page at the lab's S3 server, whose certificate is from a private CA.
+var storeSubstitutions = []pageSubstitution{
+	{`=ACCESS_KEY\b`, "=<access key>"},
+	{`=SECRET_KEY\b`, "=<secret key>"},
+	{`bucket: backups`, "bucket: <bucket>"},
+	{`( +)endpoint: https://s3\.example\.com`, "${1}tls: {caBundleSecret: {name: <bucket>, key: ca.crt}}\n${1}endpoint: <endpoint>"},
+}
+
+func manualPages() []manualPage { return []manualPage{backupPage(), productionPage()} }
+
+// This test needs no lab, so a page that outgrows its steps fails in make test.
+func TestManualPagesHaveAStepForEachBlock(t *testing.T) {
+	for _, p := range manualPages() {
+		t.Run(p.file, func(t *testing.T) {
+			text := strings.Join(p.blocks(t), "\n")
+			for _, s := range p.substitutions {
+				NewWithT(t).Expect(regexp.MustCompile(s.pattern).MatchString(text)).To(BeTrue(), "the substitution %q is unused", s.pattern)
+			}
+		})
+	}
+}
+
+func TestManualPagesRunAsWritten(t *testing.T) {
+	for _, p := range manualPages() {
+		t.Run(p.file, func(t *testing.T) {
+			extended(featureBackup).require(t)
+			onlyMySQL(t, "the page describes MySQL")
+			e := environment(t)
+			t.Parallel()
+			blocks, r := p.blocks(t), newPageRun(t, e, p)
+			p.prepare(t, r)
+			for n, step := range p.steps {
+				r.step(t, step, blocks[n])
+			}
+		})
+	}
+}
+
+// blocks returns the page's commands and manifests, and fails unless they match the steps one to one.
+func (p manualPage) blocks(t *testing.T) []string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", p.file))
+	must(t, err)
+	blocks := codeBlocks(string(text))
+	for n, block := range blocks {
+		if n >= len(p.steps) || !strings.HasPrefix(block, p.steps[n].starts) {
+			t.Fatalf("step %d of %s is missing or is for another block; add one for:\n%s", n+1, p.file, block)
+		}
+	}
+	if len(p.steps) > len(blocks) {
+		t.Fatalf("%s no longer has %q", p.file, p.steps[len(blocks)].starts)
+	}
+	return blocks
+}
+
+// codeBlocks returns the code of a Markdown page: each command of an indented or sh block, each command after "$ " in a
+// console block, and any other fenced block whole.
+func codeBlocks(page string) []string {
+	var blocks []string
+	lines := strings.Split(page, "\n")
+	for n := 0; n < len(lines); n++ {
+		indent, language, fenced := strings.Cut(lines[n], "```")
+		var body []string
+		switch {
+		case fenced && strings.TrimSpace(indent) == "":
+			for n++; n < len(lines) && lines[n] != indent+"```"; n++ {
+				body = append(body, strings.TrimPrefix(lines[n], indent))
+			}
+		case strings.HasPrefix(lines[n], "    "):
+			language = "sh"
+			for ; n < len(lines) && strings.HasPrefix(lines[n], "    "); n++ {
+				body = append(body, lines[n][4:])
+			}
+			n--
+		default:
+			continue
+		}
+		blocks = append(blocks, splitBlock(language, body)...)
+	}
+	return blocks
+}
+
+func splitBlock(language string, lines []string) (parts []string) {
+	if language != "sh" && language != "console" {
+		return []string{strings.Join(lines, "\n")}
+	}
+	for _, line := range lines {
+		command, prompted := strings.CutPrefix(line, "$ ")
+		switch last := len(parts) - 1; {
+		case last >= 0 && strings.HasSuffix(parts[last], `\`):
+			parts[last] += "\n" + line
+		case line != "" && (prompted || language == "sh"):
+			parts = append(parts, command)
+		}
+	}
+	return parts
+}
+
+func TestCodeBlocksFindsEveryKindOfBlock(t *testing.T) {
+	page := strings.Join([]string{
+		"Text with `code`.", "", "    one", `    two \`, "      more", "",
+		"1. Item", "", "   ```yaml", "   # a.yaml", "   a:", "       b: c", "   ```", "",
+		"```sh", "three", "", "four", "```", "```console", "$ five", "    output", "```", "```sql", "six;", "seven;", "```",
+	}, "\n")
+	NewWithT(t).Expect(codeBlocks(page)).To(Equal([]string{
+		"one", "two \\\n  more", "# a.yaml\na:\n    b: c", "three", "four", "five", "six;\nseven;",
+	}))
+}
+
+// pageRun is a reader with an empty directory, an empty namespace, a bucket and age-keygen.
+type pageRun struct {
+	e      *framework.Environment
+	page   manualPage
+	shell  *framework.Shell
+	bucket *framework.Bucket
+	dir    string
+	// values fill the substitutions.
+	values map[string]string
+	// output is that of the last command.
+	output string
+}
+
+func newPageRun(t *testing.T, e *framework.Environment, p manualPage) *pageRun {
+	t.Helper()
+	r := &pageRun{e: e, page: p, dir: t.TempDir()}
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(r.dir, "bin")+"/", "filippo.io/age/cmd/age-keygen").CombinedOutput()
+	if err != nil {
+		t.Fatalf("building age-keygen: %v\n%s", err, out)
+	}
+	must(t, e.FreshNamespace(t.Context(), p.namespace, enforced))
+	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), p.namespace)) })
+	r.shell, err = e.Shell(t.Context(), p.namespace, t.TempDir())
+	must(t, err)
+	r.bucket = newBucket(t, p.namespace, "manual")
+	access := &corev1.Secret{}
+	must(t, e.Client.Get(t.Context(), r.key(r.bucket.Name), access))
+	r.values = map[string]string{
+		"image": tested.Image, "bucket": r.bucket.Name, "endpoint": r.bucket.Store().ObjectStore.Endpoint,
+		"access key": string(access.Data[framework.KeyAccessKeyID]), "secret key": string(access.Data[framework.KeySecretAccessKey]),
+	}
+	return r
+}
+
+func (r *pageRun) key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: r.page.namespace, Name: name}
+}
+
+// manifestName is the first line of a block that the reader saves as a file.
+var manifestName = regexp.MustCompile(`^# ([a-z-]+\.yaml)\n`)
+
+func (r *pageRun) step(t *testing.T, s pageStep, block string) {
+	t.Helper()
+	if s.notRun != "" {
+		t.Logf("not run, because %s: %s", s.notRun, block)
+		return
+	}
+	begun := time.Now()
+	if s.before != nil {
+		s.before(t, r)
+	}
+	if name := manifestName.FindStringSubmatch(block); name != nil {
+		must(t, os.WriteFile(filepath.Join(r.dir, name[1]), []byte(r.substitute(block)+"\n"), 0o600))
+		return
+	}
+	err := r.run(t, r.substitute(block))
+	t.Logf("%.1f s: %s\n%s", time.Since(begun).Seconds(), block, r.output)
+	if (err != nil) != s.fails {
+		t.Fatalf("%s: got the error %v; expected one: %t", s.starts, err, s.fails)
+	}
+	// The next steps can still run, so one run reports all wrong outputs.
+	if !strings.Contains(r.output, s.prints) {
+		t.Errorf("%s: the output lacks %q", s.starts, s.prints)
+	}
+	if s.after != nil {
+		s.after(t, r)
+	}
+}
+
+func (r *pageRun) substitute(block string) string {
+	for _, s := range r.page.substitutions {
+		replacement := s.replacement
+		for name, value := range r.values {
+			replacement = strings.ReplaceAll(replacement, "<"+name+">", value)
+		}
+		block = regexp.MustCompile(s.pattern).ReplaceAllString(block, replacement)
+	}
+	return block
+}
+
+// run runs a command in the reader's directory. The pages' own timeouts are hours, so timeout(1) kills it earlier,
+// together with its children.
+func (r *pageRun) run(t *testing.T, command string) error {
+	t.Helper()
+	must(t, os.WriteFile(filepath.Join(r.dir, "step.sh"), []byte(command+"\n"), 0o600))
+	line := fmt.Sprintf(`cd %q && PATH=$PWD/bin:$PATH timeout %.0f bash -e -o pipefail step.sh`, r.dir, readyWithin.Seconds())
+	out, errs, err := r.shell.Piped(t.Context(), line, "")
+	r.output = out + errs
+	return err
+}
+
+// query runs SQL as root on a Cluster's primary, and returns the words of the result.
+func (r *pageRun) query(t *testing.T, cluster, sql string) []string {
+	t.Helper()
+	out, err := r.e.Kubectl(t.Context(), "cnmsql", "mysql", cluster, "-n", r.page.namespace, "--", "--skip-column-names", "--execute", sql)
+	must(t, err)
+	return strings.Fields(out)
+}
+
+// kubectlAtEnd undoes a change outside the page's namespace.
+func (r *pageRun) kubectlAtEnd(t *testing.T, args ...string) {
+	t.Helper()
+	t.Cleanup(func() {
+		if _, err := r.e.Kubectl(context.Background(), args...); err != nil {
+			t.Error(err)
+		}
+	})
+}
