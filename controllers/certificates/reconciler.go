@@ -2,14 +2,12 @@ package certificates
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -18,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -68,20 +66,15 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		}
 		return nil
 	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, names); err != nil {
-		return fmt.Errorf("indexing Clusters by their certificates: %w", err)
-	}
-	c, err := ctrl.NewControllerManagedBy(mgr).
-		Named("certificates").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(scope.Members))).
-		Owns(&corev1.Pod{}, builder.WithPredicates(scope.Deleted)).
-		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(labelled), builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
-		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Build(namespaces.Quiet(mgr.GetClient(), r))
+	c, err := register.Controller(mgr, "certificates", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(scope.Members)).
+		Owns(&corev1.Pod{}, scope.Deleted).
+		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(labelled), predicate.ResourceVersionChangedPredicate{}).
+		Secrets(ctx, o.Secrets, indexSecrets, names).
+		Source(o.Changes).
+		Build(r)
 	if err != nil {
-		return fmt.Errorf("setting up the certificates reconciler: %w", err)
+		return err
 	}
 	r.CertManager = newWatcher(mgr, c).ready
 	return nil

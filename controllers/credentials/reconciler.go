@@ -2,16 +2,14 @@ package credentials
 
 import (
 	"context"
-	"fmt"
 
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -42,19 +40,10 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(),
 		Events: mgr.GetEventRecorder(Manager), Password: generate,
 	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, secretNames); err != nil {
-		return fmt.Errorf("indexing Clusters by their Secrets: %w", err)
-	}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("credentials").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(established))).
-		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the credentials reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "credentials", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(established)).
+		Secrets(ctx, o.Secrets, indexSecrets, secretNames).
+		Complete(r)
 }
 
 // Reconcile makes the Secrets of one Cluster complete, or says what is missing.

@@ -2,19 +2,17 @@ package fencing
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -36,16 +34,10 @@ type Reconciler struct {
 // SetupWithManager registers the reconciler.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Events: mgr.GetEventRecorder(Manager)}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("fencing").
-		For(&api.Cluster{}, builder.WithPredicates(predicate.Or(scope.Changed(lookedAt), reworded))).
-		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.NewPredicateFuncs(asks))).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the fencing reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "fencing", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, predicate.Or(scope.Changed(lookedAt), reworded)).
+		Owns(&corev1.Pod{}, predicate.NewPredicateFuncs(asks)).
+		Complete(r)
 }
 
 // lookedAt are the parts of the status that matter here.

@@ -2,7 +2,6 @@ package lease
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -10,11 +9,10 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -39,20 +37,14 @@ type Reconciler struct {
 // SetupWithManager registers the reconciler.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Events: mgr.GetEventRecorder(Manager), Now: time.Now}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("lease").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(scope.Members))).
-		Owns(&coordinationv1.Lease{}, builder.WithPredicates(holderChanged)).
+	return register.Controller(mgr, "lease", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(scope.Members)).
+		Owns(&coordinationv1.Lease{}, holderChanged).
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&rbacv1.Role{}).
 		Owns(&rbacv1.RoleBinding{}).
-		Owns(&corev1.Pod{}, builder.WithPredicates(scope.Deleted)).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the lease reconciler: %w", err)
-	}
-	return nil
+		Owns(&corev1.Pod{}, scope.Deleted).
+		Complete(r)
 }
 
 // Reconcile makes what is missing and shows the holder.

@@ -2,7 +2,6 @@ package semisync
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -10,12 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -61,17 +59,12 @@ type Reconciler struct {
 // SetupWithManager registers the reconciler.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Instances: o.Instances, Events: mgr.GetEventRecorder(Manager)}
-	b := ctrl.NewControllerManagedBy(mgr).
-		Named("semisync").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(lookedAt))).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles))
+	b := register.Controller(mgr, "semisync", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(lookedAt))
 	if o.Events != nil {
-		b = b.WatchesRawSource(o.Events)
+		b.Source(o.Events)
 	}
-	if err := b.Complete(namespaces.Quiet(mgr.GetClient(), r)); err != nil {
-		return fmt.Errorf("setting up the semisync reconciler: %w", err)
-	}
-	return nil
+	return b.Complete(r)
 }
 
 // lookedAt are the parts of the status that matter here. Our own numbers are: another operator may have written them.

@@ -2,16 +2,14 @@ package services
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -35,17 +33,11 @@ type Reconciler struct {
 // SetupWithManager registers the reconciler.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Events: mgr.GetEventRecorder(Manager)}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("services").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(scope.Members))).
+	return register.Controller(mgr, "services", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(scope.Members)).
 		Owns(&corev1.Service{}).
-		Owns(&corev1.Pod{}, builder.WithPredicates(scope.Deleted)).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the services reconciler: %w", err)
-	}
-	return nil
+		Owns(&corev1.Pod{}, scope.Deleted).
+		Complete(r)
 }
 
 // Reconcile makes the Services of one Cluster as they should be.

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -24,8 +22,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
@@ -54,27 +52,20 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Objects: objects.Options{OperatorImage: o.OperatorImage},
 		Decide:  core.Decide, Now: time.Now, NewAttempt: newAttempt,
 	}
-	options := scope.ControllerOptions(o.MaxConcurrentReconciles)
-	b := ctrl.NewControllerManagedBy(mgr)
+	b := register.Controller(mgr, "topology", o.MaxConcurrentReconciles)
 	if o.Nodes {
 		r.Nodes = mgr.GetClient()
-		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOn), builder.WithPredicates(cordoned))
+		b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOn), cordoned)
 	}
-	err := b.
-		Named("topology").
-		For(&api.Cluster{}, builder.WithPredicates(clusterChanged)).
-		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
-		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
+	return b.
+		For(&api.Cluster{}, clusterChanged).
+		Owns(&corev1.Pod{}, predicate.ResourceVersionChangedPredicate{}).
+		Owns(&policyv1.PodDisruptionBudget{}, predicate.GenerationChangedPredicate{}).
+		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), predicate.ResourceVersionChangedPredicate{}).
 		Watches(&coordinationv1.Lease{}, r.leaseHandler()).
-		WatchesRawSource(secretSource(o.Secrets)).
-		WatchesRawSource(o.Instances.Changes()).
-		WithOptions(options).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the topology reconciler: %w", err)
-	}
-	return nil
+		Source(secretSource(o.Secrets)).
+		Source(o.Instances.Changes()).
+		Complete(r)
 }
 
 // clusterChanged lets through what others change of a Cluster: its specification and metadata, and the

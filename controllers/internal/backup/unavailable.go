@@ -2,17 +2,16 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
@@ -26,10 +25,8 @@ func SetupUnavailable(mgr ctrl.Manager, rights scope.Rights) error {
 	mgr.GetLogger().Error(rights.NoBackups, "backups, archiving and recovery are disabled; everything else works")
 	message := status.Note("backups, archiving and recovery are disabled: " + strings.ReplaceAll(rights.NoBackups.Error(), "\n", "; "))
 	recorder := mgr.GetEventRecorder(Manager)
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("backups-unavailable").
-		For(&api.Cluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(scope.ControllerOptions(1)).
+	return register.Controller(mgr, "backups-unavailable", 1).
+		For(&api.Cluster{}, predicate.GenerationChangedPredicate{}).
 		Complete(reconcile.Func(func(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 			c, err := scope.Cluster(ctx, mgr.GetClient(), req.NamespacedName)
 			if c == nil || c.Spec.Backup == nil && !recovering(c) {
@@ -38,8 +35,4 @@ func SetupUnavailable(mgr ctrl.Manager, rights scope.Rights) error {
 			recorder.Eventf(c, nil, corev1.EventTypeWarning, api.EventBackupsUnavailable, "Backup", "%s", message)
 			return ctrl.Result{RequeueAfter: unavailableRepeat}, nil
 		}))
-	if err != nil {
-		return fmt.Errorf("setting up the warning about unavailable backups: %w", err)
-	}
-	return nil
 }

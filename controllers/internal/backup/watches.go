@@ -7,7 +7,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -15,8 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 )
 
 // IndexCluster is the cache's index of Backups by the name of their Cluster.
@@ -51,23 +49,16 @@ func indexes() map[string]client.IndexerFunc {
 }
 
 func (r *reconciler) register(ctx context.Context, mgr ctrl.Manager, concurrency int) error {
+	b := register.Controller(mgr, "backup", concurrency)
 	for name, index := range indexes() {
-		if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Backup{}, name, index); err != nil {
-			return fmt.Errorf("indexing Backups by %s: %w", name, err)
-		}
+		b.Index(ctx, &api.Backup{}, name, index)
 	}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("backup").
+	return b.
 		For(&api.Backup{}).
 		Owns(&batchv1.Job{}).
-		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(r.queuedBehind), builder.WithPredicates(stoppedRunning())).
-		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.followersOf), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(scope.ControllerOptions(concurrency)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the backup reconciler: %w", err)
-	}
-	return nil
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(r.queuedBehind), stoppedRunning()).
+		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.followersOf), predicate.GenerationChangedPredicate{}).
+		Complete(r)
 }
 
 func stoppedRunning() predicate.Predicate {

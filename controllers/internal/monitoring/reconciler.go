@@ -3,7 +3,6 @@ package monitoring
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -12,13 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/protocol"
@@ -67,17 +65,11 @@ func setup(mgr ctrl.Manager, o Options, poll time.Duration) error {
 	lookedAt := func(s *api.ClusterStatus) any {
 		return []any{s.InstanceNames, meta.FindStatusCondition(s.Conditions, api.ConditionMonitoringReady)}
 	}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("monitoring").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(lookedAt))).
-		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.LabelChangedPredicate{})).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the monitoring reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "monitoring", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(lookedAt)).
+		Owns(&corev1.Pod{}, predicate.LabelChangedPredicate{}).
+		Source(o.Changes).
+		Complete(r)
 }
 
 // Reconcile implements reconcile.Reconciler.

@@ -1,19 +1,17 @@
 package volumes
 
 import (
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -30,21 +28,15 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), events: mgr.GetEventRecorder(Manager), instances: o.Instances, now: time.Now,
 		refusals: map[types.NamespacedName]map[types.UID]refusal{},
 	}
-	changed := builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})
+	changed := predicate.ResourceVersionChangedPredicate{}
 	// Of the Cluster's own Pods, only creation and deletion matter.
 	ownerless := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool { return len(e.ObjectNew.GetOwnerReferences()) == 0 }}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("volumes").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(lookedAt))).
+	return register.Controller(mgr, "volumes", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(lookedAt)).
 		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), changed).
 		Watches(&corev1.Secret{}, scope.ByLabel(), changed).
-		Watches(&corev1.Pod{}, scope.ByLabel(), builder.WithPredicates(ownerless)).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the volumes reconciler: %w", err)
-	}
-	return nil
+		Watches(&corev1.Pod{}, scope.ByLabel(), ownerless).
+		Complete(r)
 }
 
 // lookedAt includes this reconciler's own fields, because a pass may have compared them with an outdated cache.

@@ -2,12 +2,10 @@ package declared
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -16,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
@@ -45,40 +43,27 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), secrets: o.Secrets, events: mgr.GetEventRecorder(Manager),
 		instances: o.Instances, now: time.Now, rolesOnly: o.Unavailable != nil,
 	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, secretNames); err != nil {
-		return fmt.Errorf("indexing Clusters by the Secrets of their roles: %w", err)
-	}
-	b := ctrl.NewControllerManagedBy(mgr).
-		Named("accounts").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(relevantStatus))).
-		WatchesRawSource(o.Changes).
-		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles))
+	b := register.Controller(mgr, "accounts", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(relevantStatus)).
+		Source(o.Changes).
+		Secrets(ctx, o.Secrets, indexSecrets, secretNames)
 	if r.rolesOnly {
 		mgr.GetLogger().Error(o.Unavailable, "Databases and DatabaseUsers are ignored; everything else works")
-	} else if err := r.watchObjects(ctx, mgr.GetFieldIndexer(), b, o.Secrets); err != nil {
-		return err
+	} else {
+		r.watchObjects(ctx, b, o.Secrets)
 	}
-	if err := b.Complete(namespaces.Quiet(mgr.GetClient(), r)); err != nil {
-		return fmt.Errorf("setting up the accounts reconciler: %w", err)
-	}
-	return nil
+	return b.Complete(r)
 }
 
-func (r *reconciler) watchObjects(ctx context.Context, indexer client.FieldIndexer, b *builder.Builder, secrets cache.Cache) error {
+func (r *reconciler) watchObjects(ctx context.Context, b *register.Builder, secrets cache.Cache) {
 	for _, kind := range []client.Object{&api.Database{}, &api.DatabaseUser{}} {
-		for index, values := range map[string]client.IndexerFunc{indexCluster: clusterNames, indexSecrets: secretNames} {
-			if err := indexer.IndexField(ctx, kind, index, values); err != nil {
-				return fmt.Errorf("indexing %T: %w", kind, err)
-			}
-		}
+		b.Index(ctx, kind, indexCluster, clusterNames).Index(ctx, kind, indexSecrets, secretNames)
 		b.Watches(kind, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
 			return []reconcile.Request{clusterOf(o)}
 		}))
 	}
-	b.WatchesRawSource(source.Kind(secrets, scope.SecretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersUsing),
+	b.Source(source.Kind(secrets, scope.SecretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersUsing),
 		predicate.TypedResourceVersionChangedPredicate[*metav1.PartialObjectMetadata]{}))
-	return nil
 }
 
 // relevantStatus is what a pass reads of a Cluster's status.

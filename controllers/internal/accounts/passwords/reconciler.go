@@ -3,7 +3,6 @@ package passwords
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -14,14 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/protocol"
@@ -73,23 +71,14 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), metadata: o.Secrets,
 		events: mgr.GetEventRecorder(Manager), instances: o.Instances, now: time.Now,
 	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, secretNames); err != nil {
-		return fmt.Errorf("indexing Clusters by their password Secrets: %w", err)
-	}
 	used := func(s *api.ClusterStatus) any {
 		return []any{s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.AdoptedFrom, s.Passwords}
 	}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("passwords").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(used))).
-		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the passwords reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "passwords", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(used)).
+		Secrets(ctx, o.Secrets, indexSecrets, secretNames).
+		Source(o.Changes).
+		Complete(r)
 }
 
 // Reconcile implements reconcile.Reconciler.

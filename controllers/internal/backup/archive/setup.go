@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -10,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -22,7 +20,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
@@ -60,25 +58,16 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Jobs:          &jobs.Runner{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), OperatorImage: o.OperatorImage},
 		OperatorImage: o.OperatorImage, Now: time.Now,
 	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Cluster{}, indexSecrets, secretNames); err != nil {
-		return fmt.Errorf("indexing Clusters by the Secrets of their stores: %w", err)
-	}
 	changed := predicate.Or[client.Object](scope.Changed(watched), predicate.AnnotationChangedPredicate{}, finalizersChanged)
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("archive").
-		For(&api.Cluster{}, builder.WithPredicates(changed)).
+	return register.Controller(mgr, "archive", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, changed).
 		Owns(&corev1.Secret{}).
 		Owns(&appsv1.Deployment{}).
 		Owns(&batchv1.Job{}).
-		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(clusterOfBackup), builder.WithPredicates(phaseChanged)).
-		WatchesRawSource(scope.UsersOfSecrets(o.Secrets, mgr.GetClient(), indexSecrets)).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the archive reconciler: %w", err)
-	}
-	return nil
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(clusterOfBackup), phaseChanged).
+		Secrets(ctx, o.Secrets, indexSecrets, secretNames).
+		Source(o.Changes).
+		Complete(r)
 }
 
 // watched is the part of the status whose changes need a reconcile.

@@ -2,12 +2,10 @@ package schedule
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -15,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
 
@@ -28,23 +26,13 @@ const (
 // SetupWithManager registers the reconciler.
 func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	r := &reconciler{client: mgr.GetClient(), live: mgr.GetAPIReader(), events: mgr.GetEventRecorder(Manager), now: time.Now}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.Backup{}, indexSchedule, scheduleName); err != nil {
-		return fmt.Errorf("indexing Backups by schedule: %w", err)
-	}
-	if err := mgr.GetFieldIndexer().IndexField(ctx, &api.ScheduledBackup{}, indexCluster, clusterName); err != nil {
-		return fmt.Errorf("indexing ScheduledBackups by Cluster: %w", err)
-	}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("scheduledbackup").
-		For(&api.ScheduledBackup{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), builder.WithPredicates(runEnded())).
-		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf), builder.WithPredicates(scope.Changed(availability))).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the scheduled backup reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "scheduledbackup", o.MaxConcurrentReconciles).
+		Index(ctx, &api.Backup{}, indexSchedule, scheduleName).
+		Index(ctx, &api.ScheduledBackup{}, indexCluster, clusterName).
+		For(&api.ScheduledBackup{}, predicate.GenerationChangedPredicate{}).
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), runEnded()).
+		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf), scope.Changed(availability)).
+		Complete(r)
 }
 
 func scheduleName(backup client.Object) []string {

@@ -7,12 +7,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -78,15 +75,3 @@ const (
 	FirstRetry   = 100 * time.Millisecond
 	LongestRetry = 10 * time.Second
 )
-
-// ControllerOptions are those of every reconciler: concurrency (0 means one Cluster at a time), the pauses after errors, and a
-// panic over one Cluster does not stop the others.
-func ControllerOptions(concurrency int) controller.Options {
-	return controller.Options{
-		MaxConcurrentReconciles: concurrency, RecoverPanic: new(true),
-		// An operator that waits for its turn watches as well. So it has everything read when that comes, and has seen for how long a primary
-		// has not renewed its lease.
-		EnableWarmup: new(true),
-		RateLimiter:  workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](FirstRetry, LongestRetry),
-	}
-}

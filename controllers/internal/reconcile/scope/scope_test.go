@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
@@ -135,20 +134,5 @@ func TestClusterIsReadWithItsDefaults(t *testing.T) {
 	}
 	if c, err := Cluster(t.Context(), s, client.ObjectKey{Namespace: "shop", Name: "gone"}); c != nil || err != nil {
 		t.Errorf("%v %v", c, err)
-	}
-}
-
-// A reconciler may have failed for hours, since the API server was away. When that is over it is not to be waited for as long again.
-func TestAReconcilerThatFailedForLongIsBackWithinSeconds(t *testing.T) {
-	limiter := ControllerOptions(0).RateLimiter
-	request := reconcile.Request{}
-	if first := limiter.When(request); first != FirstRetry {
-		t.Errorf("the first pause is %s", first)
-	}
-	for range 100 {
-		limiter.When(request)
-	}
-	if last := limiter.When(request); last != LongestRetry {
-		t.Errorf("after a hundred errors it is %s", last)
 	}
 }

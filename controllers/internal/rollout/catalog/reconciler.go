@@ -7,12 +7,11 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
@@ -39,17 +38,14 @@ type reconciler struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &reconciler{client: mgr.GetClient(), rights: o.Rights}
 	inputs := func(s *api.ClusterStatus) any { return []any{s.Catalog, s.ServerVersion} }
-	b := ctrl.NewControllerManagedBy(mgr).Named("catalog").For(&api.Cluster{}, builder.WithPredicates(scope.Changed(inputs)))
+	b := register.Controller(mgr, "catalog", o.MaxConcurrentReconciles).For(&api.Cluster{}, scope.Changed(inputs))
 	if o.Rights.NoCatalogs == nil {
-		b = b.Watches(&api.ImageCatalog{}, handler.EnqueueRequestsFromMapFunc(r.usersOf(api.KindImageCatalog)))
+		b.Watches(&api.ImageCatalog{}, handler.EnqueueRequestsFromMapFunc(r.usersOf(api.KindImageCatalog)))
 	}
 	if o.Rights.NoClusterCatalogs == nil {
-		b = b.Watches(&api.ClusterImageCatalog{}, handler.EnqueueRequestsFromMapFunc(r.usersOf(api.KindClusterImageCatalog)))
+		b.Watches(&api.ClusterImageCatalog{}, handler.EnqueueRequestsFromMapFunc(r.usersOf(api.KindClusterImageCatalog)))
 	}
-	if err := b.WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).Complete(namespaces.Quiet(mgr.GetClient(), r)); err != nil {
-		return fmt.Errorf("setting up the catalog reconciler: %w", err)
-	}
-	return nil
+	return b.Complete(r)
 }
 
 // Reconcile implements reconcile.Reconciler.

@@ -5,7 +5,6 @@ package reconciler
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"time"
 
@@ -15,14 +14,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/internal/rollout"
@@ -76,17 +74,11 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	annotated := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		return !maps.Equal(e.ObjectOld.GetAnnotations(), e.ObjectNew.GetAnnotations())
 	}}
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("rollout").
-		For(&api.Cluster{}, builder.WithPredicates(predicate.Or[client.Object](scope.Changed(watched), annotated))).
-		Owns(&corev1.Pod{}, builder.WithPredicates(predicate.ResourceVersionChangedPredicate{})).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the rollout reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "rollout", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, predicate.Or[client.Object](scope.Changed(watched), annotated)).
+		Owns(&corev1.Pod{}, predicate.ResourceVersionChangedPredicate{}).
+		Source(o.Changes).
+		Complete(r)
 }
 
 // watched is what a decision reads of the status.

@@ -2,7 +2,6 @@ package settings
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,12 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/protocol"
@@ -48,16 +46,10 @@ type reconciler struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &reconciler{client: mgr.GetClient(), events: mgr.GetEventRecorder(Manager), instances: o.Instances}
 	topology := func(s *api.ClusterStatus) any { return []any{s.CurrentPrimary, s.InstanceNames} }
-	err := ctrl.NewControllerManagedBy(mgr).
-		Named("settings").
-		For(&api.Cluster{}, builder.WithPredicates(scope.Changed(topology))).
-		WatchesRawSource(o.Changes).
-		WithOptions(scope.ControllerOptions(o.MaxConcurrentReconciles)).
-		Complete(namespaces.Quiet(mgr.GetClient(), r))
-	if err != nil {
-		return fmt.Errorf("setting up the settings reconciler: %w", err)
-	}
-	return nil
+	return register.Controller(mgr, "settings", o.MaxConcurrentReconciles).
+		For(&api.Cluster{}, scope.Changed(topology)).
+		Source(o.Changes).
+		Complete(r)
 }
 
 // Reconcile implements reconcile.Reconciler.

@@ -1,0 +1,107 @@
+// Package register adds a reconciler to the manager with the settings that all reconcilers share.
+//
+// Every controller recovers from panics, fills its caches before leader election, bounds its retry delay and stays
+// quiet in a terminating namespace. A reconciler only lists what it watches.
+package register
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
+	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+)
+
+// Builder collects the watches and indexes of one controller. Build and Complete return its errors.
+type Builder struct {
+	mgr     manager.Manager
+	name    string
+	builder *builder.Builder
+	err     error
+}
+
+// Controller starts the registration of a controller. name appears in its metrics and logs. concurrency is how many
+// objects it reconciles at once; 0 means one.
+func Controller(mgr manager.Manager, name string, concurrency int) *Builder {
+	return &Builder{mgr: mgr, name: name, builder: builder.ControllerManagedBy(mgr).Named(name).WithOptions(options(concurrency))}
+}
+
+func options(concurrency int) controller.Options {
+	return controller.Options{
+		MaxConcurrentReconciles: concurrency,
+		// A panic over one Cluster must not stop the others.
+		RecoverPanic: new(true),
+		// A standby operator watches too. When it is elected, its caches are full and it already knows how long each
+		// primary has gone without renewing its Lease.
+		EnableWarmup: new(true),
+		RateLimiter:  workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](scope.FirstRetry, scope.LongestRetry),
+	}
+}
+
+// For sets the kind that the controller reconciles.
+func (b *Builder) For(kind client.Object, filters ...predicate.Predicate) *Builder {
+	b.builder.For(kind, builder.WithPredicates(filters...))
+	return b
+}
+
+// Owns reconciles the owner of an object of this kind when the object changes.
+func (b *Builder) Owns(kind client.Object, filters ...predicate.Predicate) *Builder {
+	b.builder.Owns(kind, builder.WithPredicates(filters...))
+	return b
+}
+
+// Watches passes the changes of objects of this kind to h.
+func (b *Builder) Watches(kind client.Object, h handler.EventHandler, filters ...predicate.Predicate) *Builder {
+	b.builder.Watches(kind, h, builder.WithPredicates(filters...))
+	return b
+}
+
+// Source adds a source of requests other than the manager's cache.
+func (b *Builder) Source(s source.Source) *Builder {
+	b.builder.WatchesRawSource(s)
+	return b
+}
+
+// Index adds an index to the manager's cache. Its name must be unique among all controllers' indexes of this kind.
+func (b *Builder) Index(ctx context.Context, kind client.Object, name string, values client.IndexerFunc) *Builder {
+	if err := b.mgr.GetFieldIndexer().IndexField(ctx, kind, name, values); err != nil {
+		b.err = errors.Join(b.err, fmt.Errorf("indexing %T by %s: %w", kind, name, err))
+	}
+	return b
+}
+
+// Secrets reconciles a Cluster when a Secret that it uses is created, changed or deleted. names returns a Cluster's
+// Secrets, which are indexed as index. secrets comes from scope.Secrets.
+func (b *Builder) Secrets(ctx context.Context, secrets cache.Cache, index string, names client.IndexerFunc) *Builder {
+	return b.Index(ctx, &api.Cluster{}, index, names).Source(scope.UsersOfSecrets(secrets, b.mgr.GetClient(), index))
+}
+
+// Complete registers r.
+func (b *Builder) Complete(r reconcile.Reconciler) error {
+	_, err := b.Build(r)
+	return err
+}
+
+// Build registers r and returns its controller, to which the caller can add watches later.
+func (b *Builder) Build(r reconcile.Reconciler) (c controller.Controller, err error) {
+	if err = b.err; err == nil {
+		c, err = b.builder.Build(namespaces.Quiet(b.mgr.GetClient(), r))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("setting up the %s reconciler: %w", b.name, err)
+	}
+	return c, nil
+}
