@@ -67,20 +67,14 @@ func (r *Reconciler) observe(c *api.Cluster) Facts {
 }
 
 func (r *Reconciler) recall(key types.NamespacedName) Memory {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.memory[key]
+	m, _ := r.memory.Get(key)
+	return m
 }
 
 func (r *Reconciler) remember(key types.NamespacedName, m Memory) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	if m == (Memory{}) {
-		delete(r.memory, key)
+		r.memory.Delete(key)
 		return
 	}
-	if r.memory == nil {
-		r.memory = map[types.NamespacedName]Memory{}
-	}
-	r.memory[key] = m
+	r.memory.Put(key, m)
 }

@@ -2,7 +2,6 @@ package semisync
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
@@ -52,8 +52,7 @@ type Reconciler struct {
 
 	Events events.EventRecorder
 
-	mu     sync.Mutex
-	memory map[types.NamespacedName]Memory
+	memory memo.Map[Memory]
 }
 
 // SetupWithManager registers the reconciler.

@@ -267,9 +267,9 @@ func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
 	if len(m.calls) > 0 {
 		t.Errorf("at once: %v", m.calls)
 	}
-	for key, memory := range m.of.memory {
+	for key, memory := range m.of.memory.All() {
 		memory.stuck = memory.stuck.Add(-letGoAfter)
-		m.of.memory[key] = memory
+		m.of.memory.Put(key, memory)
 	}
 	again()
 	if len(m.calls) != 1 || !m.calls[0].LetGo {

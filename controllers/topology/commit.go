@@ -23,7 +23,7 @@ func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d core.Decis
 		return false, fmt.Errorf("committing %q: %w", d.Rule, err)
 	}
 	if written {
-		r.written.put(client.ObjectKeyFromObject(read), next.ResourceVersion)
+		r.written.Put(client.ObjectKeyFromObject(read), next.ResourceVersion)
 	}
 	return written, nil
 }

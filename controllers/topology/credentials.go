@@ -26,7 +26,7 @@ type versioned struct {
 // identity returns the client certificate for asking instances; false while there never was one.
 func (r *Reconciler) identity(ctx context.Context, c *api.Cluster) (pki.Identity, bool, error) {
 	key := client.ObjectKeyFromObject(c)
-	known, ok := r.credentials.get(key)
+	known, ok := r.credentials.Get(key)
 	names, versions := [2]string{c.ClientTLSSecretName(), c.TrustSecretName()}, [2]string{}
 	for i, name := range names {
 		meta, err := r.secret(ctx, c, name)
@@ -56,7 +56,7 @@ func (r *Reconciler) identity(ctx context.Context, c *api.Cluster) (pki.Identity
 	}
 	// Of a Secret that changed between the two reads, the next look sees that it is another version.
 	known = versioned{versions, objects.ControlIdentity(secrets[0], secrets[1])}
-	r.credentials.put(key, known)
+	r.credentials.Put(key, known)
 	return known.credentials, true, nil
 }
 

@@ -1,13 +1,13 @@
 package topology
 
 import (
-	"sync"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -15,8 +15,7 @@ import (
 // leases remembers when this process saw each primary Lease change, by its own monotonic clock. A record
 // that is seen for the first time counts as changed at that moment. The zero value is ready to use.
 type leases struct {
-	mu   sync.Mutex
-	seen map[types.NamespacedName]leaseRecord // by Cluster
+	seen memo.Map[leaseRecord]
 }
 
 // leaseRecord is a Lease as last seen.
@@ -32,21 +31,15 @@ func (l leaseRecord) same(m leaseRecord) bool { return l.Same(m.LeaseRecord) }
 // saw takes a Lease that was read or heard of now. One that is older than what was seen before is ignored.
 func (l *leases) saw(cluster types.NamespacedName, lease *coordinationv1.Lease, now time.Time) leaseRecord {
 	next := leaseRecord{facts.LeaseOf(lease), now}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if before, ok := l.seen[cluster]; ok {
-		if earlier(next.ResourceVersion, before.ResourceVersion) {
+	return l.seen.Update(cluster, func(before leaseRecord, ok bool) leaseRecord {
+		if ok && earlier(next.ResourceVersion, before.ResourceVersion) {
 			return before
 		}
-		if next.same(before) {
+		if ok && next.same(before) {
 			next.changedAt = before.changedAt
 		}
-	}
-	if l.seen == nil {
-		l.seen = map[types.NamespacedName]leaseRecord{}
-	}
-	l.seen[cluster] = next
-	return next
+		return next
+	})
 }
 
 // earlier tells that version a of an object was written before b. Versions that cannot be compared are taken as news: that only makes a
@@ -56,10 +49,6 @@ func earlier(a, b string) bool {
 	return err == nil && order < 0
 }
 
-func (l *leases) gone(cluster types.NamespacedName) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.seen, cluster)
-}
+func (l *leases) gone(cluster types.NamespacedName) { l.seen.Delete(cluster) }
 
 func (l leaseRecord) snapshot(now time.Time) snapshot.Lease { return l.Snapshot(now.Sub(l.changedAt)) }

@@ -44,7 +44,7 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 		}
 	}
 	result := nextPods{inputs: fmt.Sprintln(inputs...), refused: map[string]string{}}
-	if last, _ := r.nextPods.get(key); last.inputs == result.inputs && r.Now().Sub(last.at) < nextPodHolds {
+	if last, _ := r.nextPods.Get(key); last.inputs == result.inputs && r.Now().Sub(last.at) < nextPodHolds {
 		return last.refused
 	}
 	call, cancel := context.WithTimeout(ctx, optionalTimeout)
@@ -66,7 +66,7 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 			result.refused[name] = refusalText(refusals[n], result.at)
 		}
 	}
-	r.nextPods.put(key, result)
+	r.nextPods.Put(key, result)
 	return result.refused
 }
 

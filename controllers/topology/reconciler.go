@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/objects"
@@ -57,11 +58,11 @@ type Reconciler struct {
 	NewAttempt func() string
 
 	leases      leases
-	credentials remembered[versioned]
+	credentials memo.Map[versioned]
 	refusals    refusals
-	nextPods    remembered[nextPods]
+	nextPods    memo.Map[nextPods]
 	// written are the versions of the Clusters that the last writes made.
-	written remembered[string]
+	written memo.Map[string]
 }
 
 func newAttempt() string { return uuid.NewString() }
@@ -91,7 +92,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 func (r *Reconciler) read(ctx context.Context, cluster types.NamespacedName) (*api.Cluster, error) {
 	c := &api.Cluster{}
 	err := r.Client.Get(ctx, cluster, c)
-	if written, ok := r.written.get(cluster); err != nil || !ok || !earlier(c.ResourceVersion, written) {
+	if written, ok := r.written.Get(cluster); err != nil || !ok || !earlier(c.ResourceVersion, written) {
 		return c, err
 	}
 	return c, r.Live.Get(ctx, cluster, c)
@@ -214,8 +215,8 @@ func (r *Reconciler) forget(cluster types.NamespacedName) {
 	r.Instances.Forget(cluster)
 	r.leases.gone(cluster)
 	r.refusals.forget(cluster)
-	r.nextPods.forget(cluster)
-	r.written.forget(cluster)
-	r.credentials.forget(cluster)
+	r.nextPods.Delete(cluster)
+	r.written.Delete(cluster)
+	r.credentials.Delete(cluster)
 	unmeasure(cluster)
 }

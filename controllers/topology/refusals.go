@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/topology/core"
@@ -38,15 +38,12 @@ func (f refusal) lasts() bool { return f.last.Sub(f.since) >= refusalShown }
 // refusals remembers what was refused in the last pass over each Cluster. Nothing depends on it but what is
 // shown: one that is lost is met again. The zero value is ready to use.
 type refusals struct {
-	mu sync.Mutex
-	of map[types.NamespacedName]map[string]refusal // by Cluster, by instance
+	of memo.Map[map[string]refusal] // by instance
 }
 
 // note takes what was refused in a pass that was finished, and tells which of it is new or has changed.
 func (r *refusals) note(cluster types.NamespacedName, refused map[string]refusal) (news []string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	before := r.of[cluster]
+	before, _ := r.of.Get(cluster)
 	for name, now := range refused {
 		old, known := before[name]
 		if known {
@@ -59,21 +56,17 @@ func (r *refusals) note(cluster types.NamespacedName, refused map[string]refusal
 		}
 	}
 	if len(refused) == 0 {
-		delete(r.of, cluster)
+		r.of.Delete(cluster)
 		return nil
 	}
-	if r.of == nil {
-		r.of = map[types.NamespacedName]map[string]refusal{}
-	}
-	r.of[cluster] = refused
+	r.of.Put(cluster, refused)
 	return news
 }
 
 // shown is what to show of an instance; empty when nothing is refused, or has only just been.
 func (r *refusals) shown(cluster types.NamespacedName, instance string) (text, reason string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if f, ok := r.of[cluster][instance]; ok && f.lasts() {
+	last, _ := r.of.Get(cluster)
+	if f, ok := last[instance]; ok && f.lasts() {
 		return f.text, f.reason
 	}
 	return "", ""
@@ -82,9 +75,8 @@ func (r *refusals) shown(cluster types.NamespacedName, instance string) (text, r
 // again is when to try once more: after as long as it was tried already, within bounds, or at once to show it; zero
 // when nothing is refused.
 func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, f := range r.of[cluster] {
+	last, _ := r.of.Get(cluster)
+	for _, f := range last {
 		next := min(max(now.Sub(f.since), scope.FirstRetry), scope.LongestRetry)
 		if f.ripe {
 			next = scope.FirstRetry
@@ -94,11 +86,7 @@ func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time
 	return wait
 }
 
-func (r *refusals) forget(cluster types.NamespacedName) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.of, cluster)
-}
+func (r *refusals) forget(cluster types.NamespacedName) { r.of.Delete(cluster) }
 
 // refused makes a refusal of an error; false when it is an error of another kind, such as an API server that
 // does not answer.

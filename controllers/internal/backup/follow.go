@@ -104,8 +104,7 @@ func (r *reconciler) showProgress(ctx context.Context, b *api.Backup, state jobs
 		return r.commit(ctx, b, next, incomplete(api.ReasonBackupJobPending, state.Waiting))
 	}
 	key, now := client.ObjectKeyFromObject(b), r.now()
-	value, _ := r.progressAt.Load(key)
-	last, _ := value.(time.Time)
+	last, _ := r.progressAt.Get(key)
 	p := state.Progress
 	due := p != nil && (next.Progress == nil || next.Progress.Step != p.Step || now.Sub(last) >= progressInterval)
 	if due {
@@ -113,7 +112,7 @@ func (r *reconciler) showProgress(ctx context.Context, b *api.Backup, state jobs
 	}
 	err := r.commit(ctx, b, next, incomplete(api.ReasonBackupRunning, fmt.Sprintf("Job %s is running", b.Status.JobName)))
 	if due && err == nil {
-		r.progressAt.Store(key, now)
+		r.progressAt.Put(key, now)
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -52,8 +53,8 @@ type reconciler struct {
 	turn sync.Mutex
 	// started is the Backup that was last started for each Cluster. The cache may not show it as running yet.
 	started map[client.ObjectKey]string
-	// progressAt is when each running Backup's progress was last written, by client.ObjectKey.
-	progressAt sync.Map
+	// progressAt is when each running Backup's progress was last written.
+	progressAt memo.Map[time.Time]
 }
 
 // SetupWithManager registers the reconciler and IndexCluster.

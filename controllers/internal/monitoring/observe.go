@@ -36,8 +36,7 @@ type polled struct {
 // refresh reads the query files and applies the PodMonitor, unless it did so a moment ago.
 func (r *reconciler) refresh(ctx context.Context, c *api.Cluster) (*polled, error) {
 	key := client.ObjectKeyFromObject(c)
-	stored, _ := r.polled.Load(key)
-	last, _ := stored.(*polled)
+	last, _ := r.polled.Get(key)
 	if last == nil || last.uid != c.UID {
 		last = &polled{configured: meta.FindStatusCondition(c.Status.Conditions, api.ConditionMonitoringReady) != nil}
 	}
@@ -60,7 +59,7 @@ func (r *reconciler) refresh(ctx context.Context, c *api.Cluster) (*polled, erro
 	if err != nil {
 		return nil, err
 	}
-	r.polled.Store(key, p)
+	r.polled.Put(key, p)
 	return p, nil
 }
 

@@ -3,7 +3,6 @@ package monitoring
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
@@ -53,8 +53,8 @@ type reconciler struct {
 	events    events.EventRecorder
 	instances Instances
 	poll      time.Duration
-	// polled has the last *polled of each Cluster, by name.
-	polled sync.Map
+	// polled is the result of each Cluster's last poll.
+	polled memo.Map[*polled]
 }
 
 // SetupWithManager registers the reconciler.

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -37,8 +37,8 @@ type reconciler struct {
 	instances Instances
 	now       func() time.Time
 
-	mu       sync.Mutex
-	refusals map[types.NamespacedName]map[types.UID]refusal
+	// refusals are the rejected expansions of each Cluster, by the UID of the claim.
+	refusals memo.Map[map[types.UID]refusal]
 }
 
 // Reconcile implements reconcile.Reconciler.
@@ -77,19 +77,16 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (*facts, error
 			f.usage[name] = report.Volumes
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	maps.Copy(f.refusals, r.refusals[key])
+	last, _ := r.refusals.Get(key)
+	maps.Copy(f.refusals, last)
 	return f, nil
 }
 
 // remember keeps a Cluster's rejected expansions for its next pass.
 func (r *reconciler) remember(key types.NamespacedName, refusals map[types.UID]refusal) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	if len(refusals) == 0 {
-		delete(r.refusals, key)
+		r.refusals.Delete(key)
 		return
 	}
-	r.refusals[key] = refusals
+	r.refusals.Put(key, refusals)
 }

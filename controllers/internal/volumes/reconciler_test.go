@@ -43,7 +43,6 @@ func newBench(t *testing.T, f *facts) *bench {
 	b := &bench{Server: fakeapi.New(t, existing...), t: t, now: start, usage: f.usage}
 	b.r = &reconciler{
 		client: b.Server, live: b.Live, events: &events.FakeRecorder{}, instances: b, now: func() time.Time { return b.now },
-		refusals: map[types.NamespacedName]map[types.UID]refusal{},
 	}
 	return b
 }

@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -26,7 +25,6 @@ type Options struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &reconciler{
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), events: mgr.GetEventRecorder(Manager), instances: o.Instances, now: time.Now,
-		refusals: map[types.NamespacedName]map[types.UID]refusal{},
 	}
 	changed := predicate.ResourceVersionChangedPredicate{}
 	// Of the Cluster's own Pods, only creation and deletion matter.

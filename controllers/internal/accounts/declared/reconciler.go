@@ -2,7 +2,6 @@ package declared
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -10,6 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/protocol"
@@ -36,8 +36,7 @@ type reconciler struct {
 	// rolesOnly is set while Databases and DatabaseUsers cannot be read.
 	rolesOnly bool
 
-	mu       sync.Mutex
-	memories map[types.NamespacedName]*memory
+	memories memo.Map[*memory]
 }
 
 // memory is what is kept of a Cluster between passes. The work queue runs one pass per Cluster at a time.
@@ -58,7 +57,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	if len(s.subjects) == 0 && (c == nil || c.Status.ManagedRolesStatus == nil) {
-		r.forget(req.NamespacedName)
+		r.memories.Delete(req.NamespacedName)
 		return ctrl.Result{}, nil
 	}
 	if c != nil {
@@ -74,19 +73,10 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 }
 
 func (r *reconciler) memory(cluster types.NamespacedName) *memory {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.memories == nil {
-		r.memories = map[types.NamespacedName]*memory{}
+	m, ok := r.memories.Get(cluster)
+	if !ok {
+		m = &memory{attempts: map[id]attempt{}}
+		r.memories.Put(cluster, m)
 	}
-	if r.memories[cluster] == nil {
-		r.memories[cluster] = &memory{attempts: map[id]attempt{}}
-	}
-	return r.memories[cluster]
-}
-
-func (r *reconciler) forget(cluster types.NamespacedName) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.memories, cluster)
+	return m
 }

@@ -34,7 +34,7 @@ func TestConvergedUsersCauseNoWritesAndAreSentOnlyForAReason(t *testing.T) {
 	w.setStatus(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c1-2", 2 })
 	w.costs("a new primary", n, 0)
 
-	w.reconciler.forget(clusterKey)
+	w.reconciler.memories.Delete(clusterKey)
 	w.server.report = nil
 	w.costs("a restarted operator without reports", 0, 0)
 	w.server.report = primaryReport(2)

@@ -34,7 +34,7 @@ func TestARolesSecretIsGeneratedOnceAndItsURIFollowsThePassword(t *testing.T) {
 	if uri := string(secret.Data[api.SecretKeyURI]); !strings.Contains(uri, "reports:rotated@") || applied.SecretResourceVersion != secret.ResourceVersion {
 		t.Errorf("URI %s, applied %+v", uri, applied)
 	}
-	w.reconciler.forget(clusterKey)
+	w.reconciler.memories.Delete(clusterKey)
 	w.costs("a restarted operator", 1, 0)
 
 	w.delete(secret)

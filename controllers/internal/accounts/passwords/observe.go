@@ -101,8 +101,7 @@ func (r *reconciler) inputs(ctx context.Context, c *api.Cluster) string {
 }
 
 func (r *reconciler) stillConverged(c *api.Cluster, inputs string) bool {
-	remembered, _ := r.converged.Load(client.ObjectKeyFromObject(c))
-	last, known := remembered.(convergence)
+	last, known := r.converged.Get(client.ObjectKeyFromObject(c))
 	reports := r.reports(c)
 	if primary := reports[c.Status.CurrentPrimary]; primary != nil && primary.Passwords != nil {
 		for _, check := range primary.Passwords.Checks {

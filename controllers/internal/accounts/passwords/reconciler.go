@@ -19,6 +19,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
@@ -61,8 +62,8 @@ type reconciler struct {
 	events         events.EventRecorder
 	instances      Instances
 	now            func() time.Time
-	// converged maps a Cluster's key to its last convergence.
-	converged sync.Map
+	// converged is each Cluster's last convergence.
+	converged memo.Map[convergence]
 }
 
 // SetupWithManager registers the reconciler.
@@ -134,7 +135,7 @@ func (r *reconciler) pass(ctx context.Context, c *api.Cluster, inputs string) (c
 	case after.open() || f.olderJob:
 		return ctrl.Result{RequeueAfter: f.pause()}, nil
 	case condition.Status == metav1.ConditionTrue:
-		r.converged.Store(client.ObjectKeyFromObject(c), convergence{inputs, request.Version})
+		r.converged.Put(client.ObjectKeyFromObject(c), convergence{inputs, request.Version})
 	}
 	return ctrl.Result{}, nil
 }

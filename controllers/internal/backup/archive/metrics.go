@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -31,7 +31,7 @@ var (
 	recoverySeconds    = describe("cnmsql_backup_recovery_seconds", "How long restore and replay took in the last verification that passed.")
 )
 
-var series = &collector{clusters: map[types.NamespacedName]sample{}}
+var series = &collector{}
 
 func init() { metrics.Registry.MustRegister(series) }
 
@@ -47,8 +47,7 @@ type sample struct {
 }
 
 type collector struct {
-	mu       sync.Mutex
-	clusters map[types.NamespacedName]sample
+	clusters memo.Map[sample]
 }
 
 func (*collector) Describe(out chan<- *prometheus.Desc) {
@@ -61,9 +60,7 @@ func (*collector) Describe(out chan<- *prometheus.Desc) {
 }
 
 func (c *collector) Collect(out chan<- prometheus.Metric) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for key, s := range c.clusters {
+	for key, s := range c.clusters.All() {
 		for d, value := range s.values {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, key.Namespace, key.Name)
 		}
@@ -77,20 +74,16 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 }
 
 func (c *collector) set(key types.NamespacedName, s sample) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	// The status has only the last run, which may be running or have failed.
-	if last, had := c.clusters[key].values[recoverySeconds]; had && s.values[recoverySeconds] == 0 {
-		s.values[recoverySeconds] = last
-	}
-	c.clusters[key] = s
+	c.clusters.Update(key, func(old sample, _ bool) sample {
+		// The status has only the last run, which may be running or have failed.
+		if last, had := old.values[recoverySeconds]; had && s.values[recoverySeconds] == 0 {
+			s.values[recoverySeconds] = last
+		}
+		return s
+	})
 }
 
-func (c *collector) delete(key types.NamespacedName) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.clusters, key)
-}
+func (c *collector) delete(key types.NamespacedName) { c.clusters.Delete(key) }
 
 func (p *pass) measure() {
 	key := client.ObjectKeyFromObject(p.cluster)

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +17,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
 
@@ -42,8 +42,7 @@ type Reconciler struct {
 	OperatorImage string
 	Now           func() time.Time
 
-	mu       sync.Mutex
-	memories map[types.NamespacedName]*memory
+	memories memo.Map[*memory]
 }
 
 // memory is what the reconciler remembers about a Cluster. Losing it repeats an event or changes a delay, no more.
@@ -161,24 +160,18 @@ func (p *pass) warnOfPurges() {
 }
 
 func (r *Reconciler) remember(c *api.Cluster) *memory {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	key := client.ObjectKeyFromObject(c)
-	if m := r.memories[key]; m != nil && m.uid == c.UID {
+	if m, _ := r.memories.Get(key); m != nil && m.uid == c.UID {
 		return m
 	}
-	if r.memories == nil {
-		r.memories = map[types.NamespacedName]*memory{}
-	}
 	series.delete(key)
-	r.memories[key] = &memory{uid: c.UID, failedSince: map[string]time.Time{}, warned: map[string]string{}}
-	return r.memories[key]
+	m := &memory{uid: c.UID, failedSince: map[string]time.Time{}, warned: map[string]string{}}
+	r.memories.Put(key, m)
+	return m
 }
 
 func (r *Reconciler) forget(key types.NamespacedName) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.memories, key)
+	r.memories.Delete(key)
 	series.delete(key)
 }
 
