@@ -125,7 +125,7 @@ func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) 
 				t.Errorf("condition %+v, want one about %s", said, wrong[0].Field)
 			}
 			for _, list := range []client.ObjectList{&corev1.PodList{}, &corev1.PersistentVolumeClaimList{}} {
-				if err := s.Live.(client.Client).List(t.Context(), list); err != nil {
+				if err := s.Live.List(t.Context(), list); err != nil {
 					t.Fatal(err)
 				}
 				if n := meta.LenList(list); n > 0 {

@@ -40,6 +40,14 @@ func TestInstanceServicesSwitchBetweenHeadlessAndClusterIP(t *testing.T) {
 	await("c-1", headless)
 	rw := await("c-rw", allocated)
 
+	// The fake client's server-side apply drops an explicit false, so this drift is tested here.
+	drift := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"publishNotReadyAddresses":true}}`))
+	g.Expect(s.Client.Patch(t.Context(), rw, drift, client.FieldOwner("kubectl"))).To(Succeed())
+	g.Eventually(func() bool {
+		return await("c-rw", allocated).Spec.PublishNotReadyAddresses
+	}, "60s", "50ms").Should(BeFalse(), "c-rw must not route to Pods that are not Ready")
+	repaired := await("c-rw", allocated)
+
 	patch(`{"spec":{"managed":{"services":{"instanceServices":"ClusterIP"}}}}`)
 	stable := await("c-1", allocated)
 	g.Expect(stable.Spec.PublishNotReadyAddresses).To(BeTrue())
@@ -51,4 +59,5 @@ func TestInstanceServicesSwitchBetweenHeadlessAndClusterIP(t *testing.T) {
 	patch(`{"spec":{"managed":null}}`)
 	await("c-1", headless)
 	g.Expect(await("c-rw", allocated).UID).To(Equal(rw.UID), "the Services of applications are not recreated")
+	g.Expect(await("c-rw", allocated).ResourceVersion).To(Equal(repaired.ResourceVersion), "a repaired Service is not written again")
 }

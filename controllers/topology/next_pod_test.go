@@ -16,7 +16,7 @@ import (
 func (b *bench) store(o client.Object, change func()) {
 	b.t.Helper()
 	change()
-	if err := b.Live.(client.Client).Update(b.t.Context(), o); err != nil {
+	if err := b.Live.Update(b.t.Context(), o); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -26,7 +26,7 @@ func (b *bench) quota(name corev1.ResourceName, hard, used string) {
 	q := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "quota"}, Status: corev1.ResourceQuotaStatus{
 		Hard: corev1.ResourceList{name: resource.MustParse(hard)}, Used: corev1.ResourceList{name: resource.MustParse(used)},
 	}}
-	if err := b.Live.(client.Client).Create(b.t.Context(), q); err != nil {
+	if err := b.Live.Create(b.t.Context(), q); err != nil {
 		b.t.Fatal(err)
 	}
 }

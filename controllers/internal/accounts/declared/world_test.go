@@ -17,10 +17,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -103,6 +102,7 @@ func (s *server) password(name string) string {
 // world is a reconciler with an API server in memory and a primary.
 type world struct {
 	*testing.T
+	fake *fakeapi.Server
 	// api is the test's client. Its writes are not counted.
 	api        client.Client
 	reconciler *reconciler
@@ -121,28 +121,11 @@ func newCluster(namespace string) *api.Cluster {
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{T: t, server: newServer(), now: start}
-	scheme := runtime.NewScheme()
-	w.must(corev1.AddToScheme(scheme))
-	w.must(api.AddToScheme(scheme))
-	inner := fake.NewClientBuilder().WithScheme(scheme).WithObjects(newCluster(clusterKey.Namespace)).
-		WithStatusSubresource(&api.Cluster{}, &api.Database{}, &api.DatabaseUser{}).
-		WithIndex(&api.Database{}, indexCluster, clusterNames).WithIndex(&api.DatabaseUser{}, indexCluster, clusterNames).Build()
-	w.api = inner
-	counted := interceptor.NewClient(inner, interceptor.Funcs{
-		Create: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
-			w.writes++
-			return c.Create(ctx, o, options...)
-		},
-		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, options ...client.PatchOption) error {
-			w.writes++
-			return c.Patch(ctx, o, p, options...)
-		},
-		SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, options ...client.SubResourcePatchOption) error {
-			w.writes++
-			return c.SubResource(sub).Patch(ctx, o, p, options...)
-		},
-	})
-	w.reconciler = &reconciler{client: counted, live: inner, secrets: inner, events: w, instances: w.server, now: func() time.Time { return w.now }}
+	w.fake = fakeapi.New(t, newCluster(clusterKey.Namespace))
+	w.fake.Index(&api.Database{}, indexCluster, clusterNames)
+	w.fake.Index(&api.DatabaseUser{}, indexCluster, clusterNames)
+	w.api = w.fake.Live
+	w.reconciler = &reconciler{client: w.fake, live: w.api, secrets: w.api, events: w, instances: w.server, now: func() time.Time { return w.now }}
 	w.setPassword("pw", "first-secret")
 	return w
 }
@@ -164,6 +147,7 @@ func (w *world) pass() ctrl.Result {
 	w.Helper()
 	result, err := w.reconciler.Reconcile(w.Context(), ctrl.Request{NamespacedName: clusterKey})
 	w.must(err)
+	w.writes += len(w.fake.Taken())
 	return result
 }
 

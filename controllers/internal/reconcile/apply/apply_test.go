@@ -117,12 +117,12 @@ func TestWhatOthersSetStays(t *testing.T) {
 	}
 }
 
+// The fake client cannot reset publishNotReadyAddresses, so the envtest of package services covers that field.
 func TestDriftInOurFieldsIsPutRight(t *testing.T) {
 	for name, drift := range map[string]func(*corev1.ServiceSpec){
-		"another selector":             func(s *corev1.ServiceSpec) { s.Selector = map[string]string{"x": "hijacked"} },
-		"a key more in the selector":   func(s *corev1.ServiceSpec) { s.Selector["team"] = "red" },
-		"addresses that are not Ready": func(s *corev1.ServiceSpec) { s.PublishNotReadyAddresses = true },
-		"another port":                 func(s *corev1.ServiceSpec) { s.Ports[0].Port = 3307 },
+		"another selector":           func(s *corev1.ServiceSpec) { s.Selector = map[string]string{"x": "hijacked"} },
+		"a key more in the selector": func(s *corev1.ServiceSpec) { s.Selector["team"] = "red" },
+		"another port":               func(s *corev1.ServiceSpec) { s.Ports[0].Port = 3307 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -135,7 +135,7 @@ func TestDriftInOurFieldsIsPutRight(t *testing.T) {
 			if !w.apply(t, service()) {
 				t.Error("nothing is written")
 			}
-			if s := w.service(t).Spec; !maps.Equal(s.Selector, map[string]string{"x": "y"}) || s.PublishNotReadyAddresses || len(s.Ports) != 1 || s.Ports[0].Port != 3306 {
+			if s := w.service(t).Spec; !maps.Equal(s.Selector, map[string]string{"x": "y"}) || len(s.Ports) != 1 || s.Ports[0].Port != 3306 {
 				t.Errorf("the Service is %+v", s)
 			}
 			w.Taken()

@@ -7,12 +7,11 @@ import (
 
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 )
 
 func cluster(namespace string, kind api.CatalogKind) *api.Cluster {
@@ -55,12 +54,10 @@ func TestAProblemKeepsTheLastImage(t *testing.T) {
 
 func TestClustersFollowTheirCatalogs(t *testing.T) {
 	g, ctx := NewWithT(t), t.Context()
-	scheme := runtime.NewScheme()
-	g.Expect(api.AddToScheme(scheme)).To(Succeed())
 	local, elsewhere, global := cluster("a", api.KindImageCatalog), cluster("b", api.KindImageCatalog), cluster("c", api.KindClusterImageCatalog)
 	catalog := &api.ImageCatalog{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "images"}, Spec: *listing("8.4", "mysql:8.4.1")}
 	shared := &api.ClusterImageCatalog{ObjectMeta: metav1.ObjectMeta{Name: "images"}, Spec: *listing("8.4", "mysql:8.4.2")}
-	r := &reconciler{client: fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(local).WithObjects(local, elsewhere, global, catalog, shared).Build()}
+	r := &reconciler{client: fakeapi.New(t, local, elsewhere, global, catalog, shared)}
 	request := func(c *api.Cluster) ctrl.Request { return ctrl.Request{NamespacedName: client.ObjectKeyFromObject(c)} }
 	reconciled := func(c *api.Cluster) *api.Cluster {
 		t.Helper()

@@ -69,9 +69,6 @@ func (w *world) must(err error) {
 	}
 }
 
-// direct writes as a user or a kubelet does, without the operator's permissions.
-func (w *world) direct() client.Client { return w.Live.(client.Client) }
-
 func (w *world) cluster() *api.Cluster {
 	c := &api.Cluster{}
 	w.must(w.Live.Get(w.t.Context(), key, c))
@@ -82,7 +79,7 @@ func (w *world) setImage(image string) {
 	c := w.cluster()
 	c.Spec.ImageName = image
 	c.Generation++
-	w.must(w.direct().Update(w.t.Context(), c))
+	w.must(w.Live.Update(w.t.Context(), c))
 }
 
 // settle reconciles until nothing is written.
@@ -115,7 +112,7 @@ func (w *world) finishTrial(result string) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
 		Name: objects.ContainerMySQL, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: result}},
 	}}
-	w.must(w.direct().Status().Update(w.t.Context(), pod))
+	w.must(w.Live.Status().Update(w.t.Context(), pod))
 }
 
 func (w *world) is(state api.RolloutState, reason string, hasTrial bool) {
@@ -209,7 +206,7 @@ func TestARejectedTrialPodBlocksUntilItIsAccepted(t *testing.T) {
 
 func TestAForeignPodWithTheTrialsNameIsLeftAlone(t *testing.T) {
 	w := newWorld(t, api.UpdateUnsupervised, nil)
-	w.must(w.direct().Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: trialKey.Namespace, Name: trialKey.Name}}))
+	w.must(w.Live.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: trialKey.Namespace, Name: trialKey.Name}}))
 	w.setImage("mysql:9.7.1")
 	if writes := w.settle(); slices.ContainsFunc(writes, func(s string) bool { return strings.Contains(s, trialKey.Name) }) {
 		t.Errorf("writes %v", writes)

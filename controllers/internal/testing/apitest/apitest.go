@@ -25,10 +25,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
-	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/testing/manifests"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -52,12 +52,13 @@ func Start(t testing.TB) *Server {
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, cmv1.AddToScheme} {
 		must(t, add(s.Scheme))
 	}
+	crds, err := manifests.Path("crd/bases")
+	must(t, err)
 	env := &envtest.Environment{
-		CRDDirectoryPaths: []string{repositoryPath(t, "config/crd/bases")}, ErrorIfCRDPathMissing: true,
+		CRDDirectoryPaths: []string{crds}, ErrorIfCRDPathMissing: true,
 		UseExistingCluster: new(false), ControlPlaneStartTimeout: startTimeout, ControlPlaneStopTimeout: startTimeout,
 	}
 	env.CRDInstallOptions.MaxTime = startTimeout
-	var err error
 	s.Config, err = env.Start()
 	t.Cleanup(func() { _ = env.Stop() })
 	must(t, err)
@@ -73,10 +74,8 @@ func Start(t testing.TB) *Server {
 const startTimeout = 2 * time.Minute
 
 func (s *Server) bindOperator(t testing.TB) {
-	raw, err := os.ReadFile(repositoryPath(t, "config/rbac/role.yaml"))
+	role, err := manifests.Role()
 	must(t, err)
-	role := &rbacv1.ClusterRole{}
-	must(t, yaml.Unmarshal(raw, role))
 	s.Create(t, role, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: role.Name},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role.Name},
@@ -171,19 +170,6 @@ func (s *Server) setState(t testing.TB, pod *corev1.Pod, phase corev1.PodPhase, 
 	pod.Status.Phase = phase
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: pod.Spec.Containers[0].Name, State: state}}
 	must(t, s.Client.Status().Update(t.Context(), pod))
-}
-
-// repositoryPath finds a path of the repository from a test's working directory.
-func repositoryPath(t testing.TB, path string) string {
-	dir, err := os.Getwd()
-	must(t, err)
-	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, path)); err == nil {
-			return filepath.Join(dir, path)
-		}
-	}
-	t.Fatalf("%s is not above the working directory", path)
-	return ""
 }
 
 func must(t testing.TB, err error) {

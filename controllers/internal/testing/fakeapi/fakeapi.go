@@ -1,10 +1,14 @@
-// Package fakeapi is an API server in memory for the tests of reconcilers: it counts writes, and its client
-// can be made blind to objects as a cache is that does not select them. Test support only.
+// Package fakeapi wraps controller-runtime's fake client for tests of reconcilers that need no API server process.
+//
+// The fake client stores the objects and implements server-side apply. This package records writes, checks them against
+// the operator's ClusterRole, injects failures, and hides objects as a cache with a label selector does.
+//
+// The fake client has no defaulting or validation, and its apply drops an explicit false in a field with omitempty.
+// Test such behavior with package apitest.
 package fakeapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -41,7 +45,7 @@ type Server struct {
 	// Stale is how many status applies are still to meet a Cluster that somebody else has changed.
 	Stale int
 	// Live reads as an APIReader does: everything.
-	Live client.Reader
+	Live client.Client
 
 	// dryRuns guards Tried, since they run side by side.
 	dryRuns sync.Mutex
@@ -51,8 +55,8 @@ type Server struct {
 	fail   map[string]error
 }
 
-// Scheme knows every kind that reconcilers use, and no others: the client goes through all with each write.
-func Scheme(t testing.TB) *runtime.Scheme {
+// newScheme knows every kind that reconcilers use, and no others: the client goes through all with each write.
+func newScheme(t testing.TB) *runtime.Scheme {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -69,16 +73,27 @@ func Scheme(t testing.TB) *runtime.Scheme {
 func New(t testing.TB, existing ...client.Object) *Server {
 	t.Helper()
 	s := &Server{t: t, fail: map[string]error{}}
-	scheme := Scheme(t)
-	inner := fake.NewClientBuilder().WithScheme(scheme).WithObjects(existing...).
-		WithTypeConverters(clusterConverter(t), clientgoapply.NewTypeConverter(clientgoscheme.Scheme), managedfields.NewDeducedTypeConverter()).
-		WithStatusSubresource(&api.Cluster{}, &cmv1.Certificate{}).WithReturnManagedFields().Build()
+	clusters, err := clusterConverter()
+	if err != nil {
+		t.Fatal(err)
+	}
+	inner := fake.NewClientBuilder().WithScheme(newScheme(t)).WithObjects(existing...).
+		WithTypeConverters(clusters, clientgoapply.NewTypeConverter(clientgoscheme.Scheme), managedfields.NewDeducedTypeConverter()).
+		WithStatusSubresource(&api.Cluster{}, &api.Database{}, &api.DatabaseUser{}, &cmv1.Certificate{}).WithReturnManagedFields().Build()
 	s.Live = inner
 	s.Client = interceptor.NewClient(inner, interceptor.Funcs{
 		Get: s.get, Create: s.create, Update: s.update, Patch: s.patch, Apply: s.apply, Delete: s.delete,
 		SubResourcePatch: s.subPatch, SubResourceApply: s.subApply, SubResourceUpdate: s.subUpdate,
 	})
 	return s
+}
+
+// Index lets List select objects of this kind by a field, as an index of the manager's cache does.
+func (s *Server) Index(kind client.Object, field string, values client.IndexerFunc) {
+	s.t.Helper()
+	if err := fake.AddIndex(s.Live, kind, field, values); err != nil {
+		s.t.Fatal(err)
+	}
 }
 
 // Hide makes objects of these names invisible to Get, as they are to a cache that does not hold them.
@@ -149,14 +164,7 @@ func (s *Server) patch(ctx context.Context, c client.WithWatch, o client.Object,
 func (s *Server) apply(ctx context.Context, c client.WithWatch, o runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
 	s.wrote("apply", o)
 	s.may("apply", "", (&client.ApplyOptions{}).ApplyOptions(opts).FieldManager, o)
-	said, err := json.Marshal(o) // the answer takes its place
-	if err != nil {
-		return err
-	}
-	if err := c.Apply(ctx, o, opts...); err != nil {
-		return err
-	}
-	return takeFalse(ctx, c, said)
+	return c.Apply(ctx, o, opts...)
 }
 
 func (s *Server) delete(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {

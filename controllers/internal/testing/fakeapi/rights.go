@@ -1,7 +1,6 @@
 package fakeapi
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -11,7 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
-	"sigs.k8s.io/yaml"
+
+	"cnmsql.co/operator/controllers/internal/testing/manifests"
 )
 
 // ours is how the field managers of all reconcilers begin: who writes under another name, or under none, is a test.
@@ -59,15 +59,4 @@ func (s *Server) kindOf(o any) schema.GroupVersionKind {
 	return schema.GroupVersionKind{}
 }
 
-// readRole reads what the operator may do.
-var readRole = sync.OnceValues(func() (*rbacv1.ClusterRole, error) {
-	raw, path, err := readAbove("config/rbac/role.yaml")
-	if err != nil {
-		return nil, fmt.Errorf("reading the Role: %w", err)
-	}
-	role := &rbacv1.ClusterRole{}
-	if err := yaml.UnmarshalStrict(raw, role); err != nil {
-		return nil, fmt.Errorf("reading %s: %w", path, err)
-	}
-	return role, nil
-})
+var readRole = sync.OnceValues(manifests.Role)
