@@ -36,7 +36,7 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-// nobody is the managers of a Cluster that has no instance.
+// noInstances stands in for the instance managers of a Cluster that has no instances.
 type nobody struct{}
 
 func (nobody) Follow(types.NamespacedName, string, pki.Identity, []observer.Target) error { return nil }
@@ -71,8 +71,8 @@ func reconcilers(s *fakeapi.Server) map[string]reconcile.Reconciler {
 	}
 }
 
-// A Cluster that was stored while nobody could be asked: whatever is wrong with it, no reconciler panics, the condition
-// SpecValid says what the webhook would have said, and no instance is made from it.
+// An invalid Cluster can be stored while the webhook is down. No reconciler may panic on it or create an instance from
+// it, and the condition SpecValid must report what the webhook would have.
 func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) {
 	raw, err := os.ReadFile("../config/testdata/refused.yaml")
 	if err != nil {
@@ -96,7 +96,7 @@ func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) 
 		}
 		c := &api.Cluster{}
 		if json.Unmarshal(changed, c) != nil {
-			continue // the schema's to refuse: what cannot be read is not stored
+			continue // the CRD's schema rejects it, so it is never stored
 		}
 		c.Namespace, c.UID, c.Generation = "shop", "uid", 1
 		if c.Name == "" {
@@ -106,14 +106,14 @@ func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) 
 			wrong := validate.Cluster(c)
 			s := fakeapi.New(t, c)
 			all := reconcilers(s)
-			for _, name := range []string{"credentials", "certificates", "services", "lease", "fencing", "semisync", "topology"} { // who meets what the others wrote comes last
+			for _, name := range []string{"credentials", "certificates", "services", "lease", "fencing", "semisync", "topology"} { // topology reads what the others wrote
 				request := ctrl.Request{NamespacedName: client.ObjectKeyFromObject(c)}
 				if result, err := reconciled(t, name, all[name], request); err == nil && result.RequeueAfter > 0 && result.RequeueAfter < time.Second {
 					t.Errorf("%s looks again after %s", name, result.RequeueAfter)
 				}
 			}
 			if len(wrong) == 0 {
-				return // the CRD's to refuse, and harmless
+				return // only the CRD rejects it, and it is harmless
 			}
 			guarded++
 			now := &api.Cluster{}
@@ -139,7 +139,7 @@ func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) 
 	}
 }
 
-// reconciled makes a panic a failure that names who panicked.
+// reconciled turns a panic into a test failure that names the reconciler.
 func reconciled(t *testing.T, name string, r reconcile.Reconciler, request ctrl.Request) (result ctrl.Result, err error) {
 	t.Helper()
 	defer func() {

@@ -1,32 +1,27 @@
 package controllers
 
-// What the operator as a whole may do on the API server, in one place; `make
-// manifests` writes it to config/rbac/role.yaml.
+// These markers are all of the operator's permissions. `make manifests` writes them to config/rbac/role.yaml.
 //
-// What must stay true: no verb without a call that needs it. In particular the
-// operator cannot delete a Secret. It may delete a volume claim, for two things
-// alone: a person has asked for an instance to be made anew, and the status as it
-// is stored names that claim by its UID (controllers/topology, core.DeleteVolume);
-// or it never had a volume, and is to ask for another (core.DeleteUnbound).
-// It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
+// Grant no verb without a call that needs it. In particular, the operator cannot delete a Secret. It deletes a PVC in
+// only two cases. Either the user has requested a re-clone, and the stored status names the PVC by its UID
+// (controllers/topology, core.DeleteVolume). Or the PVC was never bound, and must request another volume
+// (core.DeleteUnbound). It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
 //
-// What is only read through the caches needs list and watch; get is given where
-// something is read from the API server itself. A dry-run patch, by which
-// controllers/internal/reconcile/apply reads, needs patch alone.
+// A kind that is read only through the caches needs list and watch. Direct reads from the API server need get.
+// controllers/internal/reconcile/apply reads with a dry-run patch, which needs only patch.
 //
-// A Role can be given away only by who holds all of its rules: update of
-// Clusters' status has no other use than being in the Role of an instance
-// (controllers/objects). Update of Leases is in it, too, and gives one back
-// whose holder has ended (controllers/topology). Update of finalizers lets an
-// object be owned by a Cluster that must not go before it.
+// The operator can grant a Role only if it holds all of its rules. It has update on the Clusters' status only because
+// the instances' Role does (controllers/objects). That Role also has update on Leases, which the operator uses to
+// release a Lease whose holder has exited (controllers/topology). Update on finalizers lets it set owner references
+// that block the deletion of a Cluster.
 //
-// Backups: schedules and the archive create and delete Backups, and a patch sets
-// their finalizer. Jobs take, verify and delete backups; the Secret of a Job is
-// deleted by the garbage collector. A Deployment serves a volume store.
+// The schedule and archive reconcilers create and delete Backups, and a patch sets their finalizer. Jobs take, verify
+// and delete backups; the garbage collector deletes a Job's Secret. A Deployment serves a volume store.
 //
 // A patch of a Database or DatabaseUser sets its finalizer. Image catalogs are only read.
 //
-// ResourceQuotas and PersistentVolumes are read to check a Pod's replacement (controllers/internal/reconcile/preflight).
+// ResourceQuotas and PersistentVolumes are read to check a Pod's replacement
+// (controllers/internal/reconcile/preflight).
 //
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases;databaseusers,verbs=list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases/status;databaseusers/status,verbs=patch

@@ -1,7 +1,7 @@
-// Package controllers puts together all reconcilers of Clusters.
+// Package controllers registers all reconcilers of Clusters.
 //
-// Each is a package of its own with its own field manager and its own part of the status; they share the caches and
-// the observer of instances that are made here, and nothing else.
+// Each reconciler is a package with its own field manager and its own part of the status. They share only the caches
+// and the instance observer that this package creates.
 package controllers
 
 import (
@@ -41,7 +41,7 @@ import (
 
 // Options configure all controllers.
 type Options struct {
-	// Rights are those of the operator; the manager's cache is to be made for their namespaces.
+	// Rights are the operator's permissions. The manager's cache must be built for their namespaces.
 	Rights scope.Rights
 	// OperatorImage is the image with the instance manager, for the init container of every Pod.
 	OperatorImage string
@@ -49,7 +49,7 @@ type Options struct {
 	MaxConcurrentReconciles int
 }
 
-// Scheme knows every kind that the controllers use.
+// Scheme returns a scheme with every kind that the controllers use.
 func Scheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, cmv1.AddToScheme} {
@@ -60,14 +60,14 @@ func Scheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// Cache is how the manager's cache is to be made: it holds what belongs to Clusters in these namespaces.
+// Cache returns the options for the manager's cache, which holds the objects of the Clusters in these namespaces.
 func Cache(names ...string) (cache.Options, error) { return scope.Cache(names...) }
 
 // CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while optional CRDs are missing.
 func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
 
-// Rights are what the operator may do in these namespaces; none means all. It is an error when it cannot work in any. live reads from
-// the API server itself.
+// Rights returns the operator's permissions in these namespaces; none means all. It fails if the operator cannot work
+// in any of them. live must read from the API server, not from a cache.
 func Rights(ctx context.Context, live client.Reader, names ...string) (scope.Rights, error) {
 	return scope.RightsIn(ctx, live, names...)
 }

@@ -50,8 +50,8 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, seen []found, p pl
 	return errors.Join(failed, err)
 }
 
-// step makes a Secret or fills its empty keys. Both are refused by the API server when somebody else was
-// there first: then the next pass sees what they did.
+// step creates a Secret or fills its empty keys. The API server rejects both if another writer came first. The next
+// pass then sees that write.
 func (r *Reconciler) step(ctx context.Context, c *api.Cluster, now *corev1.Secret, s step) error {
 	if s.create {
 		made := &corev1.Secret{Type: corev1.SecretTypeBasicAuth}

@@ -16,25 +16,25 @@ import (
 // maxUsername is the server's limit, in characters.
 const maxUsername = 32
 
-// account is one of a Cluster's accounts and where its password is.
+// account is one of a Cluster's accounts, with the Secret that holds its password.
 type account struct {
 	name   string
 	secret string
-	// field is where the user names the Secret; empty when it is the operator's own.
+	// field is the spec field in which the user names the Secret; empty for a generated Secret.
 	field string
-	// username is who it is. Empty: whom the user's Secret names.
+	// username is empty if the user's Secret supplies it.
 	username string
-	// fixed tells that the Secret must say exactly this user name.
+	// fixed is true if the Secret must have exactly this user name.
 	fixed bool
 	// anonymous accounts need no user name in their Secret.
 	anonymous bool
-	// kept tells that running Pods keep the Secret's files when it is gone: none is started without it.
+	// kept is true if running Pods still have the Secret's files after it is deleted, because no Pod starts without it.
 	kept bool
 	// maxPassword is in bytes of UTF-8; 0 means no limit.
 	maxPassword int
 }
 
-// accounts are all of a Cluster, in a fixed order.
+// accounts returns all accounts of a Cluster, in a fixed order.
 func accounts(c *api.Cluster) []account {
 	root := account{name: "root", secret: c.RootSecretName(), username: "root", anonymous: true}
 	if c.Spec.RootPasswordSecret != nil && c.Spec.RootPasswordSecret.Name != "" {
@@ -72,7 +72,7 @@ func application(c *api.Cluster) (account, bool) {
 	return app, app.field != "" || c.Status.Recovery == nil
 }
 
-// step is what is to be done to one Secret: make it, or give it the keys that it lacks.
+// step creates one Secret, or adds the keys that it lacks.
 type step struct {
 	account
 	create                     bool
@@ -81,14 +81,14 @@ type step struct {
 	address map[string][]byte
 }
 
-// plan is what is to be done, and what a person has to do.
+// plan has the operator's steps, and the problems that the user must fix.
 type plan struct {
 	steps    []step
 	missing  []string
 	problems []string
 }
 
-// decide looks at each account on its own: what is wrong with one does not keep the others from being made.
+// decide handles each account separately, so that a problem with one does not block the others.
 func decide(c *api.Cluster, seen []found) plan {
 	var p plan
 	for i, a := range accounts(c) {
@@ -107,7 +107,7 @@ func (p *plan) account(a account, f found, established bool) {
 			return
 		}
 		if a.name == "app" && !applicationName(a.username) {
-			// It would have to be deleted again: what has a value is not overwritten.
+			// The user would have to delete such a Secret, because a value is never overwritten.
 			p.problems = append(p.problems, fmt.Sprintf("the application account cannot be named %q: set spec.bootstrap.initdb.owner", a.username))
 			return
 		}
@@ -164,7 +164,7 @@ func incomplete(a account, username, password, established bool) string {
 	return text
 }
 
-// faults are values that the server or its protocol would not take.
+// faults describes the values that the server or its protocol would reject.
 func faults(a account, f found) []string {
 	var out []string
 	fault := func(format string, args ...any) {
@@ -192,12 +192,12 @@ func faults(a account, f found) []string {
 	return out
 }
 
-// applicationName tells whether an account of the application may be called so.
+// applicationName reports whether name is valid for the application's account.
 func applicationName(name string) bool {
 	return !api.ReservedAccount(name) && utf8.RuneCountInString(name) <= maxUsername && !strings.ContainsAny(name, "\n\r\x00")
 }
 
-// condition tells a person where the Cluster stands once the steps are done.
+// condition is CredentialsReady after the steps have run.
 func (p *plan) condition(failed error) metav1.Condition {
 	out := metav1.Condition{Type: api.ConditionCredentialsReady, Status: metav1.ConditionFalse}
 	switch {

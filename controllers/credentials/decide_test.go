@@ -27,7 +27,7 @@ func secret(username, password string) found {
 	return found{secret: &corev1.Secret{Data: data}}
 }
 
-// complete are the Secrets of a Cluster in which nothing is wrong: root, app, replication, control.
+// complete returns the valid Secrets of a Cluster: root, app, replication, control.
 func complete() []found {
 	return []found{secret("root", "p"), secret("app", "p"), secret(api.AccountReplication, "p"), secret(api.AccountControl, "p")}
 }
@@ -37,7 +37,7 @@ func TestDecide(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		given  func(*api.Cluster, []found)
-		steps  []string // secret: what is done to it
+		steps  []string // each a Secret and the action on it
 		reason string
 		says   []string
 	}{

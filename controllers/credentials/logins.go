@@ -16,7 +16,7 @@ type Login struct {
 	// Usable is false if CredentialsReady names a problem with the Secret. The other fields are then empty.
 	Usable                          bool
 	User, Password, ResourceVersion string
-	// Generated reports whether the operator created the Secret for this very Cluster, not for an earlier one.
+	// Generated reports whether the operator created the Secret for this Cluster, not for an earlier one of its name.
 	Generated bool
 }
 

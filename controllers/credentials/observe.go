@@ -12,10 +12,10 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// found is a Secret as it is now; it is nil when there is none.
+// found is the current state of an account's Secret. secret is nil if it does not exist.
 type found struct {
 	secret *corev1.Secret
-	// theirs tells that another controller than this Cluster keeps it.
+	// theirs is true if the Secret's controller is not this Cluster.
 	theirs bool
 }
 

@@ -20,17 +20,17 @@ const Manager = "cnmsql-credentials"
 type Options struct {
 	// Secrets is the cache of Secrets' metadata, from scope.Secrets.
 	Secrets cache.Cache
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps the Secrets of Clusters.
+// Reconciler maintains the password Secrets of Clusters.
 type Reconciler struct {
 	Client client.Client
 	// Live reads from the API server itself.
 	Live   client.Reader
 	Events events.EventRecorder
-	// Password makes a new password of at most 32 characters.
+	// Password generates a password of at most 32 characters.
 	Password func() string
 }
 
@@ -46,9 +46,9 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Complete(r)
 }
 
-// Reconcile makes the Secrets of one Cluster complete, or says what is missing.
+// Reconcile completes the Secrets of one Cluster, or reports what is missing.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
-	// Not from the cache: an old copy could say that there is no primary yet.
+	// Not from the cache: a stale copy might show no primary yet, and allow a new password.
 	c, err := scope.Cluster(ctx, r.Live, req.NamespacedName)
 	if c == nil {
 		return ctrl.Result{}, err

@@ -198,7 +198,7 @@ func TestEverySecretOfAClusterLeadsBackToIt(t *testing.T) {
 	}
 }
 
-// The API server refuses an event whose text is longer.
+// The API server rejects an event whose note is too long.
 func TestWhatIsMissingFitsIntoAnEvent(t *testing.T) {
 	c := aCluster()
 	c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: strings.Repeat("r", 253)}

@@ -17,7 +17,8 @@ func secretNames(o client.Object) []string {
 	return []string{c.RootSecretName(), c.AppSecretName(), c.ReplicationSecretName(), c.ControlSecretName()}
 }
 
-// established is what of the status matters here: from then on nothing is generated. A recovered Cluster needs no application Secret.
+// established is the part of the status that this reconciler reads. Nothing is generated for an established Cluster,
+// and a recovered one needs no application Secret.
 func established(s *api.ClusterStatus) any {
 	return [2]bool{(&api.Cluster{Status: *s}).Established(), s.Recovery != nil}
 }

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// How long certificates are valid, and how long before the end they are renewed.
+// How long certificates are valid, and how long before expiry they are renewed.
 const (
 	authorityDuration = 10 * 365 * 24 * time.Hour
 	authorityRenewal  = 365 * 24 * time.Hour
@@ -22,8 +22,8 @@ const (
 	leafRenewal       = 30 * 24 * time.Hour
 )
 
-// Issuers are the one that signs the Cluster's own certificate authority, that authority, and those of the user's
-// authorities that certificates are to be issued from.
+// Issuers returns the self-signed issuer of the Cluster's CA, the issuer for that CA, and one for each user-provided CA
+// that must issue certificates.
 func Issuers(c *api.Cluster) []*cmv1.Issuer {
 	selfSigned := &cmv1.Issuer{ObjectMeta: meta(c, selfSignedIssuer(c))}
 	selfSigned.Spec.SelfSigned = &cmv1.SelfSignedIssuer{}
@@ -46,8 +46,8 @@ func authorityIssuer(c *api.Cluster, name, secret string) *cmv1.Issuer {
 
 func selfSignedIssuer(c *api.Cluster) string { return c.Name + "-selfsigned" }
 
-// serverIssuer and clientIssuer are names that no other Cluster's issuers have: not those of the user's authorities, and above
-// all not that of its own, <its name>-ca, for which nobody else may sign.
+// serverIssuer and clientIssuer cannot collide with an issuer of another Cluster. Above all they cannot be that
+// Cluster's <name>-ca, which must sign only with its own CA.
 func serverIssuer(c *api.Cluster) string { return c.Name + "-ca-servers" }
 func clientIssuer(c *api.Cluster) string { return c.Name + "-ca-clients" }
 
@@ -58,9 +58,9 @@ func certificatesOf(c *api.Cluster) api.CertificatesConfiguration {
 	return *c.Spec.Certificates
 }
 
-// Certificates are all that is issued for the Cluster, each named as its Secret: the authority, the operator's, the
-// replicas', and one for each instance. An instance has a second one for its server where that comes from another issuer:
-// the control API trusts whom the Cluster's own authority signs for, so nobody else may sign for it.
+// Certificates returns all Certificates of the Cluster, each named after its Secret: the CA, the operator's, the
+// replicas', and one for each instance. An instance gets a second one for mysqld if that comes from another issuer. The
+// control API trusts whatever the Cluster's CA has signed, so no other issuer may sign its certificates.
 func Certificates(c *api.Cluster, instances []string) []*cmv1.Certificate {
 	list := []*cmv1.Certificate{authorityCertificate(c), clientCertificate(c), replicationCertificate(c)}
 	if s := certificatesOf(c); s.ReplicationTLSSecret == nil && s.ClientCASecret != nil {
@@ -78,8 +78,8 @@ func Certificates(c *api.Cluster, instances []string) []*cmv1.Certificate {
 	return list
 }
 
-// Authority is the Secret with the authority's certificate, tls.crt, that signs a certificate; empty for one that no
-// authority of the Cluster's or the user's signs.
+// Authority names the Secret whose tls.crt is the CA that signs cert. It is empty unless that is the Cluster's CA or a
+// user-provided one.
 func Authority(c *api.Cluster, cert *cmv1.Certificate) string {
 	for _, issuer := range Issuers(c) {
 		if issuer.Spec.CA != nil && cert.Spec.IssuerRef.Name == issuer.Name && cert.Spec.IssuerRef.Kind == cmv1.IssuerKind {
@@ -89,15 +89,15 @@ func Authority(c *api.Cluster, cert *cmv1.Certificate) string {
 	return ""
 }
 
-// Trust is the Secret with the authorities that are trusted, in PEM.
+// Trust is the Secret with the trusted CAs, in PEM.
 func Trust(c *api.Cluster, control, servers, clients []byte) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: meta(c, c.TrustSecretName()), Data: map[string][]byte{
 		api.TrustControl: control, api.TrustServers: servers, api.TrustClients: clients,
 	}}
 }
 
-// ControlIdentity is by which instances are asked, from the Secrets of the client certificate and of what is trusted, of
-// which there may be none.
+// ControlIdentity returns the TLS identity for calls to the instances' control API. It is built from the Secrets with
+// the client certificate and with the trusted CAs. trust may be nil.
 func ControlIdentity(certificate, trust *corev1.Secret) pki.Identity {
 	i := pki.Identity{
 		CA:          certificate.Data[api.SecretKeyCA],
@@ -109,7 +109,7 @@ func ControlIdentity(certificate, trust *corev1.Secret) pki.Identity {
 	return i
 }
 
-// authorityCertificate keeps its key when it is renewed, so that certificates issued before stay valid.
+// caCertificate keeps its key when it is renewed, so that the certificates it has issued stay valid.
 func authorityCertificate(c *api.Cluster) *cmv1.Certificate {
 	cert := certificateOf(c, meta(c, c.CASecretName()), c.Name+" certificate authority")
 	cert.Spec.IsCA = true
@@ -133,8 +133,8 @@ func replicationCertificate(c *api.Cluster) *cmv1.Certificate {
 	return cert
 }
 
-// replicaCertificate is the replicas' where an authority of the user's signs for them: another one, so that those who use the
-// first go on with it until their Pods are made anew, and what is trusted has arrived.
+// replicaCertificate is the replicas' client certificate when a user-provided CA signs it. It is separate from
+// replicationCertificate, so that running Pods keep that one until they are recreated and the new CA is trusted.
 func replicaCertificate(c *api.Cluster) *cmv1.Certificate {
 	cert := certificateOf(c, meta(c, c.SignedReplicaTLSSecretName()), api.SubjectReplication)
 	cert.Spec.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageClientAuth}
@@ -142,7 +142,7 @@ func replicaCertificate(c *api.Cluster) *cmv1.Certificate {
 	return cert
 }
 
-// serverCertificate also proves an instance to its peers, hence both usages.
+// serverCertificate also authenticates an instance to its peers, so it has both usages.
 func serverCertificate(c *api.Cluster, instance string) *cmv1.Certificate {
 	cert := certificateOf(c, instanceMeta(c, instance, api.ServerTLSSecretName(instance)), instance)
 	cert.Spec.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageServerAuth, cmv1.UsageClientAuth}
@@ -151,8 +151,8 @@ func serverCertificate(c *api.Cluster, instance string) *cmv1.Certificate {
 	return cert
 }
 
-// mysqlCertificate is what an instance's server shows where it does not come from the Cluster's own authority. It has no
-// other names than those of the network, since an issuer for many need not sign for others.
+// mysqlCertificate is what mysqld presents if its certificate does not come from the Cluster's CA. It has no localhost
+// name and no IP address, because a shared issuer may refuse to sign those.
 func mysqlCertificate(c *api.Cluster, instance string) *cmv1.Certificate {
 	cert := certificateOf(c, instanceMeta(c, instance, c.MySQLTLSSecretName(instance)), instance)
 	cert.Spec.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageServerAuth}
@@ -204,7 +204,7 @@ func certificateOf(c *api.Cluster, m metav1.ObjectMeta, commonName string) *cmv1
 	return cert
 }
 
-// secretLabels are ours alone: inherited metadata is on the Certificate.
+// secretLabels returns only the operator's labels. Inherited metadata goes on the Certificate.
 func secretLabels(labels map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, key := range []string{LabelManagedBy, api.LabelCluster, api.LabelInstance} {

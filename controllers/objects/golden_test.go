@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "write the golden files")
 
 var options = objects.Options{OperatorImage: "cnmsql/operator:dev"}
 
-// minimal is a Cluster with nothing but what must be given.
+// minimal is a Cluster with only the required fields.
 func minimal() *api.Cluster {
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1", UID: "uid-of-c1"}}
 	c.Spec.Instances = 3

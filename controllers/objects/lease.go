@@ -9,8 +9,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Lease is the Lease of the primary role as it is first made, held by holder, or free when that is empty.
-// Afterwards the instances write it, and the operator only to give it back for a manager that has ended.
+// Lease is the primary Lease as it is created: held by holder, or free if that is empty. After that the instances write
+// it. The operator writes it only to release it for a manager that has exited.
 func Lease(c *api.Cluster, holder string, now time.Time) *coordinationv1.Lease {
 	m := meta(c, c.LeaseName())
 	lease := &coordinationv1.Lease{ObjectMeta: m}

@@ -10,7 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// LabelManagedBy and ManagedBy mark what the operator makes, for people and their tools.
+// LabelManagedBy and ManagedBy mark the operator's objects for users and their tools.
 const (
 	LabelManagedBy = "app.kubernetes.io/managed-by"
 	ManagedBy      = "cnmsql"
@@ -39,13 +39,13 @@ func Owner(c *api.Cluster) metav1.OwnerReference {
 	return *metav1.NewControllerRef(c, api.GroupVersion.WithKind("Cluster"))
 }
 
-// Labels are the labels of an object of the Cluster, or of one of its instances when that is given: the
-// inherited ones, then ours over them. The labels of routing (role, routable) are never among them.
+// Labels returns the labels for an object of the Cluster, or of one instance if it is given. The operator's labels
+// override inherited ones. The routing labels (role, routable) are never included.
 func Labels(c *api.Cluster, instance string) map[string]string {
 	return labels(c, instance, inherited(c).Labels)
 }
 
-// labels lays ours over the user's, which it does not change.
+// labels returns a copy of the user's labels, overridden by the operator's.
 func labels(c *api.Cluster, instance string, user map[string]string) map[string]string {
 	labels := map[string]string{}
 	maps.Copy(labels, user)
@@ -60,7 +60,7 @@ func labels(c *api.Cluster, instance string, user map[string]string) map[string]
 	return labels
 }
 
-// Annotations are the inherited annotations without those that are ours; nil when there are none.
+// Annotations returns the inherited annotations, except those with the operator's prefix; nil if none are inherited.
 func Annotations(c *api.Cluster) map[string]string {
 	return annotations(inherited(c).Annotations)
 }
@@ -72,7 +72,7 @@ func inherited(c *api.Cluster) api.EmbeddedMetadata {
 	return api.EmbeddedMetadata{}
 }
 
-// annotations are the user's without those that are ours; nil when there are none.
+// annotations returns the user's annotations, except those with the operator's prefix; nil if user is empty.
 func annotations(user map[string]string) map[string]string {
 	if len(user) == 0 {
 		return nil
@@ -82,7 +82,7 @@ func annotations(user map[string]string) map[string]string {
 	return annotations
 }
 
-// Instances are the names of the instances that exist and of those that are to be made next, by ordinal.
+// Instances returns the names of the existing instances and of those still to be created, by ordinal.
 func Instances(c *api.Cluster) []string {
 	names := slices.Clone(c.Status.InstanceNames)
 	for next := latest(c) + 1; len(names) < int(c.Spec.Instances); next++ {
@@ -91,9 +91,9 @@ func Instances(c *api.Cluster) []string {
 	return names
 }
 
-// Removed tells whether an instance was taken out of the Cluster, for good since its number is not given again.
-// What was made for it alone may go as soon as it also has no Pod. It is false for an instance that is still to
-// be made, for one that a change of primary concerns, and for all when the status may have been lost.
+// Removed reports whether an instance was removed from the Cluster. That is permanent, because ordinals are not reused.
+// Its objects may be deleted once its Pod is gone too. Removed is false for an instance that is still to be created or
+// is part of a primary transition, and for every instance if the status may have been lost.
 func Removed(c *api.Cluster, instance string) bool {
 	s := &c.Status
 	ordinal, ours := c.InstanceOrdinal(instance)
@@ -106,7 +106,7 @@ func Removed(c *api.Cluster, instance string) bool {
 	return ordinal <= latest(c) && instance != s.CurrentPrimary && !slices.Contains(s.InstanceNames, instance)
 }
 
-// latest is the highest ordinal that was ever given.
+// latest is the highest ordinal ever used.
 func latest(c *api.Cluster) int32 {
 	n := c.Status.LatestGeneratedNode
 	for _, name := range c.Status.InstanceNames {

@@ -9,8 +9,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// metricsCertificate is for whoever scrapes the instances. It has another usage than "client auth", so mysqld and the
-// control API refuse it although they trust its CA. The metrics port requires this usage.
+// metricsCertificate is the client certificate for scraping the instances. Its usage is not "client auth", so mysqld
+// and the control API reject it although they trust its CA. The metrics port requires its usage.
 func metricsCertificate(c *api.Cluster) *cmv1.Certificate {
 	cert := certificateOf(c, meta(c, c.MetricsTLSSecretName()), api.SubjectMetrics)
 	cert.Spec.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageIPsecUser}

@@ -8,10 +8,12 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// PDB lets one instance at a time be evicted, whatever its role: a stopping primary first gives the role away. It is
-// the only budget over these Pods, since of two each would wait for the other. Its number is one that needs nobody to
-// know how many Pods there should be. Nil when there is to be none: it is switched off, nodes are being maintained, the
-// Cluster is hibernated, or there is but one instance, which a budget could only keep from ever being evicted.
+// PDB allows the eviction of one instance at a time, whatever its role: a stopping primary hands off first. It is the
+// only budget for these Pods, because two budgets would wait for each other. Its minAvailable is an absolute number, so
+// Kubernetes need not know the expected number of Pods.
+//
+// It returns nil if the budget is disabled, during node maintenance, for a hibernated Cluster, and for a single
+// instance, which could otherwise never be evicted.
 func PDB(c *api.Cluster) *policyv1.PodDisruptionBudget {
 	members := len(c.Status.InstanceNames)
 	if c.Spec.EnablePDB == nil || !*c.Spec.EnablePDB || c.MaintenanceInProgress() || c.Hibernated() || members < 2 {

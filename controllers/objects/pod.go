@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Options are what objects need to know beside the Cluster.
+// Options are the builders' inputs other than the Cluster.
 type Options struct {
 	// OperatorImage is the image with the instance manager.
 	OperatorImage string
@@ -43,8 +43,8 @@ const (
 // serverID is the user and group of the server in the published images.
 const serverID = int64(999)
 
-// Pod is the Pod of one instance, built from the revision that the instance should run. It carries no role: that is a
-// label put on it later.
+// Pod is the Pod of one instance, built from the revision that the instance should run. It has no role label; that is
+// set later.
 func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	c = c.ForInstance(instance)
 	pod := &corev1.Pod{ObjectMeta: instanceMeta(c, instance, instance)}
@@ -66,8 +66,8 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	return pod
 }
 
-// RoleGeneration is the generation in which the labels of a Pod's role were last written; -1 when it does not say so, as
-// one that was made before there was this annotation.
+// RoleGeneration is the generation in which a Pod's role labels were last written. It is -1 without a valid annotation,
+// as on a Pod that an older operator created.
 func RoleGeneration(pod *corev1.Pod) int64 {
 	n, err := strconv.ParseInt(pod.Annotations[api.AnnotationRoleGeneration], 10, 64)
 	if err != nil || n < 0 {
@@ -76,17 +76,17 @@ func RoleGeneration(pod *corev1.Pod) int64 {
 	return n
 }
 
-// TemplateHash is what the instance's Pod would carry as AnnotationTemplateHash if it were made now.
+// TemplateHash is the AnnotationTemplateHash that the instance's Pod would get if it were created now.
 func TemplateHash(c *api.Cluster, instance string, o Options) string {
 	spec := podSpec(c.ForInstance(instance), instance, o)
 	return hash(&spec)
 }
 
-// hash is of a Pod's or a volume claim's specification.
+// hash returns the hash of a Pod's or a PVC's spec.
 func hash(spec any) string {
 	raw, err := json.Marshal(spec)
 	if err != nil {
-		// Neither has a value that cannot be encoded; an empty hash makes the Pod outdated, not lost.
+		// Both specs always encode. An empty hash would only mark the Pod as outdated.
 		return ""
 	}
 	sum := sha256.Sum256(raw)
@@ -124,9 +124,9 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 	return spec
 }
 
-// patience with the cluster's DNS is short. When a node dies, one of the servers behind the DNS's address may have died with
-// it, and each question that it would have got is lost. With the 5 s that a resolver waits by itself, and three questions for a
-// source's name, a replica is away for up to half a minute when it matters most.
+// dnsConfig shortens the resolver's timeout. A failed node may take one of the cluster's DNS servers with it, and the
+// queries routed there are lost. With the default timeout of 5 s and three queries for a source's name, a replica would
+// stay disconnected for up to half a minute, just when a failover needs it.
 func patience() *corev1.PodDNSConfig {
 	return &corev1.PodDNSConfig{Options: []corev1.PodDNSConfigOption{
 		{Name: "timeout", Value: new("1")}, {Name: "attempts", Value: new("4")},
@@ -148,8 +148,9 @@ func InstallContainer(c *api.Cluster, o Options) corev1.Container {
 	}
 }
 
-// resources are as specified. Where nothing is, a tenth of a processor is requested: on a busy node a Pod without a request may get none for as
-// long as a lease lasts. Memory is not, since a request above the limit that a namespace gives by default would be refused.
+// resources returns spec.resources, or a request of 100m CPU if that is empty. On a busy node, a Pod without a request
+// may get no CPU for a whole lease duration. Memory is not requested, because a request above the namespace's default
+// limit would be rejected.
 func resources(c *api.Cluster) corev1.ResourceRequirements {
 	if len(c.Spec.Resources.Requests) > 0 || len(c.Spec.Resources.Limits) > 0 {
 		return c.Spec.Resources
@@ -176,7 +177,7 @@ func serverContainer(c *api.Cluster, instance string) corev1.Container {
 			port("probes", api.PortProbes),
 			port("metrics", api.PortMetrics),
 		},
-		// Nothing is sent to end the container before it can hear it.
+		// The hook keeps the kubelet from sending SIGTERM before the manager handles signals.
 		Lifecycle:      &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{PathController + "/instance", "listening"}}}},
 		StartupProbe:   probe("/startupz", 1, 1, c.Spec.MaxStartDelay),
 		LivenessProbe:  probe("/livez", 5, 3, 3),
@@ -189,7 +190,7 @@ func port(name string, number int32) corev1.ContainerPort {
 	return corev1.ContainerPort{Name: name, ContainerPort: number, Protocol: corev1.ProtocolTCP}
 }
 
-// probe asks the manager each period seconds; failures in a row make it fail.
+// probe queries the manager every period seconds, and fails after that many consecutive failures.
 func probe(path string, period, timeout, failures int32) *corev1.Probe {
 	return &corev1.Probe{
 		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{
@@ -210,7 +211,7 @@ func env(c *api.Cluster, instance string) []corev1.EnvVar {
 		{Name: "CNMSQL_NAMESPACE", Value: c.Namespace},
 		{Name: "CNMSQL_INSTANCE", Value: instance},
 		{Name: "CNMSQL_LOG_LEVEL", Value: string(c.Spec.LogLevel.Canonical())},
-		// What the kubelet gives this very Pod, whatever the Cluster says later.
+		// The grace period of this Pod, which a later change of the spec does not affect.
 		{Name: "CNMSQL_GRACE_SECONDS", Value: strconv.Itoa(int(c.Spec.MaxStopDelay))},
 		downward("CNMSQL_POD_UID", "metadata.uid"),
 	}

@@ -7,7 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// affinity keeps the Cluster's Pods apart, and adds what the user asks for.
+// affinity spreads the Cluster's Pods, and adds the user's rules.
 func affinity(c *api.Cluster) *corev1.Affinity {
 	a := &c.Spec.Affinity
 	out := &corev1.Affinity{
@@ -24,7 +24,7 @@ func affinity(c *api.Cluster) *corev1.Affinity {
 	return out
 }
 
-// apart adds our own term, first, to the user's.
+// withAntiAffinity puts the operator's terms before the user's.
 func apart(c *api.Cluster, user *corev1.PodAntiAffinity) *corev1.PodAntiAffinity {
 	if user == nil {
 		user = &corev1.PodAntiAffinity{}
@@ -34,7 +34,7 @@ func apart(c *api.Cluster, user *corev1.PodAntiAffinity) *corev1.PodAntiAffinity
 		TopologyKey:   c.Spec.Affinity.TopologyKey,
 	}
 	if term.TopologyKey != corev1.LabelTopologyZone {
-		// Volumes often belong to a zone, and keep an instance where it was made.
+		// Volumes are often zonal, so an instance stays in the zone where it was created.
 		zone := term
 		zone.TopologyKey = corev1.LabelTopologyZone
 		prefer(user, 50, zone)

@@ -66,7 +66,7 @@ func scratch(name string) corev1.Volume {
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 }
 
-// certificate mounts a certificate with its key, and further keys of its Secret. A Pod is not started without any of them.
+// certificate mounts a certificate, its key, and further keys of its Secret. The Pod starts only if all of them exist.
 func certificate(c *api.Cluster, name, secret string, further ...string) corev1.Volume {
 	source := &corev1.SecretVolumeSource{SecretName: secret, DefaultMode: secretMode(c)}
 	for _, key := range append(further, corev1.TLSCertKey, corev1.TLSPrivateKeyKey) {
@@ -75,7 +75,7 @@ func certificate(c *api.Cluster, name, secret string, further ...string) corev1.
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{Secret: source}}
 }
 
-// trust mounts the trusted authorities. No Pod waits for them: the Cluster's own comes with the instance's certificate.
+// trust mounts the trusted CAs. The volume is optional, because the Cluster's CA comes with the instance's certificate.
 func trust(c *api.Cluster) corev1.Volume {
 	return corev1.Volume{Name: volumeTrust, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
 		SecretName: c.TrustSecretName(), DefaultMode: secretMode(c), Optional: new(true),
@@ -89,8 +89,8 @@ func store(c *api.Cluster) corev1.Volume {
 	}}}
 }
 
-// credentials projects the accounts, one directory each. No Pod waits for those of root and the application: with their
-// passwords a server is made, and starts without them ever after.
+// credentials projects one directory for each account. Root and the application are optional: their passwords are
+// needed to initialize a server, but never to start it.
 func credentials(c *api.Cluster) corev1.Volume {
 	root := account("root", c.RootSecretName(), api.SecretKeyUsername, api.SecretKeyPassword)
 	app := account("app", c.AppSecretName(), api.SecretKeyUsername, api.SecretKeyPassword)
@@ -113,8 +113,8 @@ func account(directory, secret string, keys ...string) corev1.VolumeProjection {
 	return corev1.VolumeProjection{Secret: source}
 }
 
-// secretMode lets the server's group read. Without a group on the volumes (a replaced security context) only
-// "everybody in this container" is left.
+// secretMode lets the server's group read the files. If a replaced security context has no fsGroup, they must be
+// readable by every user in the container.
 func secretMode(c *api.Cluster) *int32 {
 	if p := c.Spec.PodSecurityContext; p != nil && p.FSGroup == nil {
 		return new(int32(0o444))

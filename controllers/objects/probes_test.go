@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// The kubelet gives a server as long as the specification does, looks often, and asks for the liveness only then.
+// The startup probe runs often and allows maxStartDelay. The liveness probe begins only after it.
 func TestTheStartupProbeWaitsAsLongAsAStartMayTake(t *testing.T) {
 	for _, delay := range []int32{10, 600, api.DefaultMaxStartDelay} {
 		c := minimal()
@@ -24,7 +24,7 @@ func TestTheStartupProbeWaitsAsLongAsAStartMayTake(t *testing.T) {
 	}
 }
 
-// Probes are answered by the manager alone, on a port of their own without TLS: also while there are no certificates.
+// The manager answers probes on a separate port without TLS, so they work before any certificate exists.
 func TestProbesNeedNoCertificate(t *testing.T) {
 	container := objects.Pod(minimal(), "c1-1", options).Spec.Containers[0]
 	ports := map[string]int32{}
@@ -46,7 +46,7 @@ func TestProbesNeedNoCertificate(t *testing.T) {
 	}
 }
 
-// Names of instances resolve before these are Ready: a replica becomes Ready only once it has reached its source.
+// An instance's name must resolve before it is Ready, because a replica becomes Ready only after it reaches its source.
 func TestAnInstancesNameResolvesWhateverItsState(t *testing.T) {
 	s := objects.InstanceService(minimal(), "c1-2")
 	if !s.Spec.PublishNotReadyAddresses || s.Spec.ClusterIP != corev1.ClusterIPNone || s.Spec.Selector[api.LabelInstance] != "c1-2" {

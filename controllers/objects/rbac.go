@@ -9,8 +9,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// ServiceAccount is the identity of one instance, with what the user's template adds to it: the template wins over
-// the inherited metadata, and ours over both.
+// ServiceAccount is the identity of one instance. The user's template overrides inherited metadata, and the operator's
+// metadata overrides both.
 func ServiceAccount(c *api.Cluster, instance string) *corev1.ServiceAccount {
 	m := instanceMeta(c, instance, api.InstanceServiceAccountName(instance))
 	if t := c.Spec.ServiceAccountTemplate; t != nil {
@@ -21,7 +21,7 @@ func ServiceAccount(c *api.Cluster, instance string) *corev1.ServiceAccount {
 	return &corev1.ServiceAccount{ObjectMeta: m}
 }
 
-// over lays the particular over the general.
+// over merges two maps. particular wins.
 func over(general, particular map[string]string) map[string]string {
 	out := map[string]string{}
 	maps.Copy(out, general)
@@ -49,7 +49,7 @@ func Role(c *api.Cluster, instance string) *rbacv1.Role {
 	return &rbacv1.Role{ObjectMeta: instanceMeta(c, instance, api.InstanceServiceAccountName(instance)), Rules: rules}
 }
 
-// RoleBinding gives the Role to the ServiceAccount.
+// RoleBinding binds the Role to the ServiceAccount.
 func RoleBinding(c *api.Cluster, instance string) *rbacv1.RoleBinding {
 	name := api.InstanceServiceAccountName(instance)
 	return &rbacv1.RoleBinding{

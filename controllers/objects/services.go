@@ -10,9 +10,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// RoleServices are the Services that applications connect to: the default ones that are not disabled, then those that the
-// user adds. rw leads to Ready Pods only; ro and r also to Pods that are not Ready, without a bound of the replicas' lag,
-// but carry the label of routing, which is taken from a Pod that must not be reached.
+// RoleServices returns the Services that applications connect to: the enabled default ones, then the additional ones.
+// rw routes only to Ready Pods. ro and r also route to other Pods if readsIgnoreReadiness. All select the routable
+// label, which is removed from a Pod that clients must not reach.
 func RoleServices(c *api.Cluster) []*corev1.Service {
 	var list []*corev1.Service
 	shared := c.ServiceTemplate()
@@ -37,7 +37,7 @@ func additionalService(c *api.Cluster, more api.ManagedService) *corev1.Service 
 	return roleService(c, more.Name, more.SelectorType, c.SpecOf(more), c.ServiceTemplate().Metadata, own)
 }
 
-// roleService is a Service for a role, with what the user says about it; metadata is laid over it in turn.
+// roleService builds the Service for a role from the user's template. Later metadata overrides earlier metadata.
 func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api.ServiceTemplateSpec, metadata ...api.EmbeddedMetadata) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: meta(c, c.ServiceName(name))}
 	for _, m := range metadata {
@@ -68,7 +68,7 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 // keeps serving reads while it has no primary, unless maxReadyLag makes its readiness depend on its lag.
 func readsIgnoreReadiness(c *api.Cluster) bool { return c.UsesLease() && c.MaxReadyLag() == 0 }
 
-// lay puts a user's labels and annotations over others.
+// mergeMetadata copies the user's labels and annotations over those of m.
 func lay(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {
 	if len(user.Annotations) > 0 && m.Annotations == nil {
 		m.Annotations = map[string]string{}
@@ -77,8 +77,8 @@ func lay(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {
 	maps.Copy(m.Annotations, user.Annotations)
 }
 
-// InstanceService gives one instance a name in DNS, whatever its state: replicas, the operator and other
-// instances reach it by that.
+// InstanceService gives one instance a DNS name, whatever its state. The operator and the other instances connect to
+// that name.
 func InstanceService(c *api.Cluster, instance string) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: instanceMeta(c, instance, instance)}
 	s.Spec.Type = corev1.ServiceTypeClusterIP

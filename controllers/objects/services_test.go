@@ -45,7 +45,7 @@ func TestEachFieldOfATemplateReachesTheService(t *testing.T) {
 	for _, s := range objects.RoleServices(c) {
 		want := template
 		if s.Name != "c1-own" {
-			// One Service alone can have that port, and one that leads to instances has no name elsewhere.
+			// Only one Service can have that port, and a Service with a selector has no external name.
 			want.HealthCheckNodePort, want.ExternalName = 0, ""
 		}
 		if got := said(s); !reflect.DeepEqual(got, want) || len(s.Spec.Ports) != 1 || s.Spec.Ports[0].Port != api.PortMySQL {
@@ -54,7 +54,8 @@ func TestEachFieldOfATemplateReachesTheService(t *testing.T) {
 	}
 }
 
-// A Service has what the user says of it, and of what is said for all only what fits its type: the API server refuses the rest.
+// A Service gets all of its own template, but only those shared fields that its type allows. The API server would
+// reject the others.
 func TestAServiceOfAnotherTypeTakesWhatFitsIt(t *testing.T) {
 	shared := api.ServiceTemplateSpec{
 		Type: corev1.ServiceTypeLoadBalancer, ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicyLocal, SessionAffinity: corev1.ServiceAffinityClientIP,
@@ -92,7 +93,7 @@ func TestAServiceOfAnotherTypeTakesWhatFitsIt(t *testing.T) {
 	}
 }
 
-// said is what a template says of a Service.
+// templateOf returns the fields of a Service that a template can set.
 func said(s *corev1.Service) api.ServiceTemplateSpec {
 	return api.ServiceTemplateSpec{
 		Type: s.Spec.Type, ExternalTrafficPolicy: s.Spec.ExternalTrafficPolicy, SessionAffinity: s.Spec.SessionAffinity,

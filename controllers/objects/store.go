@@ -52,7 +52,7 @@ func StoreSecret(c *api.Cluster, data map[string][]byte) *corev1.Secret {
 // Deployment runs the server on a claim.
 func (s StoreServer) Deployment(c *api.Cluster, claimName string, o Options) *appsv1.Deployment {
 	labels := Labels(c, "")
-	delete(labels, api.LabelCluster) // the Pod is no instance
+	delete(labels, api.LabelCluster) // the Pod is not an instance
 	maps.Copy(labels, s.selector(c))
 	return &appsv1.Deployment{ObjectMeta: meta(c, s.Name(c)), Spec: appsv1.DeploymentSpec{
 		Replicas:                new(int32(1)),

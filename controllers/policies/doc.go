@@ -1,6 +1,6 @@
-// Package policies watches over the ValidatingAdmissionPolicies that limit what instances may write (config/admission).
-// Nothing else depends on them, so that nobody would see that they were never installed, were deleted, or are bound to
-// other namespaces than the operator works in: this says so, in the log and as a metric.
+// Package policies checks the ValidatingAdmissionPolicies that limit what instances may write (config/admission).
+// Nothing fails without them, so a user would not notice that they were never installed, were deleted, or are bound to
+// the wrong namespaces. This package reports that in the log and as a metric.
 //
-// What holds: it only reads. It knows a policy by its label, since its name differs from one installation to another.
+// It only reads. It finds a policy by its label, because the name differs between installations.
 package policies

@@ -9,14 +9,14 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// Label is on a policy and on its binding; its value says which policy it is.
+// Label is on a policy and on its binding. Its value identifies the policy.
 const Label = "mysql.cnmsql.co/policy"
 
-// Required are the values of Label of the policies that an installation has.
+// Required returns the Label values of the policies that an installation needs.
 func Required() []string { return []string{"instance-lease", "instance-pods", "instance-status"} }
 
-// missing are the policies that are not in force in every one of the namespaces, by the value of their label; no
-// namespaces means all.
+// missing returns the Label values of the policies that are not enforced in all of the namespaces. No namespaces means
+// the whole Kubernetes cluster.
 func missing(policies []admissionv1.ValidatingAdmissionPolicy, bindings []admissionv1.ValidatingAdmissionPolicyBinding, namespaces []string) []string {
 	return slices.DeleteFunc(Required(), func(name string) bool {
 		var bound []admissionv1.ValidatingAdmissionPolicyBinding
@@ -35,7 +35,7 @@ func missing(policies []admissionv1.ValidatingAdmissionPolicy, bindings []admiss
 	})
 }
 
-// covered tells whether for each namespace there is a binding.
+// covered reports whether each namespace has a binding.
 func covered(bound []admissionv1.ValidatingAdmissionPolicyBinding, namespaces []string) bool {
 	if len(namespaces) == 0 {
 		return slices.ContainsFunc(bound, func(b admissionv1.ValidatingAdmissionPolicyBinding) bool { return in(b, nil) })
@@ -47,8 +47,8 @@ func covered(bound []admissionv1.ValidatingAdmissionPolicyBinding, namespaces []
 	})
 }
 
-// in tells whether a binding holds in a namespace with these labels; nil means in all. Of a namespace only its name is
-// known, which is what the shipped bindings choose it by.
+// in reports whether a binding applies to a namespace with these labels; nil means to all namespaces. Only a
+// namespace's name is known, which is what the shipped bindings select by.
 func in(b admissionv1.ValidatingAdmissionPolicyBinding, namespace labels.Set) bool {
 	m := b.Spec.MatchResources
 	if m == nil || m.NamespaceSelector == nil {

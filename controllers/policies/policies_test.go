@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 )
 
-// installed is a whole installation, in some namespaces or in all.
+// installed returns all policies and bindings, for some namespaces or for all.
 func installed(namespaces ...string) (policies []admissionv1.ValidatingAdmissionPolicy, bindings []admissionv1.ValidatingAdmissionPolicyBinding) {
 	for _, name := range Required() {
 		p := admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: "x-" + name, Labels: map[string]string{Label: name}}}
@@ -137,7 +137,7 @@ func TestWhatIsMissingIsSaidOnceAndMeasured(t *testing.T) {
 		} {
 			step.change()
 			if step.name != "nothing is installed" {
-				time.Sleep(period) // in the bubble's time
+				time.Sleep(period) // synctest's fake time
 			}
 			synctest.Wait()
 			if got := strings.Join(log, "\n"); len(log) > 1 || !strings.Contains(got, step.said) || (step.said == "") != (got == "") {

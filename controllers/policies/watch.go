@@ -16,13 +16,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 )
 
-// How often the policies are looked for: they change with an installation, and while some are missing somebody may be at it.
+// How often the policies are checked. They change only with an installation, but while some are missing the user may be
+// installing them.
 const (
 	period = 5 * time.Minute
 	soon   = 30 * time.Second
 )
 
-// patience is how long an answer is waited for.
+// checkTimeout bounds the requests of one check.
 const patience = 10 * time.Second
 
 var absent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -32,7 +33,8 @@ var absent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 
 func init() { metrics.Registry.MustRegister(absent) }
 
-// SetupWithManager looks for the policies while mgr leads. namespaces are those that the operator works in; none means all.
+// SetupWithManager checks the policies while mgr is the leader. namespaces are those that the operator watches; none
+// means all.
 func SetupWithManager(mgr manager.Manager, namespaces ...string) error {
 	w := &watch{live: mgr.GetAPIReader(), namespaces: namespaces, log: mgr.GetLogger().WithName("policies")}
 	if err := mgr.Add(manager.RunnableFunc(w.run)); err != nil {
@@ -41,7 +43,7 @@ func SetupWithManager(mgr manager.Manager, namespaces ...string) error {
 	return nil
 }
 
-// watch remembers what it said last: it says only what is new.
+// watch remembers its last result, so that it logs only changes.
 type watch struct {
 	live       client.Reader
 	namespaces []string
@@ -70,7 +72,7 @@ func (w *watch) run(ctx context.Context) error {
 	}
 }
 
-// look is what is missing. An API server that does not know policies has none.
+// check returns the missing policies. On an API server without the policy API, all are missing.
 func (w *watch) look(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -15,9 +15,8 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/sweep"
 )
 
-// act applies the Services, deletes those of removed instances and those that are not asked for any more, and says how it
-// went. The status is written even
-// when a Service could not be.
+// act applies the Services, and deletes those of removed instances and those no longer in the spec. It writes the
+// condition even if a Service could not be written.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1.Service) (ctrl.Result, error) {
 	// The deletion triggers the next pass, which creates the replacement.
 	if deleted, err := sweep.OutdatedInstanceServices(ctx, r.Client, c); deleted || err != nil {

@@ -11,8 +11,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// cloud writes into a Service what a cloud's load balancer controller and the API server do; each call something new of what
-// changes by itself.
+// cloud writes what a cloud's load balancer controller and the API server add to a Service. The values that change over
+// time differ with each call.
 func (b *bench) cloud(t *testing.T, name string, call int) {
 	t.Helper()
 	s := b.service(t, name)
@@ -38,7 +38,7 @@ func (b *bench) cloud(t *testing.T, name string, call int) {
 	b.Taken()
 }
 
-// kept tells whether everything is there that the cloud wrote in a call.
+// kept reports whether s still has everything that cloud wrote in that call.
 func kept(s *corev1.Service, call int) bool {
 	return s.Annotations["cloud.example.com/id"] == "lb-7" && s.Annotations["cloud.example.com/checked"] == fmt.Sprint(call) &&
 		len(s.Finalizers) == 1 && s.Spec.ClusterIP == "10.0.0.7" && slices.Equal(s.Spec.ClusterIPs, []string{"10.0.0.7"}) && len(s.Spec.IPFamilies) == 1 &&
@@ -46,8 +46,8 @@ func kept(s *corev1.Service, call int) bool {
 		s.Spec.AllocateLoadBalancerNodePorts != nil && len(s.Status.LoadBalancer.Ingress) == 1 && s.Status.LoadBalancer.Ingress[0].IP == fmt.Sprintf("192.0.2.%d", call)
 }
 
-// A cloud's controller and ours write the same Services. Nobody takes anything from the other, nobody answers a write with a
-// write, and what the user changes is applied all the same.
+// A cloud controller and the operator write the same Services. Neither may undo the other's fields or answer a write
+// with a write, and the user's changes must still apply.
 func TestACloudAndTheOperatorWriteTheSameServices(t *testing.T) {
 	b := newBench(t)
 	template := func(spec api.ServiceTemplateSpec) {

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// wanted are all Services of a Cluster.
+// wanted returns all Services that a Cluster should have.
 func wanted(c *api.Cluster) []*corev1.Service {
 	list := objects.RoleServices(c)
 	for _, instance := range objects.Instances(c) {

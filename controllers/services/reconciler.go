@@ -18,11 +18,11 @@ const Manager = "cnmsql-services"
 
 // Options configure the reconciler.
 type Options struct {
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps the Services of Clusters.
+// Reconciler maintains the Services of Clusters.
 type Reconciler struct {
 	Client client.Client
 	// Live reads from the API server itself.
@@ -40,7 +40,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Complete(r)
 }
 
-// Reconcile makes the Services of one Cluster as they should be.
+// Reconcile creates, updates and deletes the Services of one Cluster.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {

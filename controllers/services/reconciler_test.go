@@ -127,7 +127,7 @@ func TestForeignServiceIsLeftAloneAndSaidOnce(t *testing.T) {
 		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "else"}},
 	}
 	b := newBench(t, foreign)
-	b.Hide("c1-ro") // it does not carry our label, so the cache does not hold it
+	b.Hide("c1-ro") // it lacks the Cluster label, so it is not in the cache
 	before := b.service(t, "c1-ro").ResourceVersion
 	if result := b.reconcile(t); result.RequeueAfter < time.Second {
 		t.Errorf("looks again after %s", result.RequeueAfter)
@@ -143,7 +143,7 @@ func TestForeignServiceIsLeftAloneAndSaidOnce(t *testing.T) {
 	if n := len(b.events.Events); n != 1 {
 		t.Errorf("%d events", n)
 	}
-	b.service(t, "c1-r") // the others are made all the same
+	b.service(t, "c1-r") // the others are still created
 }
 
 func TestErrorOverOneServiceDoesNotStopTheOthers(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// A name that somebody else's Service has is not given to one of a user's additional Services, nor taken back afterwards.
+// An additional Service must not overwrite a foreign Service of its name, nor delete it when it leaves the spec.
 func TestAnAdditionalServiceDoesNotTakeANameThatIsTaken(t *testing.T) {
 	foreign := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-a", Labels: map[string]string{api.LabelCluster: "c1"}},

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Verdict tells whether a recovery to the latest point would work now.
+// Verdict is whether a recovery to the latest point would work now.
 type Verdict struct {
 	// Known is false while the primary has not checked. The other fields are then empty.
 	Known, Recoverable bool

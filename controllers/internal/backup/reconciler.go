@@ -24,7 +24,8 @@ import (
 // Manager is the field manager of everything that this package writes.
 const Manager = "cnmsql-backup"
 
-// defaultPoll is how often a Backup looks at what is not watched: its Job's Pod, the Cluster, reports and Secrets.
+// defaultPoll is how often the reconciler polls what is not watched: a Backup's Job's Pod, the Cluster, reports and
+// Secrets.
 const defaultPoll = 3 * time.Second
 
 // Instances has the last report of each instance.
@@ -36,7 +37,7 @@ type Instances interface {
 type Options struct {
 	Instances     Instances
 	OperatorImage string
-	// MaxConcurrentReconciles is how many Backups are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Backups are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
@@ -87,7 +88,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return ctrl.Result{RequeueAfter: after}, nil
 }
 
-// step returns when to look again; 0 means only after a change.
+// step returns when to reconcile again; 0 means only after a change.
 func (r *reconciler) step(ctx context.Context, b *api.Backup) (time.Duration, error) {
 	if b.DeletionTimestamp != nil {
 		return r.reclaim(ctx, client.ObjectKeyFromObject(b))

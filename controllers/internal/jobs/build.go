@@ -57,7 +57,7 @@ type Spec struct {
 	Former *Settings
 	// Source sizes the scratch volume of a backup or verify Job.
 	Source Source
-	// Store tells which claim to mount, if any.
+	// Store selects the claim to mount, if any.
 	Store    api.Store
 	Template *api.JobTemplate
 	Job      protocol.Job

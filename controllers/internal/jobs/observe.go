@@ -65,7 +65,7 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 	return state, nil
 }
 
-// whyNoPod repeats the Job controller's request as a dry run, since only an event tells of a refusal.
+// whyNoPod repeats the Job controller's request as a dry run, because only an event reports a rejection.
 func (r *Runner) whyNoPod(ctx context.Context, job *batchv1.Job) string {
 	template := job.Spec.Template.DeepCopy()
 	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
@@ -85,7 +85,8 @@ func resultOf(job *batchv1.Job, pods []corev1.Pod) *protocol.JobResult {
 	}
 	if len(pods) > 0 {
 		result = podResult(kind, &pods[0])
-		// A task that is stopped knows no cause. To delete the Job itself is to cancel it.
+		// A stopped task does not know why it was stopped. Deleting the Job itself is a cancellation, not an
+		// interruption.
 		if why := disruption(&pods[0]); why != "" && job.DeletionTimestamp == nil && unexplained(result) {
 			result = interrupted("Pod %s was %s", pods[0].Name, why)
 		}

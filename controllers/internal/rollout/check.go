@@ -8,7 +8,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Intervals for what causes no event: the trial Pod is not in the operator's cache, and lag is no change of a report.
+// Poll intervals for changes that cause no event: the trial Pod is not in the operator's cache, and lag does not count
+// as a change of a report.
 const (
 	poll        = time.Second
 	pollBlocked = 10 * time.Second
@@ -98,8 +99,8 @@ func configRejected(where, text string) string {
 	return "mysqld on " + where + " rejected the configuration: " + strings.TrimSuffix(text, ".")
 }
 
-// imageTried finds the server version of an image that some instance lacks. A running server vouches for its own
-// image; any other image must pass the trial.
+// imageTried finds the server version of an image that some instance lacks. An image that a server already runs needs
+// no trial; any other image must pass one.
 func (p *pass) imageTried() bool {
 	image := p.Cluster.WantedImage()
 	stable, ok := p.Cluster.WithInputs(p.r.Stable)

@@ -165,7 +165,7 @@ func (p *pass) advance() bool {
 func (p *pass) proven(i *Instance) bool {
 	s := p.r.Step
 	if i.Running() && i.Ready() {
-		// From now on a failure of this instance is no part of its restart.
+		// From now on a failure of this instance does not count as part of its restart.
 		s.Recreate, s.Method = false, ""
 	}
 	if p.outOfService(i) && !slices.Contains(p.Cluster.Status.ReplicationBrokenInstances, i.Name) {

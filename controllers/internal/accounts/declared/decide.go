@@ -177,7 +177,7 @@ func (s *snapshot) variables() map[string]string {
 	return s.primary.Settings.AccountVariables
 }
 
-// unavailable tells why nothing can be sent, or nil.
+// unavailable returns why nothing can be sent, or nil.
 func (s *snapshot) unavailable() *result {
 	c, report := s.cluster, s.primary
 	switch {

@@ -5,7 +5,7 @@
 // what the primary last answered for each. A declaration is sent again when it or its Secret changes, to a new primary,
 // for drift detection, and after a failure. A restarted operator sends each once.
 //
-// What must stay true:
+// Invariants:
 //   - Only the oldest declaration of a name is sent. Deleting another one drops nothing.
 //   - An account passes to another declaration only once its owner no longer declares it.
 //   - A declaration that is applied keeps its status while there is no primary, so a failover causes no writes here.

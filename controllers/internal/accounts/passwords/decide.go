@@ -161,7 +161,7 @@ func (f facts) graceMessage(e entry) string {
 	return "the previous password is valid until " + f.graceEnds(e).UTC().Format(time.RFC3339)
 }
 
-// stillUsed returns who may still log in with the previous password of an internal account; empty if no one does.
+// stillUsed names what may still log in with the previous password of an internal account; empty if nothing does.
 func (f facts) stillUsed(account string) string {
 	if !internal(account) {
 		return ""

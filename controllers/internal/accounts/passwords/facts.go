@@ -49,7 +49,7 @@ func (f facts) running(instance string) bool {
 	return r != nil && r.MySQL != nil && r.Provision == nil
 }
 
-// answer returns what an instance reports about the stored record; it is empty until the instance has looked.
+// answer returns what an instance reports about the stored record; it is empty until the instance has checked it.
 func (f facts) answer(instance string) protocol.PasswordsReport {
 	if r := f.reports[instance]; r != nil && r.Passwords != nil && r.Passwords.Version == f.version {
 		return *r.Passwords

@@ -127,7 +127,8 @@ func gauges(f *facts, s *api.ClusterStatus) map[*prometheus.Desc]float64 {
 	if n := verification(s).RecoverySeconds; n > 0 {
 		values[recoverySeconds] = float64(n)
 	}
-	// A Backup that failed before it started names no archive, so the Cluster's age tells it from a predecessor's.
+	// A Backup that failed before it started names no archive, so only its time distinguishes it from one of an earlier
+	// Cluster of this name.
 	for i := range f.backups {
 		b := &f.backups[i]
 		if at := stoppedAt(b); b.Status.Phase == api.BackupFailed && !at.Before(f.cluster.CreationTimestamp.Time) {

@@ -33,7 +33,7 @@ const (
 
 // Options configure the reconciler.
 type Options struct {
-	// MaxConcurrentReconciles is how many schedules are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many schedules are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 

@@ -8,17 +8,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Result is what became of several objects.
+// Result is the outcome of applying several objects.
 type Result struct {
-	// Written is how many were made or changed.
+	// Written counts the objects that were created or changed.
 	Written int
-	// Foreign are the names that are taken by somebody else's objects.
+	// Foreign has the names that objects of another owner occupy.
 	Foreign []*ForeignError
-	// Err joins all other errors; one object's error does not keep the others from being applied.
+	// Err joins all other errors. An error for one object does not block the others.
 	Err error
 }
 
-// All applies every object, and goes on after an error.
+// All applies every object, and continues after an error.
 func All[T client.Object](ctx context.Context, c client.Client, manager string, owner client.Object, desired []T) Result {
 	var r Result
 	for _, o := range desired {
@@ -36,7 +36,7 @@ func All[T client.Object](ctx context.Context, c client.Client, manager string, 
 	return r
 }
 
-// And adds up two results.
+// And merges two results.
 func (r Result) And(other Result) Result {
 	return Result{
 		Written: r.Written + other.Written,
@@ -45,7 +45,7 @@ func (r Result) And(other Result) Result {
 	}
 }
 
-// ForeignMessage says in one sentence what is in the way; empty when nothing is.
+// ForeignMessage describes the foreign objects in one sentence; empty if there are none.
 func (r Result) ForeignMessage() string {
 	texts := make([]string, 0, len(r.Foreign))
 	for _, f := range r.Foreign {

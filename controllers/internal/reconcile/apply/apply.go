@@ -18,10 +18,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Apply makes the desired object exist as given, controlled by owner, and tells whether it wrote.
+// Apply creates or updates the desired object, controlled by owner, and reports whether it wrote. It does not modify
+// desired.
 //
-// The desired object is not changed. Errors: *ForeignError when the name is taken by an object that owner
-// does not control and that is not Restored; a conflict when the object was replaced meanwhile; what the API server answers.
+// It returns a *ForeignError if the name belongs to an object that owner does not control and that is not Restored. It
+// returns a conflict if the object was replaced meanwhile. Other errors come from the API server.
 func Apply(ctx context.Context, c client.Client, manager string, owner, desired client.Object) (changed bool, err error) {
 	want, err := prepare(c, owner, desired)
 	if err != nil {
@@ -74,8 +75,8 @@ func prepare(c client.Client, owner, desired client.Object) (client.Object, erro
 	return want, nil
 }
 
-// current tells whether live already has everything that want says. The hash catches what want no longer
-// says, the comparison what others changed.
+// current reports whether live already has every field of want. The hash detects fields that want has dropped, and the
+// comparison detects changes by others.
 func current(want, live client.Object) bool {
 	if live.GetAnnotations()[api.AnnotationSpecHash] != want.GetAnnotations()[api.AnnotationSpecHash] {
 		return false
@@ -89,7 +90,7 @@ func current(want, live client.Object) bool {
 	return err == nil && contains("", wanted.Object, there.Object)
 }
 
-// create makes the object, or falls back to update when the cache was behind.
+// create creates the object, or falls back to update if the cache was stale.
 func create(ctx context.Context, c client.Client, manager string, owner, want client.Object) (bool, error) {
 	made, _ := want.DeepCopyObject().(client.Object)
 	err := c.Create(ctx, made, client.FieldOwner(manager))
@@ -102,7 +103,7 @@ func create(ctx context.Context, c client.Client, manager string, owner, want cl
 	return true, nil
 }
 
-// update applies want over the object as the API server has it now.
+// update applies want over the live object.
 func update(ctx context.Context, c client.Client, manager string, owner, want client.Object) (bool, error) {
 	now, err := read(ctx, c, want)
 	if err != nil {
@@ -132,8 +133,8 @@ func update(ctx context.Context, c client.Client, manager string, owner, want cl
 	return u.GetResourceVersion() != now.GetResourceVersion(), nil
 }
 
-// renumber puts back the numbers of a Service's ports that we name. Ports are merged by number: ours would come to stand beside one that
-// somebody has moved, both under one name, and be refused for ever.
+// renumber restores the numbers of a Service's named ports. Server-side apply merges ports by number. If a user has
+// changed one, an apply would add a second port of the same name, which the API server always rejects.
 func renumber(ctx context.Context, c client.Client, manager string, want, now client.Object) error {
 	wanted, isService := want.(*corev1.Service)
 	live, known := now.(*corev1.Service)
@@ -158,8 +159,7 @@ func renumber(ctx context.Context, c client.Client, manager string, want, now cl
 	return nil
 }
 
-// read returns the object from the API server itself, whatever the client's cache holds: a patch that
-// changes nothing, as a dry run, is answered with the live object.
+// read returns the live object, bypassing the cache: the API server answers an empty dry-run patch with it.
 func read(ctx context.Context, c client.Client, want client.Object) (client.Object, error) {
 	now, err := emptyLike(c, want)
 	if err != nil {
@@ -174,8 +174,8 @@ func read(ctx context.Context, c client.Client, want client.Object) (client.Obje
 	return now, nil
 }
 
-// upgrade turns what our create owns into what our apply owns. Without it a field that was created and is no
-// longer desired would stay for ever.
+// upgrade moves the ownership of fields from this manager's create to its apply. Otherwise a field that was set on
+// creation would never be removed.
 func upgrade(ctx context.Context, c client.Client, manager string, now client.Object) error {
 	patch, err := csaupgrade.UpgradeManagedFieldsPatch(now, sets.New(manager), manager)
 	if err != nil {

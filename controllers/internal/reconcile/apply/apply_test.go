@@ -17,7 +17,7 @@ import (
 
 const manager = "cnmsql-test"
 
-// world is an API server with the steps that these tests take.
+// world is a fake API server with helpers for these tests.
 type world struct{ *fakeapi.Server }
 
 func newWorld(t *testing.T, existing ...client.Object) *world {
@@ -75,7 +75,7 @@ func TestSecondApplyWritesNothing(t *testing.T) {
 func TestFieldThatIsNoLongerWantedIsRemoved(t *testing.T) {
 	w := newWorld(t)
 	w.apply(t, service())
-	for _, drop := range []string{"a", "b"} { // first over our create, then over our apply
+	for _, drop := range []string{"a", "b"} { // a is owned by the create, b by the apply
 		next := service()
 		if drop == "b" {
 			delete(next.Labels, "a")

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 )
 
-// Condition tells how applying went: what is in the way, what failed, or, when nothing did, ready.
+// Condition reports the foreign objects, else the error, else success with the message ready.
 func (r Result) Condition(kind, ready string) metav1.Condition {
 	out := metav1.Condition{Type: kind, Status: metav1.ConditionFalse}
 	switch {
@@ -24,7 +24,7 @@ func (r Result) Condition(kind, ready string) metav1.Condition {
 	return out
 }
 
-// FailedMessage says what could not be written, and what a person can do; err names the object.
+// FailedMessage describes a failed write and its remedy. err must name the object.
 func FailedMessage(err error) string {
 	remedy := "the operator retries; if this persists, check quotas, admission policies and the operator's ClusterRole"
 	if namespaces.Refused(err) {

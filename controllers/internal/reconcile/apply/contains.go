@@ -6,15 +6,15 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// listKeys are the lists that others may add to, with the field that tells their elements apart. All other
-// lists are wholly ours.
+// listKeys are the lists that others may add to, each with the field that identifies its elements. The operator owns
+// all other lists completely.
 var listKeys = map[string]string{"ports": "name", "ownerReferences": "uid"}
 
-// exact are the maps that are wholly ours: with one key more, a selector selects nothing.
+// exact are the maps that the operator owns completely. With an extra key, a selector would match nothing.
 var exact = map[string]bool{"selector": true, "matchLabels": true}
 
-// contains tells whether live says everything that want says. What want does not mention is not compared, except in exact
-// maps: a node port that the API server chose is no difference. field is the name under which the value stands.
+// contains reports whether live has every value of want. Other fields, such as an allocated node port, are ignored
+// except in exact maps. field is the key of the compared value.
 func contains(field string, want, live any) bool {
 	switch want := want.(type) {
 	case map[string]any:
@@ -82,7 +82,7 @@ func containsKeyed(key string, element any, live []any) bool {
 	return false
 }
 
-// sameQuantity knows that 1024Mi is 1Gi: the API server writes the latter.
+// sameQuantity treats 1024Mi as 1Gi, because the API server stores the canonical form.
 func sameQuantity(field, want, live string) bool {
 	if field != "requests" && field != "limits" {
 		return false

@@ -1,11 +1,10 @@
-// Package apply is the one way in which reconcilers make and change the objects they own.
+// Package apply is how all reconcilers create and update the objects that they own.
 //
-// What holds:
-//   - Nothing is written when the live object already is as it should be.
-//   - An object that exists and is not controlled by the owner is never changed (ForeignError). That is
-//     certain even when the caller's cache does not show the object: a new object is made with a create,
-//     which fails when the name is taken, never with an apply, which would merge into it.
-//   - Only the fields in the desired object are ours. What others set (node ports, load balancer fields,
-//     foreign annotations) stays; a field of ours that is no longer desired is removed.
-//   - What decides whom an object selects is ours as a whole: a key that others add to a selector goes.
+// Invariants:
+//   - Nothing is written if the live object already matches.
+//   - An existing object that the owner does not control is never changed (ForeignError), even if it is not in the
+//     caller's cache. New objects are made with a create, which fails if the name is taken. An apply would merge.
+//   - The operator owns only the fields of the desired object. Fields that others set (node ports, load balancer fields,
+//     annotations) stay. A field that is no longer desired is removed.
+//   - The operator owns a selector completely, and removes keys that others add to it.
 package apply

@@ -6,13 +6,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ForeignError says that a name is taken by an object that is not ours. It is left as it is.
+// ForeignError means that an object of another owner has the name. That object is not changed.
 type ForeignError struct {
-	// Kind and Name are of the object that is in the way.
+	// Kind and Name identify the foreign object.
 	Kind, Name string
 }
 
-// Error tells what is in the way and what a person can do.
+// Error names the object and the remedy.
 func (e *ForeignError) Error() string {
 	return fmt.Sprintf("%s %s exists and does not belong to this Cluster: delete or rename it", e.Kind, e.Name)
 }

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Hash is of everything that a desired object says: equal content, equal hash, across restarts.
+// Hash returns a hash of a desired object's content. It is stable across restarts.
 func Hash(o client.Object) (string, error) {
 	u, err := content(o)
 	if err != nil {
@@ -26,8 +26,8 @@ func Hash(o client.Object) (string, error) {
 	return hex.EncodeToString(sum[:8]), nil
 }
 
-// content is what an object says, without what only the API server says. A field that is left out is anybody's; where ours
-// has to be false for a Service to lead where it should, it says so.
+// content is an object without the fields that the API server sets. An apply does not enforce an omitted field, so a
+// Service's publishNotReadyAddresses is set explicitly even if it is false.
 func content(o client.Object) (*unstructured.Unstructured, error) {
 	raw, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {

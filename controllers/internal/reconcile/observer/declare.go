@@ -12,8 +12,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Declare sends the desired schema and accounts of one object to an instance. It is an error when the instance is not
-// followed, does not answer, or is not the writable primary of the declaration's generation.
+// Declare sends the desired schema and accounts of one object to an instance. It fails if the instance is not observed,
+// is unreachable, or is not the writable primary of the declaration's generation.
 func (o *Observer) Declare(ctx context.Context, cluster types.NamespacedName, instance string, d protocol.Declaration) (protocol.DeclarationResult, error) {
 	var result protocol.DeclarationResult
 	w := o.watcher(cluster, instance)

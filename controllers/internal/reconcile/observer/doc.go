@@ -1,16 +1,16 @@
-// Package observer keeps one stream of reports from every instance manager, so that a change is known at once and
-// nothing is polled.
+// Package observer keeps one stream of reports open to every instance manager, so that the operator sees a change at
+// once and never polls.
 //
-// What holds:
-//   - A report is of the Pod that is known now: one of an earlier Pod of the same name is dropped. Only a lease holder's
+// Invariants:
+//   - A report must come from the current Pod; one from an earlier Pod of the same name is dropped. Only a lease holder's
 //     open stream outlives its Pod object, so that a force-deleted primary can still surrender the lease.
-//   - An instance is silent when an attempt to connect failed, or nothing was heard for three heartbeats. Before the
-//     first attempt has finished nothing is known of it, which is not silence.
-//   - Ages are by this process's monotonic clock, from the arrival of a report.
-//   - Growth of transaction sets, heartbeats and renewals wake nobody.
-//   - Goroutines and connections are as many as instances that are followed: one each. No connection is kept for
-//     later, since a kept connection to a lost node would swallow the next question.
+//   - An instance is unreachable if a connection attempt failed, or no report arrived for three heartbeats. Until the
+//     first attempt has finished its state is unknown, which is not the same as unreachable.
+//   - Ages are measured from the arrival of a report, on this process's monotonic clock.
+//   - Growing GTID sets, heartbeats and lease renewals cause no reconcile.
+//   - Each observed instance has one goroutine and one connection. Idle connections are not pooled, because the next
+//     request on a connection to a failed node would hang.
 //
-// The operator proves itself with the certificate in the Secret <cluster>-client-tls and accepts only the named
-// instance's own, issued by the Cluster's authority.
+// The operator authenticates with the certificate in the Secret <cluster>-client-tls. It accepts only the named
+// instance's certificate, issued by the Cluster's CA.
 package observer

@@ -14,14 +14,14 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// Times of one connection.
+// Timeouts of one connection.
 const (
 	dialTimeout = time.Second
-	// connectTimeout is from the beginning of an attempt to the first report.
+	// connectTimeout runs from the start of an attempt to the first report.
 	connectTimeout = 3 * time.Second
 )
 
-// group is the instances of one Cluster. Its fields but client are guarded by the observer's lock.
+// group is the instances of one Cluster. The observer's lock guards all fields except client.
 type group struct {
 	observer    *Observer
 	key         types.NamespacedName
@@ -32,7 +32,7 @@ type group struct {
 	surrendered Holder
 }
 
-// use takes credentials. Other ones than before make the streams connect anew.
+// use sets the credentials. If they have changed, the streams reconnect.
 func (g *group) use(c pki.Identity) error {
 	if g.client.Load() != nil && g.credentials.Equal(c) {
 		return nil
@@ -49,7 +49,7 @@ func (g *group) use(c pki.Identity) error {
 	return nil
 }
 
-// dial reaches an instance at the address of its Pod.
+// dial connects to the IP address of an instance's Pod.
 func (g *group) dial(ctx context.Context, instance string) (net.Conn, error) {
 	w := g.observer.watcher(g.key, instance)
 	if w == nil {
@@ -59,7 +59,7 @@ func (g *group) dial(ctx context.Context, instance string) (net.Conn, error) {
 	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(w.target.PodIP, strconv.Itoa(g.observer.o.Port)))
 }
 
-// follow starts and ends watchers so that there is one for each target with an address.
+// follow starts and stops watchers, so that each target with an address has one.
 func (g *group) follow(targets []Target) {
 	next := map[string]*watcher{}
 	for _, t := range targets {

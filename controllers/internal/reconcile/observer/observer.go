@@ -23,36 +23,36 @@ type Options struct {
 	Now func() time.Time
 	// Port of the control API. Default: api.PortControl.
 	Port int
-	// Silence is how long a stream may say nothing. Default: three heartbeats.
+	// Silence is how long a stream may go without a report. Default: three heartbeats.
 	Silence time.Duration
 }
 
-// Target is an instance's Pod as it is now.
+// Target is an instance's current Pod.
 type Target struct {
 	Instance string
 	PodUID   string
-	// PodIP is empty while the Pod has none; then nothing is asked.
+	// PodIP is empty while the Pod has none. The observer then does not connect.
 	PodIP string
 }
 
-// Sight is what is known of one instance.
+// Sight is what the observer knows about one instance.
 type Sight struct {
-	// Report is the last one; nil while the instance is silent.
+	// Report is the last report; nil while the instance is unreachable.
 	Report *protocol.Report
 	// Age is how long ago Report arrived.
 	Age time.Duration
-	// Asked reports whether an attempt to reach the present Pod has finished, one way or the other.
+	// Asked is true once an attempt to reach the current Pod has succeeded or failed.
 	Asked bool
-	// Silence is why that attempt gave no report, as ask.Cause says it.
+	// Silence is why that attempt returned no report, as ask.Cause words it.
 	Silence string
-	// Unread is how long ago the server's facts were last had from there, or since when they are waited for; zero while
-	// they come.
+	// Unread is the time since a report last included mysqld's state, or since the observation began if none has. It is
+	// zero while reports include it.
 	Unread time.Duration
 	// Surrendered is the last manager of this Cluster that asked for its lease to be released. Its Pod may be gone.
 	Surrendered Holder
 }
 
-// Observer follows the instances of many Clusters.
+// Observer watches the instances of many Clusters.
 type Observer struct {
 	o    Options
 	ctx  context.Context //nolint:containedctx // the life of all streams
@@ -64,7 +64,7 @@ type Observer struct {
 	wait   sync.WaitGroup
 }
 
-// New makes an Observer that follows nobody yet.
+// New returns an Observer without any instances.
 func New(o Options) *Observer {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -79,14 +79,14 @@ func New(o Options) *Observer {
 	return &Observer{o: o, ctx: ctx, stop: stop, groups: map[types.NamespacedName]*group{}}
 }
 
-// Start ends everything when ctx ends. It makes an Observer a manager's runnable.
+// Start implements manager.Runnable. It closes the Observer when ctx ends.
 func (o *Observer) Start(ctx context.Context) error {
 	<-ctx.Done()
 	o.Close()
 	return nil
 }
 
-// Close ends all streams and returns when they have ended.
+// Close stops all streams and waits for them.
 func (o *Observer) Close() {
 	o.mu.Lock()
 	o.stop()
@@ -98,9 +98,8 @@ func (o *Observer) Close() {
 	o.wait.Wait()
 }
 
-// Follow makes the targets, and no others, the instances of a Cluster that are listened to. What is known of
-// a target stays known while its Pod is the same, new credentials included. Called again with the same
-// arguments it does nothing.
+// Follow sets which instances of a Cluster are observed. A target keeps its state while its Pod is the same, even if
+// the credentials change. A repeated call with the same arguments does nothing.
 func (o *Observer) Follow(cluster types.NamespacedName, clusterUID string, c pki.Identity, targets []Target) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -123,7 +122,7 @@ func (o *Observer) Follow(cluster types.NamespacedName, clusterUID string, c pki
 	return nil
 }
 
-// Forget ends the streams of a Cluster that is gone.
+// Forget stops the streams of a deleted Cluster.
 func (o *Observer) Forget(cluster types.NamespacedName) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -133,7 +132,7 @@ func (o *Observer) Forget(cluster types.NamespacedName) {
 	}
 }
 
-// Look is what is known of an instance now.
+// Look returns the current state of an instance.
 func (o *Observer) Look(cluster types.NamespacedName, instance string) Sight {
 	var s Sight
 	if w := o.watcher(cluster, instance); w != nil {
@@ -143,7 +142,7 @@ func (o *Observer) Look(cluster types.NamespacedName, instance string) Sight {
 	return s
 }
 
-// Report is the last report of an instance, with its age; false when there is none.
+// Report returns an instance's last report and its age. ok is false if there is none.
 func (o *Observer) Report(cluster types.NamespacedName, instance string) (report protocol.Report, age time.Duration, ok bool) {
 	s := o.Look(cluster, instance)
 	if s.Report == nil {
@@ -152,14 +151,15 @@ func (o *Observer) Report(cluster types.NamespacedName, instance string) (report
 	return *s.Report, s.Age, true
 }
 
-// Unasked reports whether an instance is followed and no attempt to reach it has finished yet: its silence says nothing.
+// Unasked reports whether an instance is observed but no attempt to reach it has finished yet. A missing report then
+// does not mean that it is unreachable.
 func (o *Observer) Unasked(cluster types.NamespacedName, instance string) bool {
 	w := o.watcher(cluster, instance)
 	return w != nil && !w.sight().Asked
 }
 
-// Changes is a source that puts a Cluster into a controller's queue when what is known of one of its
-// instances has changed. Each controller needs a source of its own.
+// Changes returns a source that enqueues a Cluster when the state of one of its instances changes. Each controller
+// needs its own source.
 func (o *Observer) Changes() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 		o.mu.Lock()
@@ -169,7 +169,7 @@ func (o *Observer) Changes() source.Source {
 	})
 }
 
-// wake puts a Cluster into every queue. A queue holds each Cluster once, so this never waits.
+// wake adds a Cluster to every queue. A queue holds each Cluster once, so this never blocks.
 func (o *Observer) wake(cluster types.NamespacedName) {
 	o.mu.Lock()
 	queues := o.queues

@@ -181,7 +181,8 @@ func TestReplacedPodIsUnknownUntilItIsAsked(t *testing.T) {
 	b.Eventually(func() bool { s := b.look(m); return s.Report != nil && s.Report.PodUID == "pod-new" }).WithTimeout(patience).Should(gomega.BeTrue())
 }
 
-// A manager that answers with an error is silent to us, and to us alone: it says why, and the others are heard.
+// A manager that answers with an error counts as unreachable, with that error as the cause. The other instances are not
+// affected.
 func TestAManagerThatAnswersWithAnErrorIsSilentAndSaysWhy(t *testing.T) {
 	for name, text := range map[string]string{"with words": `{"error":"the disk is on fire"}`, "without": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -217,7 +218,7 @@ func TestWrongCertificatesOnEitherSideAreSilence(t *testing.T) {
 	b.silentBecause(m, "its instance manager refuses the TLS connection")
 	b.followWith(good, m)
 	b.heard(m)
-	// The other instance's address: its certificate is not this one's.
+	// This is the other instance's address, so the certificate does not match.
 	moved := m.target
 	moved.PodIP = b.managers[1].target.PodIP
 	check(t, b.observer.Follow(shop, "uid-of-c1", good, []Target{moved}))

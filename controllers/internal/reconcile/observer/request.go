@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Refresh asks all instances of a Cluster anew and returns those who answered, by name, within a second. What
-// they said is kept as their last reports.
+// Refresh requests a new report from all instances of a Cluster, and returns those that arrive within a second, by
+// name. They also become the instances' last reports.
 func (o *Observer) Refresh(ctx context.Context, cluster types.NamespacedName) map[string]*protocol.Report {
 	ctx, cancel := context.WithTimeout(ctx, protocol.RefreshTimeout)
 	defer cancel()
@@ -54,8 +54,8 @@ func (o *Observer) all(cluster types.NamespacedName) []*watcher {
 	return list
 }
 
-// SetSemiSync asks an instance for a number of acknowledgements. It is an error when the instance is not
-// followed, does not answer, or refuses.
+// SetSemiSync sets the number of acknowledgements on an instance. It fails if the instance is not observed, is
+// unreachable, or refuses.
 func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName, instance string, s protocol.SemiSyncSettings) error {
 	w := o.watcher(cluster, instance)
 	if w == nil {
@@ -73,7 +73,7 @@ func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName
 	return nil
 }
 
-// ask is one question for a fresh report.
+// fetch requests one fresh report.
 func (w *watcher) ask(ctx context.Context) (*protocol.Report, error) {
 	return w.group.client.Load().Report(ctx, w.pod())
 }

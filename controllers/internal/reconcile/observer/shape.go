@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// shape is the hash of what of a report is worth a reconcile when it changes.
+// shape is a hash of the parts of a report whose change needs a reconcile.
 type shape [sha256.Size]byte
 
 // shapeOf leaves out what changes with time or with each transaction.
@@ -34,7 +34,7 @@ func shapeOf(r *protocol.Report) shape {
 		CommitsWait, AcksMissing bool
 	}{s, r.CommitsWait(), r.AcksMissing()})
 	if err != nil {
-		// The type holds nothing that has no JSON; a zero shape would wake once.
+		// A report always encodes. A zero shape would cause one reconcile.
 		return shape{}
 	}
 	return sha256.Sum256(raw)

@@ -47,7 +47,7 @@ func TestWhatOnlyGrowsWithTimeWakesNobody(t *testing.T) {
 	}
 }
 
-// The primary's label is given and taken by it.
+// The primary's label is set and removed according to this.
 func TestAServerThatOpensOrClosesWakesTheOperator(t *testing.T) {
 	server := func(readOnly, superReadOnly bool) shape {
 		return shapeOf(&protocol.Report{MySQL: &protocol.MySQL{ReadOnly: readOnly, SuperReadOnly: superReadOnly}})

@@ -16,8 +16,8 @@ type Holder struct {
 	Boot     string
 }
 
-// retire ends the watcher of a Pod that is gone. A force-deleted Pod's manager runs on for a moment, so the open stream
-// of one that may hold the lease is read until it ends or the lease has expired.
+// retire stops the watcher of a deleted Pod. A force-deleted Pod's manager keeps running for a moment. If it may hold
+// the lease, its open stream is read until it closes or the lease has expired.
 func (w *watcher) retire() {
 	w.retired.Store(true)
 	if r := w.sight().Report; r != nil && (r.Lease.Held || r.Stopping) {

@@ -15,7 +15,7 @@ func TestAForceDeletedPrimaryCanStillSurrenderItsLease(t *testing.T) {
 	primary, replica := b.managers[0], b.managers[1]
 	primary.next(func(r *protocol.Report) { r.Lease.Held = true })
 	b.observer.o.Silence = patience
-	identity := issued(t, b.authority, "cnmsql-control") // another one would end the streams
+	identity := issued(t, b.authority, "cnmsql-control") // a new one would close the streams
 	b.followWith(identity, primary, replica)
 	b.heard(primary)
 	b.heard(replica)

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Pauses between attempts to connect: the first, and the longest.
+// The first and the longest delay between connection attempts.
 const (
 	firstPause   = 50 * time.Millisecond
 	longestPause = 2 * time.Second
@@ -28,7 +28,7 @@ var (
 	errReconnect = errors.New("reconnecting with new credentials")
 )
 
-// watcher follows one Pod.
+// watcher streams the reports of one Pod.
 type watcher struct {
 	group  *group
 	target Target
@@ -41,12 +41,12 @@ type watcher struct {
 	arrived time.Time
 	// silence is why the last attempt failed; empty while there is a report.
 	silence string
-	// read is when the server's facts last came, or the watcher began.
+	// read is when a report last included mysqld's state, or when the watcher started.
 	read  time.Time
 	shape shape
-	// sever ends the present stream.
+	// cancelStream closes the current stream.
 	sever context.CancelCauseFunc
-	// retired is set when the Pod is gone. The present stream is then the last.
+	// retired is set when the Pod is gone. The watcher then does not reconnect.
 	retired atomic.Bool
 }
 
@@ -86,7 +86,7 @@ func (w *watcher) run() {
 	}
 }
 
-// stream reads one stream to its end; heard reports whether a report came.
+// stream reads one stream to its end. received is true if a report arrived.
 func (w *watcher) stream() (heard bool, err error) {
 	ctx, sever := context.WithCancelCause(w.ctx)
 	defer sever(nil)
@@ -117,7 +117,7 @@ func (w *watcher) stream() (heard bool, err error) {
 	return heard, fmt.Errorf("%s closed its report stream", w.target.Instance)
 }
 
-// because prefers the reason for which we ended a request to what the transport says of it.
+// cancelCause returns the reason why the watcher cancelled a request, if it did, and otherwise the transport's error.
 func because(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		return cause
@@ -125,12 +125,12 @@ func because(ctx context.Context, err error) error {
 	return err
 }
 
-// pod is whom a report has to be of.
+// pod is the Pod that a report must come from.
 func (w *watcher) pod() ask.Pod {
 	return ask.Pod{Instance: w.target.Instance, UID: w.target.PodUID, ClusterUID: w.group.clusterUID}
 }
 
-// took keeps a report, unless a later one of the same manager is there already.
+// store keeps a report, unless it already has a later one from the same manager process.
 func (w *watcher) took(r *protocol.Report) {
 	if r.Lease.Surrendered {
 		w.noteSurrender(r)
@@ -158,7 +158,8 @@ func (w *watcher) took(r *protocol.Report) {
 	}
 }
 
-// lost notes that the instance is silent. Another cause of that wakes nobody: no decision depends on it.
+// markUnreachable records a failed attempt. A change of only the cause enqueues nothing, because no decision depends on
+// it.
 func (w *watcher) lost(err error) {
 	cause := ask.Cause(err)
 	w.mu.Lock()
@@ -173,7 +174,7 @@ func (w *watcher) lost(err error) {
 	}
 }
 
-// reconnect ends the present stream; the next one uses the present credentials.
+// reconnect closes the current stream, so that the next one uses the current credentials.
 func (w *watcher) reconnect() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

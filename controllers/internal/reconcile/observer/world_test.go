@@ -33,7 +33,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// issued are credentials for a name; as a server's certificate it is valid for that host name.
+// issued returns credentials for a name. As a server certificate they are valid for that host name.
 func issued(t *testing.T, a *pkitest.Authority, name string) pki.Identity {
 	t.Helper()
 	return a.Issue(t, pkitest.Leaf{CommonName: name, Hosts: []string{name}})
@@ -51,13 +51,13 @@ type manager struct {
 	streams  int
 	mute     bool
 	slow     time.Duration
-	// broken is what it answers with the status 500 instead of a report; nil for nothing.
+	// broken is returned with status 500 instead of a report, unless it is nil.
 	broken   *string
 	subject  string
 	settings []protocol.SemiSyncSettings
 }
 
-// bench is an observer with managers on loopback addresses of their own and one port.
+// bench is an observer with managers that share one port, each on its own loopback address.
 type bench struct {
 	*gomega.WithT
 	t         *testing.T
@@ -176,7 +176,7 @@ func (m *manager) muted() bool { m.mu.Lock(); defer m.mu.Unlock(); return m.mute
 
 func (m *manager) opened() int { m.mu.Lock(); defer m.mu.Unlock(); return m.streams }
 
-// next is the report after a change, or after none.
+// next returns the next report, after an optional change.
 func (m *manager) next(change func(*protocol.Report)) protocol.Report {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -188,7 +188,7 @@ func (m *manager) next(change func(*protocol.Report)) protocol.Report {
 	return m.report
 }
 
-// push tells those who watch of a change at once.
+// push sends a changed report to all open streams.
 func (m *manager) push(change func(*protocol.Report)) {
 	r := m.next(change)
 	m.mu.Lock()
@@ -198,7 +198,7 @@ func (m *manager) push(change func(*protocol.Report)) {
 	}
 }
 
-// endStreams ends all streams; the manager goes on.
+// endStreams closes all streams. The manager keeps running.
 func (m *manager) endStreams() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -233,14 +233,14 @@ func (b *bench) silent(m *manager) {
 	b.Eventually(func() bool { s := b.look(m); return s.Asked && s.Report == nil }).WithTimeout(patience).Should(gomega.BeTrue())
 }
 
-// silentBecause waits until a manager is silent for a cause.
+// unreachableBecause waits until a manager is unreachable with this cause.
 func (b *bench) silentBecause(m *manager, cause string) {
 	b.t.Helper()
 	b.silent(m)
 	b.Eventually(func() string { return b.look(m).Silence }).WithTimeout(patience).Should(gomega.HavePrefix(cause))
 }
 
-// woken takes the wake-ups since it was last called.
+// woken returns the number of enqueues since the last call.
 func (b *bench) woken() int {
 	n := b.queue.Len()
 	for range n {

@@ -14,9 +14,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Cache is how the manager's cache is to be made: it holds the objects with a Cluster's label, all objects of this API and, for who may
-// read them, nodes; of no object the managed fields, and of a node its name and whether it is cordoned.
-// namespaces limits it; none means all.
+// Cache returns the options for the manager's cache. It holds the objects with a Cluster label, all objects of this
+// API, and nodes if the operator may read them. It drops all managed fields, and keeps only a node's identity and
+// cordon. namespaces limits it; none means all.
 func Cache(namespaces ...string) (cache.Options, error) {
 	ours, err := labels.NewRequirement(api.LabelCluster, selection.Exists, nil)
 	if err != nil {
@@ -39,7 +39,7 @@ func Cache(namespaces ...string) (cache.Options, error) {
 	}, nil
 }
 
-// cordon keeps of a node what is asked of it.
+// cordon keeps only the fields of a node that reconcilers read.
 func cordon(o any) (any, error) {
 	if n, ok := o.(*corev1.Node); ok {
 		return &corev1.Node{
@@ -50,8 +50,8 @@ func cordon(o any) (any, error) {
 	return o, nil
 }
 
-// Secrets returns a cache for watching Secrets by their metadata, those of users included. It is run by mgr.
-// It holds names, labels and versions; content and annotations never enter memory for long.
+// Secrets returns a cache of the metadata of all Secrets, including the user's, and adds it to mgr. It holds names,
+// labels and versions, but neither data nor annotations.
 func Secrets(mgr manager.Manager, namespaces ...string) (cache.Cache, error) {
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient:        mgr.GetHTTPClient(),
@@ -69,10 +69,10 @@ func Secrets(mgr manager.Manager, namespaces ...string) (cache.Cache, error) {
 	return c, nil
 }
 
-// early is a cache that a manager runs from the beginning, as it does its own, and not only while it leads.
+// standbyCache is a cache that the manager starts with its own, before leader election.
 type early struct{ cache.Cache }
 
-// GetCache tells the manager that this is one.
+// GetCache makes the manager treat this runnable as a cache.
 func (e early) GetCache() cache.Cache { return e.Cache }
 
 // SecretMetadata is the object to watch or read in the cache that Secrets returns.
@@ -82,7 +82,7 @@ func SecretMetadata() *metav1.PartialObjectMetadata {
 	return m
 }
 
-// identity keeps of an object's metadata what tells one object and version from another.
+// identity keeps only the metadata that identifies an object and its version.
 func identity(o any) (any, error) {
 	if m, ok := o.(*metav1.PartialObjectMetadata); ok {
 		m.Annotations, m.ManagedFields, m.Finalizers = nil, nil, nil

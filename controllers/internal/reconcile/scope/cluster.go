@@ -14,8 +14,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Cluster reads a Cluster and fills its defaults in memory. It is nil when there is none or when it is being
-// deleted: then nothing is to be done.
+// Cluster reads a Cluster and fills in its defaults in memory. It returns nil if the Cluster does not exist or is being
+// deleted.
 func Cluster(ctx context.Context, r client.Reader, key client.ObjectKey) (*api.Cluster, error) {
 	c := &api.Cluster{}
 	err := r.Get(ctx, key, c)
@@ -33,8 +33,8 @@ func Cluster(ctx context.Context, r client.Reader, key client.ObjectKey) (*api.C
 	return c, nil
 }
 
-// Changed lets an update of a Cluster through when its specification changed, or what the reconciler looks
-// at in its status. So a write of somebody else's status fields causes no reconcile.
+// Changed passes an update of a Cluster if its spec or the watched part of its status has changed. Writes to other
+// status fields cause no reconcile.
 func Changed(lookedAt func(*api.ClusterStatus) any) predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, okBefore := e.ObjectOld.(*api.Cluster)
@@ -46,14 +46,14 @@ func Changed(lookedAt func(*api.ClusterStatus) any) predicate.Predicate {
 	}}
 }
 
-// Deleted lets through only that an object is gone.
+// Deleted passes only deletions.
 var Deleted = predicate.Funcs{
 	CreateFunc:  func(event.CreateEvent) bool { return false },
 	UpdateFunc:  func(event.UpdateEvent) bool { return false },
 	GenericFunc: func(event.GenericEvent) bool { return false },
 }
 
-// Members are the parts of the status that decide which instances there are, and which were removed.
+// Members returns the parts of the status that decide which instances exist and which were removed.
 func Members(s *api.ClusterStatus) any {
 	var from, to string
 	if t := s.PrimaryTransition; t != nil {
@@ -62,15 +62,15 @@ func Members(s *api.ClusterStatus) any {
 	return []any{s.InstanceNames, s.LatestGeneratedNode, s.CurrentPrimary, from, to}
 }
 
-// RecheckForeign is how long a reconciler waits before it looks again whether a name that somebody else's
-// object takes is free: such objects are not watched.
+// RecheckForeign is how often a reconciler checks whether a foreign object still occupies a name. Such objects are not
+// watched.
 const RecheckForeign = time.Minute
 
-// StaleAgain is how long a reconciler waits when a Cluster had changed since it was read: the cache will show that.
+// StaleAgain is how long a reconciler waits after a conflict, so that the cache can catch up.
 const StaleAgain = 50 * time.Millisecond
 
-// Pauses of a reconciler after an error: the first, and the longest. Without a bound one that failed throughout an outage would
-// come back as long after it as that had lasted.
+// The first and the longest delay after a failed reconcile. Without a bound, a reconciler that failed throughout an
+// outage could wait as long again after it.
 const (
 	FirstRetry   = 100 * time.Millisecond
 	LongestRetry = 10 * time.Second

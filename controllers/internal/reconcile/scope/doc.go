@@ -1,6 +1,6 @@
-// Package scope is what reconcilers see of the API server: caches that hold only what belongs to Clusters, the
-// Cluster with its defaults, and the changes of a Cluster that concern a reconciler.
+// Package scope limits what reconcilers see of the API server. It has the caches, which hold only the objects of
+// Clusters, the read of a Cluster with its defaults, and the filters for a Cluster's changes.
 //
-// What holds: memory does not grow with objects that are not ours. Of foreign Secrets (a user may name any
-// Secret of the namespace) only the identity is kept, never the content.
+// Memory must not grow with foreign objects. The user may name any Secret of the namespace, so all Secrets are watched,
+// but only their metadata is cached.
 package scope

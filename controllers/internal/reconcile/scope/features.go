@@ -21,7 +21,7 @@ import (
 // such a kind would never sync and would keep every other controller from starting.
 type feature struct {
 	name string
-	// why is the field of Rights that tells why the feature is unavailable.
+	// why selects the field of Rights that holds the reason why the feature is unavailable.
 	why           func(*Rights) *error
 	kinds         []kind
 	clusterScoped bool
@@ -51,7 +51,7 @@ var features = []feature{
 	}},
 }
 
-// missing tells which CRDs and permissions the feature lacks, or nil. err is any other error.
+// missing returns the CRDs and permissions that the feature lacks, or nil. err is any other error.
 func (f feature) missing(ctx context.Context, live client.Reader, namespaces []string) (missing, err error) {
 	remedy := "apply the ClusterRole of this release (config/rbac)"
 	if f.clusterScoped && len(namespaces) > 0 {

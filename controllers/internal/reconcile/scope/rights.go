@@ -14,14 +14,15 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Rights are what the operator may do where it is to work.
+// Rights are the operator's permissions in the namespaces that it is configured to watch.
 type Rights struct {
-	// Namespaces are those of the wanted ones whose Clusters may be read; none means all.
+	// Namespaces are the configured namespaces whose Clusters are readable; none means all.
 	Namespaces []string
-	// Refused are the others, and Why says so of each: one that was deleted is no reason to leave all others alone.
+	// Refused are the other namespaces, and Why joins their errors. One deleted namespace must not stop the operator in
+	// the rest.
 	Refused []string
 	Why     error
-	// Nodes tells whether nodes may be read, which an operator for some namespaces need not be given.
+	// Nodes is true if nodes are readable. A namespaced operator may lack that permission.
 	Nodes bool
 	// NoBackups is why the backup controllers cannot run, as after an upgrade without the new CRDs; nil if they can.
 	NoBackups error
@@ -30,8 +31,8 @@ type Rights struct {
 	NoAccounts, NoCatalogs, NoClusterCatalogs error
 }
 
-// RightsIn finds them; none means all namespaces. That nothing can be read is an error, since an informer would only try again and
-// again. live reads from the API server itself.
+// RightsIn checks the operator's permissions in the namespaces; none means all. It fails if no namespace is readable,
+// because an informer would retry forever. live must read from the API server.
 func RightsIn(ctx context.Context, live client.Reader, namespaces ...string) (r Rights, err error) {
 	if err := r.look(ctx, live, namespaces); err != nil {
 		return r, err
@@ -65,16 +66,17 @@ func (r *Rights) look(ctx context.Context, live client.Reader, namespaces []stri
 	return nil
 }
 
-// rightsAgain is how often it is looked whether a namespace can be read by now.
+// rightsInterval is how often missing permissions are checked again.
 const rightsAgain = time.Minute
 
-// Gain ends the operator with an error once one of the refused namespaces can be read: it is started anew, and works there too.
+// AwaitNamespaces stops the operator with an error once a refused namespace becomes readable, so that it restarts and
+// watches that namespace too.
 type Gain struct {
 	Live    client.Reader
 	Refused []string
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: an operator that waits for its turn is to know them, too.
+// NeedLeaderElection implements manager.LeaderElectionRunnable: a standby operator must restart too.
 func (Gain) NeedLeaderElection() bool { return false }
 
 // Start implements manager.Runnable.

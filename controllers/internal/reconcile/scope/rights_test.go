@@ -18,7 +18,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// limited lets Clusters be read in some namespaces; "" is all.
+// limited allows reading Clusters in some namespaces; "" means all.
 type limited struct {
 	client.Reader
 	may     []string
@@ -71,7 +71,7 @@ func TestAnOperatorThatCannotReadSaysWhereAndWhatToDo(t *testing.T) {
 	}
 }
 
-// One that was deleted takes the operator from no other, and is worked in again once it is there.
+// A deleted namespace must not stop the operator in the others, and is watched again once it exists.
 func TestANamespaceThatCannotBeReadIsLeftOutUntilItCan(t *testing.T) {
 	server := limited{may: []string{"shop"}}
 	r, err := RightsIn(t.Context(), server, "shop", "till", "bank")

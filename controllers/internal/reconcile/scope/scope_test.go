@@ -37,7 +37,7 @@ func TestCacheHoldsOnlyWhatCarriesAClustersLabel(t *testing.T) {
 	}
 }
 
-// A node's status is long, and changes all the time.
+// A node's status is large and changes constantly.
 func TestOfANodeOnlyTheCordonIsKept(t *testing.T) {
 	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", ResourceVersion: "7"}, Spec: corev1.NodeSpec{Unschedulable: true, ProviderID: "x"}}
 	n.Status.Images = []corev1.ContainerImage{{Names: []string{"mysql"}}}
@@ -51,7 +51,7 @@ func TestOfANodeOnlyTheCordonIsKept(t *testing.T) {
 	}
 }
 
-// A kind with namespaces of its own would leave the default ones; none may.
+// A kind with its own list of namespaces would ignore the default list, so none may have one.
 func TestCacheOfTwoNamespacesLeavesAThirdAlone(t *testing.T) {
 	options, err := Cache("shop", "till")
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// UsersOfSecrets wakes the Clusters that use a Secret, its user's included, when it appears, changes or goes. index is that of
-// Clusters by the names of Secrets, secrets is from Secrets.
+// UsersOfSecrets enqueues the Clusters that use a Secret, generated or user-provided, when it is created, changed or
+// deleted. index is the index of Clusters by Secret name, and secrets comes from Secrets.
 func UsersOfSecrets(secrets cache.Cache, clusters client.Reader, index string) source.Source {
 	return source.Kind(secrets, SecretMetadata(),
 		handler.TypedEnqueueRequestsFromMapFunc(usersOf(clusters, index)),

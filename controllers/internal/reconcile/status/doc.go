@@ -1,11 +1,11 @@
-// Package status is the one way in which reconcilers write a Cluster's status.
+// Package status is how all reconcilers write a Cluster's status.
 //
-// Two shapes, for two kinds of writer:
-//   - Patch, for topology, and for a list that has to be right whoever wrote it before (fencing): a merge patch of what
-//     changed between two values of the Cluster, refused by the API server when the Cluster is not the one that was read.
-//   - Apply, for the small reconcilers: exactly the fields and conditions that the reconciler owns, under its
-//     own field manager, so that nobody writes another's. A field that a reconciler owned and leaves out of a
-//     later Apply is removed: always give all of them.
+// There are two ways:
+//   - Patch sends a merge patch of the difference between two copies of the Cluster. The API server rejects it if the
+//     Cluster has changed since it was read. It suits topology, and a list that must be right whichever manager wrote
+//     it last (fencing).
+//   - Apply sends exactly the fields and conditions that a reconciler owns, under its own field manager, so that it
+//     cannot overwrite another's. An owned field that a later Apply omits is removed, so always pass all of them.
 //
-// Neither writes when nothing changed.
+// Neither writes if nothing has changed.
 package status

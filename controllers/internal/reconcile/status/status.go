@@ -15,7 +15,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Fields are what one small reconciler owns of the status. Nil or absent means: not there.
+// Fields are the parts of the status that one reconciler owns. A nil field is removed.
 type Fields struct {
 	// Conditions need Type, Status, Reason and Message. ObservedGeneration and LastTransitionTime are filled.
 	Conditions []metav1.Condition
@@ -27,26 +27,26 @@ type Fields struct {
 	GrownStorage   *api.GrownStorage
 	ReachedStorage *api.ReachedStorage
 
-	// Unchanged lets the write succeed only if the Cluster is still as it was read; else it is a conflict. For what would be
-	// wrong if it came late, from an operator that stood still.
+	// Unchanged makes the write fail with a conflict if the Cluster has changed since it was read. Set it for values
+	// that would be wrong if a stalled operator wrote them late.
 	Unchanged bool
 }
 
-// Owns names the optional fields of Fields that a reconciler answers for.
+// Owns selects the optional fields of Fields that a reconciler owns.
 type Owns struct {
 	// Volumes covers ResizingPVC, GrownStorage and ReachedStorage.
 	Volumes                              bool
 	PrimaryLease, SemiSync, Certificates bool
 }
 
-// Patch writes the difference between the status of base and that of changed, which must be copies of one
-// object, and tells whether it wrote. A conflict means that base is stale and that nothing was written.
-// changed then holds what the API server answered.
+// Patch writes the difference between the status of base and that of changed, which must be copies of one object. It
+// reports whether it wrote. After a write, changed holds the stored status and resourceVersion. A conflict means that
+// base is stale and that nothing was written.
 func Patch(ctx context.Context, c client.Client, manager string, base, changed *api.Cluster) (bool, error) {
 	if equality.Semantic.DeepEqual(base.Status, changed.Status) {
 		return false, nil
 	}
-	// Only the status may differ: defaults that were filled in memory are not to be sent.
+	// Only the status may differ: the defaults that were filled in memory must not be sent.
 	from := base.DeepCopy()
 	to := base.DeepCopy()
 	changed.Status.DeepCopyInto(&to.Status)
@@ -59,9 +59,9 @@ func Patch(ctx context.Context, c client.Client, manager string, base, changed *
 	return true, nil
 }
 
-// Apply writes exactly the given fields under manager and tells whether it wrote. cluster is the Cluster as
-// last read; it is not changed. owns says which optional fields the manager answers for, so that an absent
-// one is seen to differ from a present one.
+// Apply writes exactly the given fields under manager, and reports whether it wrote. cluster is the Cluster as last
+// read, and is not modified. owns selects the manager's optional fields, so that Apply detects one that must be
+// removed.
 func Apply(ctx context.Context, c client.Client, manager string, cluster *api.Cluster, owns Owns, f Fields) (bool, error) {
 	conditions := complete(cluster, f.Conditions)
 	if same(cluster, owns, f, conditions) {
@@ -88,7 +88,7 @@ func Apply(ctx context.Context, c client.Client, manager string, cluster *api.Cl
 	return true, nil
 }
 
-// complete fills the generation, and the time of the last change of the condition's status.
+// complete fills in each condition's observed generation and last transition time.
 func complete(cluster *api.Cluster, conditions []metav1.Condition) []metav1.Condition {
 	out := make([]metav1.Condition, 0, len(conditions))
 	now := metav1.Now().Rfc3339Copy()
@@ -119,18 +119,19 @@ func same(cluster *api.Cluster, owns Owns, f Fields, conditions []metav1.Conditi
 		(!owns.Certificates || equality.Semantic.DeepEqual(s.Certificates, f.Certificates))
 }
 
-// Changed tells whether condition says something else than the Cluster's status does: worth an event.
+// Changed reports whether condition differs from the stored one, in which case it deserves an event.
 func Changed(cluster *api.Cluster, condition metav1.Condition) bool {
 	old := meta.FindStatusCondition(cluster.Status.Conditions, condition.Type)
 	return old == nil || old.Status != condition.Status || old.Reason != condition.Reason || old.Message != condition.Message
 }
 
-// moment is how long a change of primary takes, with time to spare.
+// transitionTime is how long a change of primary takes, with a margin.
 const moment = 2 * time.Second
 
-// Moving returns for how long what only people read should wait, since the role of primary moves, or has just moved. Each write to a
-// Cluster wakes everybody who watches it, and refuses what others write at that time: those for whom clients wait.
-// sign is when something was seen after which the role may move, and of which the status does not tell yet; zero for nothing.
+// Moving returns how long an informational status write should wait, because the primary is changing or has just
+// changed. Each write to a Cluster wakes all its watchers and makes concurrent writes conflict, including the promotion
+// that clients are waiting for. sign is when the caller saw a sign of a change that the status does not show yet; zero
+// for none.
 func Moving(c *api.Cluster, now, sign time.Time) time.Duration {
 	times := []time.Time{sign}
 	if t := c.Status.PendingTransition(); t != nil {

@@ -134,7 +134,7 @@ func TestPatchSendsNoDefaultsAndNothingWhenNothingChanged(t *testing.T) {
 	}
 }
 
-// What is left out when it is empty must go from the stored object, too, or it would be seen for ever.
+// An empty field is omitted from the write. It must also leave the stored object, or its old value would stay forever.
 func TestWhatBecomesEmptyOrZeroIsGoneFromTheStoredStatus(t *testing.T) {
 	c := cluster()
 	c.Status.DivergedInstances, c.Status.FailedInstances = []string{"c1-2"}, []string{"c1-3"}
@@ -156,7 +156,8 @@ func TestWhatBecomesEmptyOrZeroIsGoneFromTheStoredStatus(t *testing.T) {
 	}
 }
 
-// An operator that stood still, and writes when another has long taken over, may say of no count that it is higher than it is.
+// A stalled operator may write long after another has taken over. It must not report more acknowledgements than are in
+// effect.
 func TestAnOldCountOfAcknowledgementsIsNotWritten(t *testing.T) {
 	s := fakeapi.New(t, cluster())
 	old := read(t, s)

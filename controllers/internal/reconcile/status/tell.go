@@ -10,11 +10,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// maxNote is the longest text of an event that the API server takes, in bytes.
+// maxNote is the longest event note that the API server accepts, in bytes.
 const maxNote = 1024
 
-// Tell sends an event when condition says, and the Cluster's status does not say so yet, that an object could not be
-// made as it should.
+// Warn emits a warning event if condition reports a foreign object or a failed apply, and the stored status does not
+// show that yet.
 func Tell(recorder events.EventRecorder, cluster *api.Cluster, condition metav1.Condition) {
 	reason := map[string]string{
 		api.ReasonForeignObject: api.EventForeignObject, api.ReasonApplyFailed: api.EventApplyFailed,
@@ -25,7 +25,7 @@ func Tell(recorder events.EventRecorder, cluster *api.Cluster, condition metav1.
 	recorder.Eventf(cluster, nil, corev1.EventTypeWarning, reason, "Apply", "%s", Note(condition.Message))
 }
 
-// Note is a message as an event can hold it.
+// Note truncates a message to fit an event.
 func Note(message string) string {
 	const dots = "…"
 	if len(message) <= maxNote {

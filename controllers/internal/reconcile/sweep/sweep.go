@@ -18,9 +18,9 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// Removed deletes the objects of removed instances, of the kinds of the given empty lists. c lists and deletes
-// them, live tells whether an instance has a Pod. One object's error does not keep the others from being deleted;
-// all errors are joined. An object that is gone already is none.
+// Removed deletes the objects of removed instances. kinds are empty lists of the kinds to delete. c lists and deletes
+// the objects, and live checks whether an instance has a Pod. It continues after an error and joins all errors. An
+// object that is already gone is not an error.
 func Removed(ctx context.Context, c client.Client, live client.Reader, cluster *api.Cluster, kinds ...client.ObjectList) error {
 	s := &sweeper{client: c, live: live, cluster: cluster, pods: map[string]bool{}}
 	var failed error
@@ -30,8 +30,8 @@ func Removed(ctx context.Context, c client.Client, live client.Reader, cluster *
 	return failed
 }
 
-// Unwanted deletes the objects of a kind that belong to the Cluster as a whole and are not among the wanted names. list is
-// an empty list of that kind. One object's error does not keep the others from being deleted.
+// Unwanted deletes the Cluster's objects of one kind that belong to no instance and are not in wanted. list is an empty
+// list of that kind. It continues after an error.
 func Unwanted(ctx context.Context, c client.Client, cluster *api.Cluster, list client.ObjectList, wanted []string) error {
 	return each(ctx, c, cluster, list, func(o client.Object) error {
 		if o.GetLabels()[api.LabelInstance] != "" || slices.Contains(wanted, o.GetName()) {
@@ -41,8 +41,8 @@ func Unwanted(ctx context.Context, c client.Client, cluster *api.Cluster, list c
 	})
 }
 
-// Needless deletes the objects of a kind that are not among the needed names, those of instances included, unless the
-// instances are not known: then the status may have been lost.
+// Needless deletes the objects of one kind that are not in needed, including those of current instances. It does
+// nothing if the status lists no instances, because the status may have been lost.
 func Needless(ctx context.Context, c client.Client, cluster *api.Cluster, list client.ObjectList, needed []string) error {
 	if len(cluster.Status.InstanceNames) == 0 {
 		return nil
@@ -50,14 +50,14 @@ func Needless(ctx context.Context, c client.Client, cluster *api.Cluster, list c
 	return each(ctx, c, cluster, list, func(o client.Object) error {
 		instance := o.GetLabels()[api.LabelInstance]
 		if slices.Contains(needed, o.GetName()) || instance != "" && !slices.Contains(cluster.Status.InstanceNames, instance) {
-			return nil // those of instances that are gone, or to be made, are Removed's
+			return nil // Removed handles the objects of unlisted instances
 		}
 		return discard(ctx, c, o, "it is no longer in the spec")
 	})
 }
 
-// each goes through the objects of a kind that this very Cluster controls and that are not on their way out. All errors
-// are joined.
+// each calls do for the objects of one kind that this Cluster controls and that are not being deleted. It joins all
+// errors.
 func each(ctx context.Context, c client.Client, cluster *api.Cluster, list client.ObjectList, do func(client.Object) error) error {
 	ours := []client.ListOption{client.InNamespace(cluster.Namespace), client.MatchingLabels{api.LabelCluster: cluster.Name}}
 	if err := c.List(ctx, list, ours...); err != nil {
@@ -73,7 +73,7 @@ func each(ctx context.Context, c client.Client, cluster *api.Cluster, list clien
 	return errors.Join(failed, err)
 }
 
-// discard deletes the object that was looked at. One that is gone already is no error.
+// discard deletes o, provided that its UID is unchanged. An object that is already gone is not an error.
 func discard(ctx context.Context, c client.Client, o client.Object, why string) error {
 	uid := o.GetUID()
 	err := c.Delete(ctx, o, client.Preconditions{UID: &uid})
@@ -92,7 +92,7 @@ type sweeper struct {
 	client  client.Client
 	live    client.Reader
 	cluster *api.Cluster
-	// pods are the answers to whether an instance has a Pod.
+	// pods caches whether each instance has a Pod.
 	pods map[string]bool
 }
 
@@ -100,7 +100,7 @@ func (s *sweeper) kind(ctx context.Context, list client.ObjectList) error {
 	return each(ctx, s.client, s.cluster, list, func(o client.Object) error { return s.object(ctx, o) })
 }
 
-// object deletes one, if its instance is gone.
+// object deletes o if its instance was removed and has no Pod.
 func (s *sweeper) object(ctx context.Context, o client.Object) error {
 	instance := o.GetLabels()[api.LabelInstance]
 	if !objects.Removed(s.cluster, instance) {

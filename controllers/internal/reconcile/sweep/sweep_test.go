@@ -89,7 +89,7 @@ func TestWhatMayStillBeNeededOrIsNotOursStays(t *testing.T) {
 					t.Fatal(err)
 				}
 				s.Taken()
-				s.Hide("c1-2") // the cache is behind
+				s.Hide("c1-2") // the cache is stale
 			}
 			if got := run(t, s, c); len(got) > 0 {
 				t.Errorf("writes %v", got)
@@ -98,7 +98,7 @@ func TestWhatMayStillBeNeededOrIsNotOursStays(t *testing.T) {
 	}
 }
 
-// stale lists what a cache that is behind still holds.
+// stale lists objects as a stale cache does.
 type stale struct {
 	client.Client
 	old client.Reader

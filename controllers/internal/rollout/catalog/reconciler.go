@@ -24,7 +24,7 @@ const afterConflict = 100 * time.Millisecond
 
 // Options configure the reconciler.
 type Options struct {
-	// Rights tell which kinds of catalogs can be read.
+	// Rights has the kinds of catalogs that are readable.
 	Rights                  scope.Rights
 	MaxConcurrentReconciles int
 }

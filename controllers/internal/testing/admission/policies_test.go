@@ -21,14 +21,14 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 )
 
-// forgery is a Cluster that nobody runs, on which everybody has every right, so that the policies alone stand between
-// an identity and what it writes.
+// forgery is a Cluster without instances in a namespace where every user is an administrator, so that only the
+// admission policies can reject a write.
 type forgery struct {
 	*apitest.Server
 	clients map[string]client.Client
 }
 
-// The API server itself judges what instances may write. No controller runs.
+// The real API server enforces what instances may write. No controller runs.
 func policiesLimitInstances(t *testing.T, s *apitest.Server) {
 	f := forge(t, s)
 	for _, w := range slices.Concat(admissiontest.Taken(), admissiontest.Refused()) {
@@ -60,7 +60,7 @@ func forge(t *testing.T, e *apitest.Server) *forgery {
 	return f
 }
 
-// promoteOften gives the Cluster its generation, which cannot be set to anything.
+// promoteOften raises the Cluster's generation one promotion at a time, because the CRD forbids jumps.
 func (f *forgery) promoteOften(t *testing.T, cluster admissiontest.Target) {
 	t.Helper()
 	status := admissiontest.Write{To: cluster}.Stored()["status"].(map[string]any)
@@ -68,14 +68,14 @@ func (f *forgery) promoteOften(t *testing.T, cluster admissiontest.Target) {
 	for generation := range status["currentPrimaryGeneration"].(int64) {
 		o.Object["status"] = runtime.DeepCopyJSON(status)
 		must(t, unstructured.SetNestedField(o.Object, generation+1, "status", "currentPrimaryGeneration"))
-		// The next one has to be decided first.
+		// The CRD requires a transition for the next promotion.
 		must(t, unstructured.SetNestedField(o.Object, status["currentPrimary"], "status", "primaryTransition", "to"))
 		must(t, unstructured.SetNestedField(o.Object, generation+2, "status", "primaryTransition", "generation"))
 		must(t, f.Client.Status().Update(t.Context(), o))
 	}
 }
 
-// inForce waits until the API server has taken up every policy; it does so in a moment of its own.
+// inForce waits until the API server enforces every policy. It loads them asynchronously.
 func (f *forgery) inForce(t *testing.T) {
 	t.Helper()
 	for _, to := range []admissiontest.Target{admissiontest.Cluster, admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
@@ -87,7 +87,7 @@ func (f *forgery) inForce(t *testing.T) {
 	}
 }
 
-// judged stores what the write finds, sends it without effect, and looks at the answer.
+// check stores the write's initial state, sends the write as a dry run, and checks the response.
 func (f *forgery) judged(t *testing.T, w admissiontest.Write) {
 	stored := f.store(t, w)
 	got, err := f.send(t.Context(), t, w, stored)
@@ -106,10 +106,10 @@ func (f *forgery) judged(t *testing.T, w admissiontest.Write) {
 	}
 }
 
-// unchangedBesides tells that a write has changed nothing but what may be.
+// unchangedBesides reports whether a write has changed only what it may change.
 func (*forgery) unchangedBesides(stored, got *unstructured.Unstructured) bool {
 	if _, is := got.Object["status"]; !is {
-		// A Lease: the renewal alone.
+		// In a Lease, only renewTime may change.
 		a, b := stored.DeepCopy(), got.DeepCopy()
 		for _, o := range []*unstructured.Unstructured{a, b} {
 			unstructured.RemoveNestedField(o.Object, "spec", "renewTime")
@@ -121,7 +121,7 @@ func (*forgery) unchangedBesides(stored, got *unstructured.Unstructured) bool {
 		equality.Semantic.DeepEqual(stored.GetOwnerReferences(), got.GetOwnerReferences())
 }
 
-// store makes the object what the write is to find.
+// store puts the object into the write's initial state.
 func (f *forgery) store(t *testing.T, w admissiontest.Write) *unstructured.Unstructured {
 	t.Helper()
 	want := &unstructured.Unstructured{Object: w.Stored()}
@@ -146,7 +146,7 @@ func (f *forgery) live(t *testing.T, to admissiontest.Target) *unstructured.Unst
 	return o
 }
 
-// send sends the write as whom it names, and takes no effect of it.
+// send sends the write as a dry run, under the identity that it names.
 func (f *forgery) send(ctx context.Context, t *testing.T, w admissiontest.Write, stored *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	t.Helper()
 	o := (&unstructured.Unstructured{Object: w.Sent(stored.Object)}).DeepCopy()
@@ -176,7 +176,7 @@ func (f *forgery) as(t *testing.T, by admissiontest.Identity) client.Client {
 	return f.clients[key]
 }
 
-// promotes writes a promotion for good.
+// promotes writes a promotion without a dry run.
 func (f *forgery) promotes(t *testing.T) {
 	w := admissiontest.Taken()[0]
 	o := &unstructured.Unstructured{Object: w.Sent(f.store(t, w).Object)}

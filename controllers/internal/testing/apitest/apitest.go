@@ -136,7 +136,7 @@ func (s *Server) RunJob(t testing.TB, namespace, name string) *corev1.Pod {
 	return pod
 }
 
-// FinishJob lets a Job's Pod exit with the result, and touches the Job as its controller would, for those who watch it.
+// FinishJob lets a Job's Pod exit with the result, and updates the Job as its controller would, to trigger watches.
 func (s *Server) FinishJob(t testing.TB, namespace, name string, result protocol.JobResult) {
 	message, err := json.Marshal(result)
 	must(t, err)

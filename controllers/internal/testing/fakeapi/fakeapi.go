@@ -39,15 +39,15 @@ type Server struct {
 	client.Client
 	// Writes are the requests that change something, as "verb Kind name", in order.
 	Writes []string
-	// DryRun is how creations end that are only tried, Tried how many were.
+	// DryRun is the result of dry-run creates, and Tried counts them.
 	DryRun error
 	Tried  int
-	// Stale is how many status applies are still to meet a Cluster that somebody else has changed.
+	// Stale is how many further status applies fail with a conflict.
 	Stale int
-	// Live reads as an APIReader does: everything.
+	// Live bypasses this package: it sees hidden objects, and its writes are neither recorded nor checked.
 	Live client.Client
 
-	// dryRuns guards Tried, since they run side by side.
+	// dryRuns guards Tried, because dry runs are concurrent.
 	dryRuns sync.Mutex
 
 	t      testing.TB
@@ -55,7 +55,7 @@ type Server struct {
 	fail   map[string]error
 }
 
-// newScheme knows every kind that reconcilers use, and no others: the client goes through all with each write.
+// newScheme has only the kinds that reconcilers use, because the fake client iterates over all kinds on each write.
 func newScheme(t testing.TB) *runtime.Scheme {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -96,10 +96,10 @@ func (s *Server) Index(kind client.Object, field string, values client.IndexerFu
 	}
 }
 
-// Hide makes objects of these names invisible to Get, as they are to a cache that does not hold them.
+// Hide makes objects of these names invisible to Get, as if they were not in the cache.
 func (s *Server) Hide(names ...string) { s.hidden = names }
 
-// Fail makes creations, patches and deletions of the object of this name end with err; nil ends that.
+// Fail makes creates, patches and deletes of the named object return err. nil removes the failure.
 func (s *Server) Fail(name string, err error) { s.fail[name] = err }
 
 // Taken returns the writes since it was last called.
@@ -174,7 +174,7 @@ func (s *Server) delete(ctx context.Context, c client.WithWatch, o client.Object
 	}
 	options := (&client.DeleteOptions{}).ApplyOptions(opts)
 	if p := options.Preconditions; p != nil && p.UID != nil {
-		s.may("delete", "", ours, o) // a test deletes without a look
+		s.may("delete", "", ours, o) // only reconcilers set this precondition
 		now, _ := o.DeepCopyObject().(client.Object)
 		if err := c.Get(ctx, client.ObjectKeyFromObject(o), now); err != nil {
 			return err

@@ -14,10 +14,10 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/manifests"
 )
 
-// ours is how the field managers of all reconcilers begin: who writes under another name, or under none, is a test.
+// operatorPrefix begins the field manager of every reconciler. Any other write comes from a test.
 const ours = "cnmsql-"
 
-// may fails the test when the shipped Role does not allow what a reconciler writes. by is the write's field manager.
+// authorize fails the test if the shipped ClusterRole forbids a reconciler's write. by is the write's field manager.
 func (s *Server) may(verb, sub, by string, o any) {
 	s.t.Helper()
 	if !strings.HasPrefix(by, ours) {
