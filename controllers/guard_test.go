@@ -37,43 +37,47 @@ import (
 )
 
 // noInstances stands in for the instance managers of a Cluster that has no instances.
-type nobody struct{}
+type noInstances struct{}
 
-func (nobody) Follow(types.NamespacedName, string, pki.Identity, []observer.Target) error { return nil }
-func (nobody) Forget(types.NamespacedName)                                                {}
-func (nobody) Look(types.NamespacedName, string) observer.Sight                           { return observer.Sight{} }
-func (nobody) Unasked(types.NamespacedName, string) bool                                  { return false }
-func (nobody) Refresh(context.Context, types.NamespacedName) map[string]*protocol.Report  { return nil }
-func (nobody) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {
+func (noInstances) Follow(types.NamespacedName, string, pki.Identity, []observer.Target) error {
+	return nil
+}
+func (noInstances) Forget(types.NamespacedName)                      {}
+func (noInstances) Look(types.NamespacedName, string) observer.Sight { return observer.Sight{} }
+func (noInstances) Unasked(types.NamespacedName, string) bool        { return false }
+func (noInstances) Refresh(context.Context, types.NamespacedName) map[string]*protocol.Report {
+	return nil
+}
+func (noInstances) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {
 	return protocol.Report{}, 0, false
 }
 
-func (nobody) SetSemiSync(context.Context, types.NamespacedName, string, protocol.SemiSyncSettings) error {
+func (noInstances) SetSemiSync(context.Context, types.NamespacedName, string, protocol.SemiSyncSettings) error {
 	return nil
 }
 
 func reconcilers(s *fakeapi.Server) map[string]reconcile.Reconciler {
-	told := events.NewFakeRecorder(1000)
+	recorder := events.NewFakeRecorder(1000)
 	now := func() time.Time { return time.Unix(1_700_000_000, 0) }
 	return map[string]reconcile.Reconciler{
 		"topology": &topology.Reconciler{
-			Client: s, Live: s.Live, Secrets: s.Live, Instances: nobody{}, Events: told, Decide: core.Decide, Now: now,
+			Client: s, Live: s.Live, Secrets: s.Live, Instances: noInstances{}, Events: recorder, Decide: core.Decide, Now: now,
 			NewAttempt: func() string { return "attempt" },
 		},
 		"certificates": &certificates.Reconciler{
-			Client: s, Live: s.Live, Instances: nobody{}, Events: told, Now: now, CertManager: func() (bool, error) { return true, nil },
+			Client: s, Live: s.Live, Instances: noInstances{}, Events: recorder, Now: now, CertManager: func() (bool, error) { return true, nil },
 		},
-		"credentials": &credentials.Reconciler{Client: s, Live: s.Live, Events: told, Password: func() string { return "generated" }},
-		"fencing":     &fencing.Reconciler{Client: s, Events: told},
-		"lease":       &lease.Reconciler{Client: s, Live: s.Live, Events: told, Now: now},
-		"semisync":    &semisync.Reconciler{Client: s, Instances: nobody{}, Events: told},
-		"services":    &services.Reconciler{Client: s, Live: s.Live, Events: told},
+		"credentials": &credentials.Reconciler{Client: s, Live: s.Live, Events: recorder, Password: func() string { return "generated" }},
+		"fencing":     &fencing.Reconciler{Client: s, Events: recorder},
+		"lease":       &lease.Reconciler{Client: s, Live: s.Live, Events: recorder, Now: now},
+		"semisync":    &semisync.Reconciler{Client: s, Instances: noInstances{}, Events: recorder},
+		"services":    &services.Reconciler{Client: s, Live: s.Live, Events: recorder},
 	}
 }
 
 // An invalid Cluster can be stored while the webhook is down. No reconciler may panic on it or create an instance from
 // it, and the condition SpecValid must report what the webhook would have.
-func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) {
+func TestInvalidStoredClusterGetsAConditionAndNoInstance(t *testing.T) {
 	raw, err := os.ReadFile("../config/testdata/refused.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -120,9 +124,9 @@ func TestAClusterThatWasStoredUnaskedGivesAConditionAndNoInstance(t *testing.T) 
 			if err := s.Live.Get(t.Context(), client.ObjectKeyFromObject(c), now); err != nil {
 				t.Fatal(err)
 			}
-			said := meta.FindStatusCondition(now.Status.Conditions, api.ConditionSpecValid)
-			if said == nil || said.Status != metav1.ConditionFalse || !strings.Contains(said.Message, wrong[0].Field) {
-				t.Errorf("condition %+v, want one about %s", said, wrong[0].Field)
+			condition := meta.FindStatusCondition(now.Status.Conditions, api.ConditionSpecValid)
+			if condition == nil || condition.Status != metav1.ConditionFalse || !strings.Contains(condition.Message, wrong[0].Field) {
+				t.Errorf("condition %+v, want one about %s", condition, wrong[0].Field)
 			}
 			for _, list := range []client.ObjectList{&corev1.PodList{}, &corev1.PersistentVolumeClaimList{}} {
 				if err := s.Live.List(t.Context(), list); err != nil {

@@ -82,7 +82,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	if err != nil {
 		return err
 	}
-	if err := mgr.Add(scope.Gain{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
+	if err := mgr.Add(scope.AwaitNamespaces{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
 		return fmt.Errorf("adding the check for namespaces that become readable: %w", err)
 	}
 	if err := mgr.Add(scope.AwaitFeatures{Live: mgr.GetAPIReader(), Rights: o.Rights}); err != nil {

@@ -25,7 +25,7 @@ import (
 )
 
 // Helm does not upgrade CRDs, and a namespaced installation may get its ClusterRole from an administrator later.
-func TestAnOperatorWithoutTheNewerCRDsOrPermissionsStillManagesClusters(t *testing.T) {
+func TestClustersAreManagedWithoutNewerCRDsOrPermissions(t *testing.T) {
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)

@@ -145,7 +145,7 @@ func needsPerson(reason string) bool {
 
 // show writes the status, and an event when a person has to do something.
 func (r *Reconciler) show(ctx context.Context, c *api.Cluster, certificates *api.CertificatesStatus, now metav1.Condition) error {
-	status.Tell(r.Events, c, now)
+	status.Warn(r.Events, c, now)
 	if needsPerson(now.Reason) && status.Changed(c, now) {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", status.Note(now.Message))
 	}

@@ -120,7 +120,7 @@ func (p *plan) account(a account, f found, established bool) {
 		p.problems = append(p.problems, faults(a, f)...)
 		return
 	}
-	if established || a.field != "" || f.theirs {
+	if established || a.field != "" || f.foreign {
 		p.problems = append(p.problems, incomplete(a, needUsername, needPassword, established))
 		return
 	}

@@ -63,7 +63,7 @@ func TestDecide(t *testing.T) {
 		{"root needs no user name", func(_ *api.Cluster, f []found) { f[root] = secret("", "p") }, nil, api.ReasonReconciled, nil},
 		{
 			"an incomplete Secret that another controller keeps",
-			func(_ *api.Cluster, f []found) { f[replication] = secret("x", ""); f[replication].theirs = true },
+			func(_ *api.Cluster, f []found) { f[replication] = secret("x", ""); f[replication].foreign = true },
 			nil, api.ReasonSecretIncomplete, []string{"c1-replication", "password"},
 		},
 		{

@@ -15,8 +15,8 @@ import (
 // found is the current state of an account's Secret. secret is nil if it does not exist.
 type found struct {
 	secret *corev1.Secret
-	// theirs is true if the Secret's controller is not this Cluster.
-	theirs bool
+	// foreign is true if the Secret's controller is not this Cluster.
+	foreign bool
 }
 
 func (f found) exists() bool { return f.secret != nil }
@@ -42,7 +42,7 @@ func observe(ctx context.Context, live client.Reader, c *api.Cluster) ([]found, 
 			return nil, fmt.Errorf("reading Secret %s: %w", a.secret, err)
 		}
 		owner := metav1.GetControllerOf(s)
-		seen[i] = found{secret: s, theirs: owner != nil && owner.UID != c.UID}
+		seen[i] = found{secret: s, foreign: owner != nil && owner.UID != c.UID}
 	}
 	return seen, nil
 }

@@ -68,7 +68,7 @@ func stored(name string, data map[string]string) *corev1.Secret {
 	return s
 }
 
-func TestSecretsAreMadeOnceAndThenNothingIsWritten(t *testing.T) {
+func TestSecretsAreCreatedOnce(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
 	want := map[string]string{
@@ -139,7 +139,7 @@ func TestEstablishedClusterNeverGetsANewPassword(t *testing.T) {
 	}
 }
 
-func TestSecretThatCannotBeMadeIsSaidInConditionAndEvent(t *testing.T) {
+func TestFailedSecretCreationIsReported(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.Fail("c1-root", errors.New("quota exceeded"))
 	for range 2 {
@@ -158,7 +158,7 @@ func TestSecretThatCannotBeMadeIsSaidInConditionAndEvent(t *testing.T) {
 	}
 }
 
-func TestUsersSecretIsNeverWrittenOrOwned(t *testing.T) {
+func TestUserProvidedSecretIsNeverWrittenOrOwned(t *testing.T) {
 	c := aCluster()
 	c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"}
 	b := newBench(t, c)
@@ -189,7 +189,7 @@ func TestUsersSecretIsNeverWrittenOrOwned(t *testing.T) {
 	}
 }
 
-func TestEverySecretOfAClusterLeadsBackToIt(t *testing.T) {
+func TestClusterIsIndexedByAllItsSecrets(t *testing.T) {
 	c := aCluster()
 	c.Spec.Bootstrap.InitDB.Secret = &corev1.LocalObjectReference{Name: "mine"}
 	got := strings.Join(secretNames(c), " ")
@@ -199,7 +199,7 @@ func TestEverySecretOfAClusterLeadsBackToIt(t *testing.T) {
 }
 
 // The API server rejects an event whose note is too long.
-func TestWhatIsMissingFitsIntoAnEvent(t *testing.T) {
+func TestMissingSecretsEventFitsTheSizeLimit(t *testing.T) {
 	c := aCluster()
 	c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: strings.Repeat("r", 253)}
 	c.Spec.Bootstrap.InitDB.Secret = &corev1.LocalObjectReference{Name: strings.Repeat("a", 253)}

@@ -16,10 +16,10 @@ import (
 
 // How long certificates are valid, and how long before expiry they are renewed.
 const (
-	authorityDuration = 10 * 365 * 24 * time.Hour
-	authorityRenewal  = 365 * 24 * time.Hour
-	leafDuration      = 90 * 24 * time.Hour
-	leafRenewal       = 30 * 24 * time.Hour
+	caDuration   = 10 * 365 * 24 * time.Hour
+	caRenewal    = 365 * 24 * time.Hour
+	leafDuration = 90 * 24 * time.Hour
+	leafRenewal  = 30 * 24 * time.Hour
 )
 
 // Issuers returns the self-signed issuer of the Cluster's CA, the issuer for that CA, and one for each user-provided CA
@@ -27,18 +27,18 @@ const (
 func Issuers(c *api.Cluster) []*cmv1.Issuer {
 	selfSigned := &cmv1.Issuer{ObjectMeta: meta(c, selfSignedIssuer(c))}
 	selfSigned.Spec.SelfSigned = &cmv1.SelfSignedIssuer{}
-	list := []*cmv1.Issuer{selfSigned, authorityIssuer(c, c.CASecretName(), c.CASecretName())}
+	list := []*cmv1.Issuer{selfSigned, caIssuer(c, c.CASecretName(), c.CASecretName())}
 	s := certificatesOf(c)
 	if s.ServerCASecret != nil && s.ServerTLSSecret == nil && s.IssuerRef == nil {
-		list = append(list, authorityIssuer(c, serverIssuer(c), s.ServerCASecret.Name))
+		list = append(list, caIssuer(c, serverIssuer(c), s.ServerCASecret.Name))
 	}
 	if s.ClientCASecret != nil && s.ReplicationTLSSecret == nil {
-		list = append(list, authorityIssuer(c, clientIssuer(c), s.ClientCASecret.Name))
+		list = append(list, caIssuer(c, clientIssuer(c), s.ClientCASecret.Name))
 	}
 	return list
 }
 
-func authorityIssuer(c *api.Cluster, name, secret string) *cmv1.Issuer {
+func caIssuer(c *api.Cluster, name, secret string) *cmv1.Issuer {
 	issuer := &cmv1.Issuer{ObjectMeta: meta(c, name)}
 	issuer.Spec.CA = &cmv1.CAIssuer{SecretName: secret}
 	return issuer
@@ -62,7 +62,7 @@ func certificatesOf(c *api.Cluster) api.CertificatesConfiguration {
 // replicas', and one for each instance. An instance gets a second one for mysqld if that comes from another issuer. The
 // control API trusts whatever the Cluster's CA has signed, so no other issuer may sign its certificates.
 func Certificates(c *api.Cluster, instances []string) []*cmv1.Certificate {
-	list := []*cmv1.Certificate{authorityCertificate(c), clientCertificate(c), replicationCertificate(c)}
+	list := []*cmv1.Certificate{caCertificate(c), clientCertificate(c), replicationCertificate(c)}
 	if s := certificatesOf(c); s.ReplicationTLSSecret == nil && s.ClientCASecret != nil {
 		list = append(list, replicaCertificate(c))
 	}
@@ -110,12 +110,12 @@ func ControlIdentity(certificate, trust *corev1.Secret) pki.Identity {
 }
 
 // caCertificate keeps its key when it is renewed, so that the certificates it has issued stay valid.
-func authorityCertificate(c *api.Cluster) *cmv1.Certificate {
+func caCertificate(c *api.Cluster) *cmv1.Certificate {
 	cert := certificateOf(c, meta(c, c.CASecretName()), c.Name+" certificate authority")
 	cert.Spec.IsCA = true
 	cert.Spec.IssuerRef.Name = selfSignedIssuer(c)
-	cert.Spec.Duration = &metav1.Duration{Duration: authorityDuration}
-	cert.Spec.RenewBefore = &metav1.Duration{Duration: authorityRenewal}
+	cert.Spec.Duration = &metav1.Duration{Duration: caDuration}
+	cert.Spec.RenewBefore = &metav1.Duration{Duration: caRenewal}
 	cert.Spec.PrivateKey.RotationPolicy = cmv1.RotationPolicyNever
 	cert.Spec.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageCertSign, cmv1.UsageCRLSign}
 	return cert

@@ -94,7 +94,7 @@ func full() *api.Cluster {
 	return c
 }
 
-func TestObjectsAreAsTheGoldenFilesSay(t *testing.T) {
+func TestObjectsMatchGoldenFiles(t *testing.T) {
 	for name, c := range map[string]*api.Cluster{"minimal": minimal(), "full": full()} {
 		groups := map[string][]any{
 			"pod":      {objects.Pod(c, "c1-2", options)},
@@ -112,7 +112,7 @@ func TestObjectsAreAsTheGoldenFilesSay(t *testing.T) {
 	}
 }
 
-func TestAMariaDBPodIsAsItsGoldenFileSays(t *testing.T) {
+func TestMariaDBPodMatchesGoldenFile(t *testing.T) {
 	c := minimal()
 	c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, ""
 	c.Default()

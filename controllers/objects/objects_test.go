@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-func TestTemplateHashIgnoresWhatScalingAndSwitchoverChange(t *testing.T) {
+func TestTemplateHashIgnoresScalingAndSwitchover(t *testing.T) {
 	for name, change := range map[string]func(*api.Cluster){
 		"number of instances":   func(c *api.Cluster) { c.Spec.Instances = 1 },
 		"current primary":       func(c *api.Cluster) { c.Status.CurrentPrimary, c.Status.TargetPrimary = "c1-2", "c1-2" },
@@ -41,7 +41,7 @@ func TestTemplateHashIgnoresWhatScalingAndSwitchoverChange(t *testing.T) {
 	}
 }
 
-func TestTemplateHashFollowsWhatMatters(t *testing.T) {
+func TestTemplateHashChangesWithThePodSpec(t *testing.T) {
 	before := objects.TemplateHash(minimal(), "c1-1", options)
 	for name, change := range map[string]func(*api.Cluster){
 		"image":     func(c *api.Cluster) { c.Spec.ImageName = "mysql:8.4" },
@@ -64,7 +64,7 @@ func TestTemplateHashFollowsWhatMatters(t *testing.T) {
 	}
 }
 
-func TestInheritedMetadataNeitherReplacesOursNorEntersSelectors(t *testing.T) {
+func TestInheritedMetadataLeavesOperatorLabelsAndSelectorsAlone(t *testing.T) {
 	c := full()
 	roles := map[string]string{"c1-rw": api.RolePrimary, "c1-ro": api.RoleReplica, "c1-inside": api.RolePrimary, "c1-reporting": api.RoleReplica}
 	for _, s := range objects.RoleServices(c) {
@@ -146,7 +146,7 @@ func TestReplacedSecurityContextWithoutAGroupCanStillReadItsCertificates(t *test
 	}
 }
 
-func TestInstancesAreThoseThatExistAndThoseToBeMadeNext(t *testing.T) {
+func TestInstancesListsExistingAndPlannedNames(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		exist  []string
@@ -185,7 +185,7 @@ func TestBuildersDoNotShareMemoryWithTheCluster(t *testing.T) {
 	}
 }
 
-func TestRemovedIsOnlyWhatWasMadeAndIsNeverNeededAgain(t *testing.T) {
+func TestRemovedIsTrueOnlyForPermanentlyRemovedInstances(t *testing.T) {
 	for _, tc := range []struct {
 		name, instance string
 		change         func(*api.ClusterStatus)
@@ -220,7 +220,7 @@ func TestRemovedIsOnlyWhatWasMadeAndIsNeverNeededAgain(t *testing.T) {
 	}
 }
 
-func TestABudgetLetsOneInstanceAtATimeBeEvicted(t *testing.T) {
+func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 	for members, want := range map[int]int{0: -1, 1: -1, 2: 1, 3: 2, 5: 4} {
 		c := minimal()
 		c.Status.InstanceNames = nil

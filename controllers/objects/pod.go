@@ -100,7 +100,7 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		ServiceAccountName:            api.InstanceServiceAccountName(instance),
 		AutomountServiceAccountToken:  new(true),
 		EnableServiceLinks:            new(false),
-		DNSConfig:                     patience(),
+		DNSConfig:                     dnsConfig(),
 		RestartPolicy:                 corev1.RestartPolicyAlways,
 		TerminationGracePeriodSeconds: new(int64(s.MaxStopDelay)),
 		SecurityContext:               PodSecurityContext(c),
@@ -127,7 +127,7 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 // dnsConfig shortens the resolver's timeout. A failed node may take one of the cluster's DNS servers with it, and the
 // queries routed there are lost. With the default timeout of 5 s and three queries for a source's name, a replica would
 // stay disconnected for up to half a minute, just when a failover needs it.
-func patience() *corev1.PodDNSConfig {
+func dnsConfig() *corev1.PodDNSConfig {
 	return &corev1.PodDNSConfig{Options: []corev1.PodDNSConfigOption{
 		{Name: "timeout", Value: new("1")}, {Name: "attempts", Value: new("4")},
 	}}

@@ -16,7 +16,7 @@ func affinity(c *api.Cluster) *corev1.Affinity {
 		PodAntiAffinity: a.AdditionalPodAntiAffinity.DeepCopy(),
 	}
 	if a.EnablePodAntiAffinity == nil || *a.EnablePodAntiAffinity {
-		out.PodAntiAffinity = apart(c, out.PodAntiAffinity)
+		out.PodAntiAffinity = withAntiAffinity(c, out.PodAntiAffinity)
 	}
 	if out.NodeAffinity == nil && out.PodAffinity == nil && out.PodAntiAffinity == nil {
 		return nil
@@ -25,7 +25,7 @@ func affinity(c *api.Cluster) *corev1.Affinity {
 }
 
 // withAntiAffinity puts the operator's terms before the user's.
-func apart(c *api.Cluster, user *corev1.PodAntiAffinity) *corev1.PodAntiAffinity {
+func withAntiAffinity(c *api.Cluster, user *corev1.PodAntiAffinity) *corev1.PodAntiAffinity {
 	if user == nil {
 		user = &corev1.PodAntiAffinity{}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The startup probe runs often and allows maxStartDelay. The liveness probe begins only after it.
-func TestTheStartupProbeWaitsAsLongAsAStartMayTake(t *testing.T) {
+func TestStartupProbeAllowsMaxStartDelay(t *testing.T) {
 	for _, delay := range []int32{10, 600, api.DefaultMaxStartDelay} {
 		c := minimal()
 		c.Spec.MaxStartDelay = delay
@@ -47,7 +47,7 @@ func TestProbesNeedNoCertificate(t *testing.T) {
 }
 
 // An instance's name must resolve before it is Ready, because a replica becomes Ready only after it reaches its source.
-func TestAnInstancesNameResolvesWhateverItsState(t *testing.T) {
+func TestInstanceNameResolvesBeforeReadiness(t *testing.T) {
 	s := objects.InstanceService(minimal(), "c1-2")
 	if !s.Spec.PublishNotReadyAddresses || s.Spec.ClusterIP != corev1.ClusterIPNone || s.Spec.Selector[api.LabelInstance] != "c1-2" {
 		t.Errorf("%+v", s.Spec)

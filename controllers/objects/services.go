@@ -41,7 +41,7 @@ func additionalService(c *api.Cluster, more api.ManagedService) *corev1.Service 
 func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api.ServiceTemplateSpec, metadata ...api.EmbeddedMetadata) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: meta(c, c.ServiceName(name))}
 	for _, m := range metadata {
-		lay(&s.ObjectMeta, m)
+		mergeMetadata(&s.ObjectMeta, m)
 	}
 	s.Labels = labels(c, "", s.Labels)
 	s.Annotations = annotations(s.Annotations)
@@ -69,7 +69,7 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 func readsIgnoreReadiness(c *api.Cluster) bool { return c.UsesLease() && c.MaxReadyLag() == 0 }
 
 // mergeMetadata copies the user's labels and annotations over those of m.
-func lay(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {
+func mergeMetadata(m *metav1.ObjectMeta, user api.EmbeddedMetadata) {
 	if len(user.Annotations) > 0 && m.Annotations == nil {
 		m.Annotations = map[string]string{}
 	}

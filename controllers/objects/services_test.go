@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-func TestABoundOfTheLagLeavesReadinessToDecide(t *testing.T) {
+func TestMaxReadyLagRoutesReadsOnlyToReadyPods(t *testing.T) {
 	c := minimal()
 	published := func() (names []string) {
 		for _, s := range objects.RoleServices(c) {
@@ -48,7 +48,7 @@ func TestEachFieldOfATemplateReachesTheService(t *testing.T) {
 			// Only one Service can have that port, and a Service with a selector has no external name.
 			want.HealthCheckNodePort, want.ExternalName = 0, ""
 		}
-		if got := said(s); !reflect.DeepEqual(got, want) || len(s.Spec.Ports) != 1 || s.Spec.Ports[0].Port != api.PortMySQL {
+		if got := templateOf(s); !reflect.DeepEqual(got, want) || len(s.Spec.Ports) != 1 || s.Spec.Ports[0].Port != api.PortMySQL {
 			t.Errorf("%s: %+v", s.Name, s.Spec)
 		}
 	}
@@ -56,7 +56,7 @@ func TestEachFieldOfATemplateReachesTheService(t *testing.T) {
 
 // A Service gets all of its own template, but only those shared fields that its type allows. The API server would
 // reject the others.
-func TestAServiceOfAnotherTypeTakesWhatFitsIt(t *testing.T) {
+func TestServiceInheritsOnlyFieldsValidForItsType(t *testing.T) {
 	shared := api.ServiceTemplateSpec{
 		Type: corev1.ServiceTypeLoadBalancer, ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicyLocal, SessionAffinity: corev1.ServiceAffinityClientIP,
 		LoadBalancerSourceRanges: []string{"10.0.0.0/8"}, LoadBalancerClass: new("internal"),
@@ -86,7 +86,7 @@ func TestAServiceOfAnotherTypeTakesWhatFitsIt(t *testing.T) {
 				Additional: []api.ManagedService{{Name: "own", SelectorType: api.ServiceRW, ServiceTemplate: api.ServiceTemplate{Spec: tc.own}}},
 			}}
 			all := objects.RoleServices(c)
-			if got := said(all[len(all)-1]); !reflect.DeepEqual(got, tc.want) {
+			if got := templateOf(all[len(all)-1]); !reflect.DeepEqual(got, tc.want) {
 				t.Errorf("it is %+v, want %+v", got, tc.want)
 			}
 		})
@@ -94,7 +94,7 @@ func TestAServiceOfAnotherTypeTakesWhatFitsIt(t *testing.T) {
 }
 
 // templateOf returns the fields of a Service that a template can set.
-func said(s *corev1.Service) api.ServiceTemplateSpec {
+func templateOf(s *corev1.Service) api.ServiceTemplateSpec {
 	return api.ServiceTemplateSpec{
 		Type: s.Spec.Type, ExternalTrafficPolicy: s.Spec.ExternalTrafficPolicy, SessionAffinity: s.Spec.SessionAffinity,
 		LoadBalancerSourceRanges: s.Spec.LoadBalancerSourceRanges, LoadBalancerClass: s.Spec.LoadBalancerClass,

@@ -20,7 +20,7 @@ func withSpec(t *testing.T, text string) *api.Cluster {
 	return c
 }
 
-func TestAPodWithSidecarsIsAsItsGoldenFileSays(t *testing.T) {
+func TestPodWithSidecarsMatchesGoldenFile(t *testing.T) {
 	c := withSpec(t, `
 volumes:
 - {name: logs, emptyDir: {}}
@@ -47,7 +47,7 @@ sidecars:
 	}
 }
 
-func TestMonitoringObjectsAreAsTheirGoldenFileSays(t *testing.T) {
+func TestMonitoringObjectsMatchGoldenFile(t *testing.T) {
 	c := withSpec(t, `{monitoring: {tls: {enabled: true}}, inheritedMetadata: {labels: {release: prometheus}}}`)
 	certificates := objects.Certificates(c, nil)
 	golden(t, "monitoring.yaml", []any{objects.PodMonitor(c), certificates[len(certificates)-1]})
@@ -56,7 +56,7 @@ func TestMonitoringObjectsAreAsTheirGoldenFileSays(t *testing.T) {
 	}
 }
 
-func TestExtrasCannotTakeWhatIsTheOperators(t *testing.T) {
+func TestExtrasThatConflictWithTheOperatorAreRejected(t *testing.T) {
 	const volume = "volumes: [{name: v, emptyDir: {}}]\n"
 	sidecar := func(fields string) string { return volume + "sidecars: [{name: s, image: i, " + fields + "}]" }
 	mount := func(path string) string { return volume + "volumeMounts: [{name: v, mountPath: '" + path + "'}]" }

@@ -37,7 +37,7 @@ func installed(namespaces ...string) (policies []admissionv1.ValidatingAdmission
 	return policies, bindings
 }
 
-func TestAPolicyThatIsNotInForceIsMissing(t *testing.T) {
+func TestUnenforcedPolicyIsMissing(t *testing.T) {
 	type policies = []admissionv1.ValidatingAdmissionPolicy
 	type bindings = []admissionv1.ValidatingAdmissionPolicyBinding
 	for _, tc := range []struct {
@@ -107,7 +107,7 @@ func measured(t *testing.T) []float64 {
 	return values
 }
 
-func TestWhatIsMissingIsSaidOnceAndMeasured(t *testing.T) {
+func TestMissingPoliciesAreLoggedOnceAndMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log []string
 		s := &server{}
@@ -122,7 +122,7 @@ func TestWhatIsMissingIsSaidOnceAndMeasured(t *testing.T) {
 		for _, step := range []struct {
 			name   string
 			change func()
-			said   string
+			logged string
 			gauges []float64
 		}{
 			{"nothing is installed", func() {}, "instance-status", all},
@@ -140,8 +140,8 @@ func TestWhatIsMissingIsSaidOnceAndMeasured(t *testing.T) {
 				time.Sleep(period) // synctest's fake time
 			}
 			synctest.Wait()
-			if got := strings.Join(log, "\n"); len(log) > 1 || !strings.Contains(got, step.said) || (step.said == "") != (got == "") {
-				t.Errorf("%s: the log says %q, want %q", step.name, got, step.said)
+			if got := strings.Join(log, "\n"); len(log) > 1 || !strings.Contains(got, step.logged) || (step.logged == "") != (got == "") {
+				t.Errorf("%s: the log says %q, want %q", step.name, got, step.logged)
 			}
 			log = nil
 			if gauges := measured(t); !slices.Equal(gauges, step.gauges) {

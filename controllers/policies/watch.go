@@ -24,7 +24,7 @@ const (
 )
 
 // checkTimeout bounds the requests of one check.
-const patience = 10 * time.Second
+const checkTimeout = 10 * time.Second
 
 var absent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 	Name: "cnmsql_identity_policy_missing", Help: "1 while an admission policy that restricts what instances may write " +
@@ -49,16 +49,16 @@ type watch struct {
 	namespaces []string
 	log        logr.Logger
 
-	said    bool
+	logged  bool
 	missing []string
 	problem string
 }
 
 func (w *watch) run(ctx context.Context) error {
 	for {
-		missing, err := w.look(ctx)
+		missing, err := w.check(ctx)
 		if ctx.Err() == nil {
-			w.say(missing, err)
+			w.report(missing, err)
 		}
 		pause := period
 		if len(missing) > 0 {
@@ -73,8 +73,8 @@ func (w *watch) run(ctx context.Context) error {
 }
 
 // check returns the missing policies. On an API server without the policy API, all are missing.
-func (w *watch) look(ctx context.Context) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (w *watch) check(ctx context.Context) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	var policies admissionv1.ValidatingAdmissionPolicyList
 	var bindings admissionv1.ValidatingAdmissionPolicyBindingList
@@ -90,13 +90,13 @@ func (w *watch) look(ctx context.Context) ([]string, error) {
 	return missing(policies.Items, bindings.Items, w.namespaces), nil
 }
 
-func (w *watch) say(missing []string, err error) {
+func (w *watch) report(missing []string, err error) {
 	absent.Reset()
 	if err != nil {
 		if w.problem != err.Error() {
 			w.log.Info("cannot check whether the admission policies that restrict instances are in force", "error", err.Error())
 		}
-		w.problem, w.said = err.Error(), false
+		w.problem, w.logged = err.Error(), false
 		return
 	}
 	for _, name := range Required() {
@@ -105,13 +105,13 @@ func (w *watch) say(missing []string, err error) {
 	for _, name := range missing {
 		absent.WithLabelValues(name).Set(1)
 	}
-	switch news := !w.said || !slices.Equal(missing, w.missing); {
-	case news && len(missing) > 0:
+	switch changed := !w.logged || !slices.Equal(missing, w.missing); {
+	case changed && len(missing) > 0:
 		w.log.Info("the admission policies that restrict instances are not in force, so a compromised instance could "+
 			"promote itself; install config/admission (Kubernetes 1.33 or later)",
 			"missing", missing, "namespaces", w.namespaces)
-	case news && (len(w.missing) > 0 || w.problem != ""):
+	case changed && (len(w.missing) > 0 || w.problem != ""):
 		w.log.Info("the admission policies that restrict instances are in force")
 	}
-	w.said, w.missing, w.problem = true, missing, ""
+	w.logged, w.missing, w.problem = true, missing, ""
 }

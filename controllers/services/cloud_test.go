@@ -48,7 +48,7 @@ func kept(s *corev1.Service, call int) bool {
 
 // A cloud controller and the operator write the same Services. Neither may undo the other's fields or answer a write
 // with a write, and the user's changes must still apply.
-func TestACloudAndTheOperatorWriteTheSameServices(t *testing.T) {
+func TestOperatorAndCloudControllerDoNotFight(t *testing.T) {
 	b := newBench(t)
 	template := func(spec api.ServiceTemplateSpec) {
 		b.patch(t, func(c *api.Cluster) {

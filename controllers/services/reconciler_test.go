@@ -66,7 +66,7 @@ func (b *bench) condition(t *testing.T) *metav1.Condition {
 	return meta.FindStatusCondition(c.Status.Conditions, api.ConditionServicesReady)
 }
 
-func TestEveryServiceIsMadeAndThenNothingIsWritten(t *testing.T) {
+func TestServicesAreCreatedOnce(t *testing.T) {
 	b := newBench(t)
 	b.reconcile(t)
 	for _, name := range []string{"c1-rw", "c1-ro", "c1-r", "c1-1", "c1-2"} {
@@ -121,7 +121,7 @@ func TestFieldsOfCloudControllersStay(t *testing.T) {
 	}
 }
 
-func TestForeignServiceIsLeftAloneAndSaidOnce(t *testing.T) {
+func TestForeignServiceIsKeptAndReportedOnce(t *testing.T) {
 	foreign := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-ro"},
 		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "else"}},
@@ -146,7 +146,7 @@ func TestForeignServiceIsLeftAloneAndSaidOnce(t *testing.T) {
 	b.service(t, "c1-r") // the others are still created
 }
 
-func TestErrorOverOneServiceDoesNotStopTheOthers(t *testing.T) {
+func TestOneFailedServiceDoesNotBlockTheOthers(t *testing.T) {
 	b := newBench(t)
 	b.Fail("c1-rw", errors.New("quota exceeded"))
 	if _, err := b.Reconcile(t.Context(), ctrl.Request{NamespacedName: key}); err == nil {
@@ -166,7 +166,7 @@ func TestErrorOverOneServiceDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-func TestClusterThatIsGoneOrBeingDeletedIsLeftAlone(t *testing.T) {
+func TestDeletedClusterIsIgnored(t *testing.T) {
 	b := newBench(t)
 	if _, err := b.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKey{Namespace: "shop", Name: "other"}}); err != nil {
 		t.Error(err)
@@ -189,7 +189,7 @@ func TestClusterThatIsGoneOrBeingDeletedIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestServiceOfARemovedInstanceGoesOnceItsPodIsGone(t *testing.T) {
+func TestRemovedInstanceServiceIsDeletedAfterItsPod(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-2"}}
 	b := newBench(t, pod)
 	b.reconcile(t)
@@ -239,7 +239,7 @@ func (b *bench) patch(t *testing.T, change func(*api.Cluster)) {
 	b.Taken()
 }
 
-func TestServicesThatAreNotAskedForAnyMoreGoIfTheyAreOurs(t *testing.T) {
+func TestOnlyOwnedUnwantedServicesAreDeleted(t *testing.T) {
 	foreign := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-old", Labels: map[string]string{api.LabelCluster: "c1"}}}
 	b := newBench(t, foreign)
 	b.patch(t, func(c *api.Cluster) {
@@ -278,7 +278,7 @@ func TestServicesThatAreNotAskedForAnyMoreGoIfTheyAreOurs(t *testing.T) {
 	}
 }
 
-func TestWhatAUserTakesBackOrChangesIsApplied(t *testing.T) {
+func TestTemplateChangesAndRemovalsAreApplied(t *testing.T) {
 	b := newBench(t)
 	b.patch(t, func(c *api.Cluster) {
 		c.Spec.Managed = &api.ManagedConfiguration{Services: &api.ManagedServices{Template: &api.ServiceTemplate{

@@ -11,7 +11,7 @@ import (
 )
 
 // An additional Service must not overwrite a foreign Service of its name, nor delete it when it leaves the spec.
-func TestAnAdditionalServiceDoesNotTakeANameThatIsTaken(t *testing.T) {
+func TestAdditionalServiceDoesNotReplaceAForeignOne(t *testing.T) {
 	foreign := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-a", Labels: map[string]string{api.LabelCluster: "c1"}},
 		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "else"}},

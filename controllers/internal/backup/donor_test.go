@@ -29,7 +29,7 @@ func TestAMariaDBDonorIsJudgedByTheTimeline(t *testing.T) {
 	}
 }
 
-func TestReplicaFromBeforeAResetIsNoDonor(t *testing.T) {
+func TestReplicaFromBeforeAResetIsNotADonor(t *testing.T) {
 	all := healthyReports()
 	for _, r := range all {
 		r.MySQL.History = 1

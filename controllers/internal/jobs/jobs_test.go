@@ -68,7 +68,7 @@ func TestAJobsPodIsNeverTakenForAnInstance(t *testing.T) {
 	}
 }
 
-func TestEveryEndOfAJobGivesAResult(t *testing.T) {
+func TestEveryFinishedJobHasAResult(t *testing.T) {
 	const success, denied = `{"backup":{"sha256":"abc"}}`, `{"failure":{"cause":"StoreAccessDenied","message":"denied"}}`
 	exited := func(code int32, reason, message string) []corev1.Pod {
 		return []corev1.Pod{{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{

@@ -15,7 +15,7 @@ func queryText(name string) string {
 	return name + ": {query: SELECT 1 AS v, metrics: [{v: {usage: GAUGE}}]}\n"
 }
 
-func TestFilesAreMergedAndWhatIsLeftOutIsNamed(t *testing.T) {
+func TestFilesAreMergedAndSkippedQueriesAreNamed(t *testing.T) {
 	g := NewWithT(t)
 	set, invalid := assemble([]file{
 		{kind: "ConfigMap", name: "one", key: "k", text: []byte(queryText("a") + "bad: {}")},

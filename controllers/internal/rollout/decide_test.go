@@ -280,7 +280,7 @@ func TestAPrimaryThatHasJustFailedIsLeftToTheFailover(t *testing.T) {
 	}
 }
 
-func TestAManagerThatDoesNotAnswerGetsANewPod(t *testing.T) {
+func TestUnresponsiveManagerGetsANewPod(t *testing.T) {
 	w := newWorld(t, 2).change(parameter("max_connections"))
 	if d := w.decide(); d.Status.Step.Recreate || d.Recheck != reloadTimeout {
 		t.Fatalf("step %+v, recheck %s", d.Status.Step, d.Recheck)

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-func TestTheTrialPodIsNoInstanceAndHasNoData(t *testing.T) {
+func TestTrialPodIsNotAnInstanceAndHasNoData(t *testing.T) {
 	c := newWorld(t, 1, parameter("$(HOME)"), func(s *api.ClusterSpec) {
 		s.Sidecars, s.VolumeMounts = []corev1.Container{{Name: "logs"}}, []corev1.VolumeMount{{Name: "mine"}}
 		s.InheritedMetadata = &api.EmbeddedMetadata{Labels: map[string]string{"team": "shop"}}

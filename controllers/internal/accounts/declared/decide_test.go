@@ -24,7 +24,7 @@ func converged(change func(*snapshot, *api.DatabaseUser)) *snapshot {
 	return s
 }
 
-func TestWhenASubjectIsSentAndWhatItsStatusShowsMeanwhile(t *testing.T) {
+func TestSendScheduleAndInterimStatus(t *testing.T) {
 	type change = func(*snapshot, *api.DatabaseUser)
 	changed := func(f func(*snapshot)) change {
 		return func(s *snapshot, u *api.DatabaseUser) { u.Generation++; f(s) }

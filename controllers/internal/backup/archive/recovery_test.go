@@ -16,7 +16,7 @@ func recovers(c *api.Cluster, r api.RecoveryConfiguration) {
 	c.Spec.ExternalClusters = []api.ExternalCluster{{Name: "old", Store: bucket("source")}}
 }
 
-func TestARecoveryRequestHasTheBaseAndTargetThatTheSpecMeans(t *testing.T) {
+func TestRecoveryRequestFollowsTheSpec(t *testing.T) {
 	type config = api.RecoveryConfiguration
 	named := &corev1.LocalObjectReference{Name: "nightly"}
 	for _, tc := range []struct {

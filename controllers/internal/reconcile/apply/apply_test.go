@@ -72,7 +72,7 @@ func TestSecondApplyWritesNothing(t *testing.T) {
 	}
 }
 
-func TestFieldThatIsNoLongerWantedIsRemoved(t *testing.T) {
+func TestDroppedFieldIsRemoved(t *testing.T) {
 	w := newWorld(t)
 	w.apply(t, service())
 	for _, drop := range []string{"a", "b"} { // a is owned by the create, b by the apply
@@ -90,7 +90,7 @@ func TestFieldThatIsNoLongerWantedIsRemoved(t *testing.T) {
 	}
 }
 
-func TestWhatOthersSetStays(t *testing.T) {
+func TestForeignFieldsAreKept(t *testing.T) {
 	w := newWorld(t)
 	w.apply(t, service())
 	s := w.service(t)
@@ -118,7 +118,7 @@ func TestWhatOthersSetStays(t *testing.T) {
 }
 
 // The fake client cannot reset publishNotReadyAddresses, so the envtest of package services covers that field.
-func TestDriftInOurFieldsIsPutRight(t *testing.T) {
+func TestDriftInOwnedFieldsIsRepaired(t *testing.T) {
 	for name, drift := range map[string]func(*corev1.ServiceSpec){
 		"another selector":           func(s *corev1.ServiceSpec) { s.Selector = map[string]string{"x": "hijacked"} },
 		"a key more in the selector": func(s *corev1.ServiceSpec) { s.Selector["team"] = "red" },
@@ -169,7 +169,7 @@ func TestForeignObjectIsNotTakenOver(t *testing.T) {
 	}
 }
 
-func TestOurObjectThatTheCacheDoesNotShowYetIsNotForeign(t *testing.T) {
+func TestOwnedObjectMissingFromTheCacheIsNotForeign(t *testing.T) {
 	w := newWorld(t)
 	w.apply(t, service())
 	w.Hide("c1-rw")
@@ -183,7 +183,7 @@ func TestOurObjectThatTheCacheDoesNotShowYetIsNotForeign(t *testing.T) {
 	}
 }
 
-func TestHashFollowsContentAlone(t *testing.T) {
+func TestHashDependsOnlyOnContent(t *testing.T) {
 	a, b := service(), service()
 	b.ResourceVersion, b.UID = "7", "x"
 	b.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.1.1.1"}}

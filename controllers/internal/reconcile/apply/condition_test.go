@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 )
 
-func TestWhatIsRefusedForGoodIsToBeCorrectedAndTheRestIsTriedAgain(t *testing.T) {
+func TestRemedyDistinguishesInvalidFromTransientErrors(t *testing.T) {
 	immutable := apierrors.NewInvalid(schema.GroupKind{Kind: "Service"}, "c1-rw", field.ErrorList{
 		field.Invalid(field.NewPath("spec", "loadBalancerClass"), "b", "may not change once set"),
 	})

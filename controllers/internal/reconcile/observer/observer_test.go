@@ -20,14 +20,14 @@ import (
 
 func quiet() *log.Logger { return log.New(io.Discard, "", 0) }
 
-func TestReportsArriveAndChangesWakeAtOnce(t *testing.T) {
+func TestChangedReportEnqueuesTheCluster(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
-	b.Eventually(b.woken).WithTimeout(patience).Should(gomega.Equal(1))
+	b.reachable(m)
+	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	m.push(func(r *protocol.Report) { r.Server.State = protocol.ServerDown })
-	b.Eventually(b.woken).WithTimeout(patience).Should(gomega.Equal(1))
+	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	if got := b.look(m); got.Report.Server.State != protocol.ServerDown || got.Age > time.Second || !got.Asked {
 		t.Errorf("sight %+v", got)
 	}
@@ -36,7 +36,7 @@ func TestReportsArriveAndChangesWakeAtOnce(t *testing.T) {
 	}
 }
 
-func TestWhatGrowsWithTimeOrTransactionsWakesNobody(t *testing.T) {
+func TestRoutineProgressEnqueuesNothing(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	set := func(text string) gtid.Set {
@@ -46,7 +46,7 @@ func TestWhatGrowsWithTimeOrTransactionsWakesNobody(t *testing.T) {
 	}
 	m.report.MySQL = &protocol.MySQL{Executed: set("1-5"), Replication: &protocol.Replication{Received: set("1-5"), IOError: "attempt 1"}}
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	b.woken()
 	m.push(func(r *protocol.Report) {
 		r.MySQL = &protocol.MySQL{Executed: set("1-9"), Replication: &protocol.Replication{
@@ -54,40 +54,40 @@ func TestWhatGrowsWithTimeOrTransactionsWakesNobody(t *testing.T) {
 		}}
 		r.Lease.RenewedAgoMillis, r.Role.IntentAgeMillis, r.Role.Doing = 4000, 70, "applying the last 3 transactions"
 	})
-	b.Eventually(func() bool { return b.look(m).Report.MySQL.Executed.Equal(set("1-9")) }).WithTimeout(patience).Should(gomega.BeTrue())
+	b.Eventually(func() bool { return b.look(m).Report.MySQL.Executed.Equal(set("1-9")) }).WithTimeout(timeout).Should(gomega.BeTrue())
 	if n := b.woken(); n != 0 {
 		t.Errorf("woken %d times", n)
 	}
 }
 
-func TestNothingIsSaidBeforeTheFirstAttemptHasFinished(t *testing.T) {
+func TestInstanceIsUnknownUntilTheFirstAttemptEnds(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	m.mute = true
 	b.follow(m)
-	b.Eventually(m.opened).WithTimeout(patience).Should(gomega.BeNumerically(">=", 1))
+	b.Eventually(m.opened).WithTimeout(timeout).Should(gomega.BeNumerically(">=", 1))
 	if s := b.look(m); s.Asked && m.opened() < 2 {
 		t.Errorf("sight %+v while the first attempt goes on", s)
 	}
-	b.silent(m)
-	b.Eventually(b.woken).WithTimeout(patience).Should(gomega.Equal(1))
+	b.unreachable(m)
+	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	target := m.target
 	target.PodIP = ""
-	check(t, b.observer.Follow(shop, "uid-of-c1", issued(t, b.authority, "cnmsql-control"), []Target{target}))
+	check(t, b.observer.Follow(shop, "uid-of-c1", issued(t, b.ca, "cnmsql-control"), []Target{target}))
 	if s := b.look(m); s.Asked {
 		t.Error("a Pod without an address counts as asked")
 	}
 }
 
-func TestStreamThatBreaksIsTriedAgainBeforeAnybodyIsSilent(t *testing.T) {
+func TestBrokenStreamIsRetriedBeforeItCountsAsUnreachable(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	before := m.opened()
-	b.Eventually(b.woken).WithTimeout(patience).Should(gomega.Equal(1))
+	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	m.endStreams()
-	b.Eventually(m.opened).WithTimeout(patience).Should(gomega.Equal(before + 1))
+	b.Eventually(m.opened).WithTimeout(timeout).Should(gomega.Equal(before + 1))
 	if b.look(m).Report == nil {
 		t.Error("silent although it answered the next attempt")
 	}
@@ -96,52 +96,52 @@ func TestStreamThatBreaksIsTriedAgainBeforeAnybodyIsSilent(t *testing.T) {
 	}
 }
 
-func TestDeadManagerIsSilentAtOnceAndHeardWhenItComesBack(t *testing.T) {
+func TestDeadManagerIsUnreachableUntilItReturns(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	check(t, m.server.Close())
-	b.silent(m)
+	b.unreachable(m)
 	again := b.start(1)
-	b.heard(again)
+	b.reachable(again)
 }
 
-func TestHowLongAServerWasNotReadIsKnown(t *testing.T) {
+func TestUnreadMeasuresTimeWithoutServerState(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	m.report.MySQL = &protocol.MySQL{}
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	if s := b.look(m); s.Unread != 0 {
 		t.Errorf("not read for %s while its facts come", s.Unread)
 	}
 	before := time.Now()
 	m.push(func(r *protocol.Report) { r.MySQL = nil })
-	b.Eventually(func() bool { return b.look(m).Report.MySQL == nil }).WithTimeout(patience).Should(gomega.BeTrue())
+	b.Eventually(func() bool { return b.look(m).Report.MySQL == nil }).WithTimeout(timeout).Should(gomega.BeTrue())
 	first := b.look(m).Unread
 	if first <= 0 || first > time.Since(before) {
 		t.Errorf("not read for %s", first)
 	}
 	check(t, m.server.Close())
-	b.silent(m)
+	b.unreachable(m)
 	if s := b.look(m); s.Unread <= first || s.Unread > time.Since(before) {
 		t.Errorf("silent, and not read for %s after %s", s.Unread, first)
 	}
 	again := b.start(1)
 	again.push(func(r *protocol.Report) { r.MySQL = &protocol.MySQL{} })
-	b.Eventually(func() time.Duration { return b.look(again).Unread }).WithTimeout(patience).Should(gomega.BeZero())
+	b.Eventually(func() time.Duration { return b.look(again).Unread }).WithTimeout(timeout).Should(gomega.BeZero())
 }
 
-func TestStreamThatSaysNothingIsSilence(t *testing.T) {
+func TestStalledStreamCountsAsUnreachable(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	m.mu.Lock()
 	m.mute = true
 	m.mu.Unlock()
-	b.silent(m)
+	b.unreachable(m)
 }
 
 func TestReportOfAnotherPodIsDropped(t *testing.T) {
@@ -154,7 +154,7 @@ func TestReportOfAnotherPodIsDropped(t *testing.T) {
 			m := b.managers[0]
 			change(&m.report)
 			b.follow(m)
-			b.silent(m)
+			b.unreachable(m)
 			if got := b.observer.Refresh(t.Context(), shop); len(got) != 0 {
 				t.Errorf("answers %v", got)
 			}
@@ -162,11 +162,11 @@ func TestReportOfAnotherPodIsDropped(t *testing.T) {
 	}
 }
 
-func TestReplacedPodIsUnknownUntilItIsAsked(t *testing.T) {
+func TestReplacedPodIsUnknownUntilContacted(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	m.mu.Lock()
 	m.report.PodUID, m.target.PodUID = "pod-new", "pod-new"
 	m.mute = true
@@ -178,80 +178,80 @@ func TestReplacedPodIsUnknownUntilItIsAsked(t *testing.T) {
 	m.mu.Lock()
 	m.mute = false
 	m.mu.Unlock()
-	b.Eventually(func() bool { s := b.look(m); return s.Report != nil && s.Report.PodUID == "pod-new" }).WithTimeout(patience).Should(gomega.BeTrue())
+	b.Eventually(func() bool { s := b.look(m); return s.Report != nil && s.Report.PodUID == "pod-new" }).WithTimeout(timeout).Should(gomega.BeTrue())
 }
 
 // A manager that answers with an error counts as unreachable, with that error as the cause. The other instances are not
 // affected.
-func TestAManagerThatAnswersWithAnErrorIsSilentAndSaysWhy(t *testing.T) {
+func TestErrorResponseIsTheCauseOfUnreachability(t *testing.T) {
 	for name, text := range map[string]string{"with words": `{"error":"the disk is on fire"}`, "without": ""} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, 2)
 			m, other := b.managers[0], b.managers[1]
 			m.broken = &text
 			b.follow(m, other)
-			b.silent(m)
-			b.heard(other)
-			_, err := b.observer.watcher(shop, m.target.Instance).ask(t.Context())
+			b.unreachable(m)
+			b.reachable(other)
+			_, err := b.observer.watcher(shop, m.target.Instance).fetch(t.Context())
 			if err == nil || !strings.Contains(err.Error(), "c1-1 returned 500") || text != "" && !strings.Contains(err.Error(), "the disk is on fire") {
 				t.Errorf("error %v", err)
 			}
-			b.silentBecause(m, strings.Replace(err.Error(), "c1-1 returned", "its instance manager returns", 1))
+			b.unreachableBecause(m, strings.Replace(err.Error(), "c1-1 returned", "its instance manager returns", 1))
 			m.mu.Lock()
 			m.broken = nil
 			m.mu.Unlock()
-			b.heard(m)
+			b.reachable(m)
 			b.Expect(b.look(m).Silence).To(gomega.BeEmpty())
 		})
 	}
 }
 
-func TestWrongCertificatesOnEitherSideAreSilence(t *testing.T) {
+func TestWrongCertificateOnEitherSideCountsAsUnreachable(t *testing.T) {
 	b := newBench(t, 2)
 	m := b.managers[0]
 	other := pkitest.New(t, "another authority")
 	b.followWith(issued(t, other, "cnmsql-control"), m)
-	b.silentBecause(m, "its certificate is not trusted")
-	good, foreign := issued(t, b.authority, "cnmsql-control"), issued(t, other, "cnmsql-control")
+	b.unreachableBecause(m, "its certificate is not trusted")
+	good, foreign := issued(t, b.ca, "cnmsql-control"), issued(t, other, "cnmsql-control")
 	foreign.CA = good.CA
 	b.followWith(foreign, m)
-	b.silentBecause(m, "its instance manager refuses the TLS connection")
+	b.unreachableBecause(m, "its instance manager refuses the TLS connection")
 	b.followWith(good, m)
-	b.heard(m)
+	b.reachable(m)
 	// This is the other instance's address, so the certificate does not match.
 	moved := m.target
 	moved.PodIP = b.managers[1].target.PodIP
 	check(t, b.observer.Follow(shop, "uid-of-c1", good, []Target{moved}))
-	b.silent(m)
+	b.unreachable(m)
 	if b.observer.Follow(shop, "uid-of-c1", pki.Identity{CA: good.CA}, nil) == nil {
 		t.Error("credentials without a key were taken")
 	}
 }
 
-func TestRotatedCertificateConnectsAnewAndKeepsWhatIsKnown(t *testing.T) {
+func TestRotatedCertificateReconnectsAndKeepsTheReport(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
-	b.Eventually(b.woken).WithTimeout(patience).Should(gomega.Equal(1))
+	b.reachable(m)
+	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	before := m.opened()
-	b.followWith(issued(t, b.authority, "cnmsql-control-2"), m)
+	b.followWith(issued(t, b.ca, "cnmsql-control-2"), m)
 	if b.look(m).Report == nil {
 		t.Error("the report was lost")
 	}
-	b.Eventually(m.opened).WithTimeout(patience).Should(gomega.Equal(before + 1))
-	b.Eventually(func() string { m.mu.Lock(); defer m.mu.Unlock(); return m.subject }).WithTimeout(patience).Should(gomega.Equal("cnmsql-control-2"))
+	b.Eventually(m.opened).WithTimeout(timeout).Should(gomega.Equal(before + 1))
+	b.Eventually(func() string { m.mu.Lock(); defer m.mu.Unlock(); return m.subject }).WithTimeout(timeout).Should(gomega.Equal("cnmsql-control-2"))
 	if n := b.woken(); n != 0 {
 		t.Errorf("woken %d times", n)
 	}
 }
 
-func TestRefreshReturnsWhoAnswersInTime(t *testing.T) {
+func TestRefreshReturnsOnlyTimelyReports(t *testing.T) {
 	b := newBench(t, 3)
 	b.managers[1].slow = 5 * time.Second
 	b.follow(b.managers...)
 	for _, m := range b.managers {
-		b.heard(m)
+		b.reachable(m)
 	}
 	check(t, b.managers[2].server.Close())
 	// On a busy machine the others may be late as well.
@@ -259,7 +259,7 @@ func TestRefreshReturnsWhoAnswersInTime(t *testing.T) {
 		started := time.Now()
 		got := b.observer.Refresh(t.Context(), shop)
 		return len(got) == 1 && got["c1-1"] != nil && time.Since(started) < 2*protocol.RefreshTimeout
-	}).WithTimeout(patience).Should(gomega.BeTrue())
+	}).WithTimeout(timeout).Should(gomega.BeTrue())
 	if b.look(b.managers[1]).Report == nil {
 		t.Error("a slow answer is no silence while the stream goes on")
 	}
@@ -269,11 +269,11 @@ func TestOldReportDoesNotReplaceALaterOne(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	w := b.observer.watcher(shop, "c1-1")
 	old := m.next(nil)
 	old.Sequence, old.Server.State = 0, protocol.ServerDown
-	w.took(&old)
+	w.store(&old)
 	if b.look(m).Report.Server.State == protocol.ServerDown {
 		t.Error("the old report was taken")
 	}
@@ -304,25 +304,25 @@ func TestSetSemiSync(t *testing.T) {
 	}
 }
 
-func TestGoroutinesAndFilesAreAsManyAsInstances(t *testing.T) {
+func TestGoroutinesAndConnectionsDoNotLeak(t *testing.T) {
 	b := newBench(t, 3)
 	dead := b.managers[2]
 	check(t, dead.server.Close())
 	idleRoutines, idleFiles := runtime.NumGoroutine(), files(t)
 	b.follow(b.managers...)
-	b.heard(b.managers[0])
-	b.heard(b.managers[1])
-	b.silent(dead)
+	b.reachable(b.managers[0])
+	b.reachable(b.managers[1])
+	b.unreachable(dead)
 	routines, open := runtime.NumGoroutine(), files(t)
 	for range 1000 {
 		b.observer.Refresh(t.Context(), shop)
 	}
-	b.Eventually(runtime.NumGoroutine).WithTimeout(patience).Should(gomega.BeNumerically("<=", routines+10))
-	b.Eventually(func() int { return files(t) }).WithTimeout(patience).Should(gomega.BeNumerically("<=", open+5))
+	b.Eventually(runtime.NumGoroutine).WithTimeout(timeout).Should(gomega.BeNumerically("<=", routines+10))
+	b.Eventually(func() int { return files(t) }).WithTimeout(timeout).Should(gomega.BeNumerically("<=", open+5))
 	b.follow(b.managers[0])
 	b.observer.Forget(shop)
-	b.Eventually(runtime.NumGoroutine).WithTimeout(patience).Should(gomega.BeNumerically("<=", idleRoutines+5))
-	b.Eventually(func() int { return files(t) }).WithTimeout(patience).Should(gomega.BeNumerically("<=", idleFiles+2))
+	b.Eventually(runtime.NumGoroutine).WithTimeout(timeout).Should(gomega.BeNumerically("<=", idleRoutines+5))
+	b.Eventually(func() int { return files(t) }).WithTimeout(timeout).Should(gomega.BeNumerically("<=", idleFiles+2))
 }
 
 func files(t *testing.T) int {
@@ -332,11 +332,11 @@ func files(t *testing.T) int {
 	return len(entries)
 }
 
-func TestClosedObserverFollowsNobody(t *testing.T) {
+func TestClosedObserverIgnoresFollow(t *testing.T) {
 	b := newBench(t, 1)
 	m := b.managers[0]
 	b.follow(m)
-	b.heard(m)
+	b.reachable(m)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- b.observer.Start(ctx) }()

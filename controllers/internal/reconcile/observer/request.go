@@ -25,12 +25,12 @@ func (o *Observer) Refresh(ctx context.Context, cluster types.NamespacedName) ma
 	)
 	for _, w := range o.all(cluster) {
 		group.Go(func() {
-			r, err := w.ask(ctx)
+			r, err := w.fetch(ctx)
 			if err != nil {
 				w.log().V(1).Info("status request to an instance failed", "error", err.Error())
 				return
 			}
-			w.took(r)
+			w.store(r)
 			mu.Lock()
 			defer mu.Unlock()
 			answers[w.target.Instance] = r
@@ -74,7 +74,7 @@ func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName
 }
 
 // fetch requests one fresh report.
-func (w *watcher) ask(ctx context.Context) (*protocol.Report, error) {
+func (w *watcher) fetch(ctx context.Context) (*protocol.Report, error) {
 	return w.group.client.Load().Report(ctx, w.pod())
 }
 

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestAChangeOfTheGroupWakesTheOperator(t *testing.T) {
+func TestGroupChangeCausesAReconcile(t *testing.T) {
 	report := func() *protocol.Report {
 		return &protocol.Report{Membership: &protocol.Membership{}, MySQL: &protocol.MySQL{Group: &protocol.Group{
 			State: api.MemberOnline, View: "1:3", Members: []protocol.GroupMember{{Instance: "c1-1", State: api.MemberOnline}},

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestWhatOnlyGrowsWithTimeWakesNobody(t *testing.T) {
+func TestShapeIgnoresRoutineProgress(t *testing.T) {
 	report := func(lag, waiting int64, failed string) *protocol.Report {
 		return &protocol.Report{
 			MySQL:     &protocol.MySQL{SemiSync: protocol.SemiSync{Waiting: int(waiting)}},
@@ -48,7 +48,7 @@ func TestWhatOnlyGrowsWithTimeWakesNobody(t *testing.T) {
 }
 
 // The primary's label is set and removed according to this.
-func TestAServerThatOpensOrClosesWakesTheOperator(t *testing.T) {
+func TestReadOnlyChangeCausesAReconcile(t *testing.T) {
 	server := func(readOnly, superReadOnly bool) shape {
 		return shapeOf(&protocol.Report{MySQL: &protocol.MySQL{ReadOnly: readOnly, SuperReadOnly: superReadOnly}})
 	}

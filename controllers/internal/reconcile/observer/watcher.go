@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	errSilent    = errors.New("timed out waiting for a report")
+	errTimeout   = errors.New("timed out waiting for a report")
 	errReconnect = errors.New("reconnecting with new credentials")
 )
 
@@ -45,7 +45,7 @@ type watcher struct {
 	read  time.Time
 	shape shape
 	// cancelStream closes the current stream.
-	sever context.CancelCauseFunc
+	cancelStream context.CancelCauseFunc
 	// retired is set when the Pod is gone. The watcher then does not reconnect.
 	retired atomic.Bool
 }
@@ -66,14 +66,14 @@ func (w *watcher) run() {
 	backoff := reconnectBackoff()
 	for w.ctx.Err() == nil && !w.retired.Load() {
 		started := w.group.observer.o.Now()
-		heard, err := w.stream()
+		received, err := w.stream()
 		if w.ctx.Err() != nil || w.retired.Load() {
 			return
 		}
-		if errors.Is(err, errSilent) || !heard && !errors.Is(err, errReconnect) {
-			w.lost(err)
+		if errors.Is(err, errTimeout) || !received && !errors.Is(err, errReconnect) {
+			w.markUnreachable(err)
 		}
-		if heard && w.group.observer.o.Now().Sub(started) >= longestPause {
+		if received && w.group.observer.o.Now().Sub(started) >= longestPause {
 			backoff = reconnectBackoff()
 		}
 		timer := time.NewTimer(backoff.Step())
@@ -87,17 +87,17 @@ func (w *watcher) run() {
 }
 
 // stream reads one stream to its end. received is true if a report arrived.
-func (w *watcher) stream() (heard bool, err error) {
-	ctx, sever := context.WithCancelCause(w.ctx)
-	defer sever(nil)
+func (w *watcher) stream() (received bool, err error) {
+	ctx, cancelStream := context.WithCancelCause(w.ctx)
+	defer cancelStream(nil)
 	w.mu.Lock()
-	w.sever = sever
+	w.cancelStream = cancelStream
 	w.mu.Unlock()
-	watchdog := time.AfterFunc(min(connectTimeout, w.group.observer.o.Silence), func() { sever(errSilent) })
+	watchdog := time.AfterFunc(min(connectTimeout, w.group.observer.o.Silence), func() { cancelStream(errTimeout) })
 	defer watchdog.Stop()
 	response, err := w.group.client.Load().Do(ctx, w.target.Instance, http.MethodGet, protocol.PathStatus+"?watch=true", nil)
 	if err != nil {
-		return false, because(ctx, err)
+		return false, cancelCause(ctx, err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	lines := bufio.NewScanner(response.Body)
@@ -108,17 +108,17 @@ func (w *watcher) stream() (heard bool, err error) {
 			return false, err
 		}
 		watchdog.Reset(w.group.observer.o.Silence)
-		heard = true
-		w.took(report)
+		received = true
+		w.store(report)
 	}
 	if err := lines.Err(); err != nil {
-		return heard, because(ctx, fmt.Errorf("reading reports of %s: %w", w.target.Instance, err))
+		return received, cancelCause(ctx, fmt.Errorf("reading reports of %s: %w", w.target.Instance, err))
 	}
-	return heard, fmt.Errorf("%s closed its report stream", w.target.Instance)
+	return received, fmt.Errorf("%s closed its report stream", w.target.Instance)
 }
 
 // cancelCause returns the reason why the watcher cancelled a request, if it did, and otherwise the transport's error.
-func because(ctx context.Context, err error) error {
+func cancelCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		return cause
 	}
@@ -131,7 +131,7 @@ func (w *watcher) pod() ask.Pod {
 }
 
 // store keeps a report, unless it already has a later one from the same manager process.
-func (w *watcher) took(r *protocol.Report) {
+func (w *watcher) store(r *protocol.Report) {
 	if r.Lease.Surrendered {
 		w.noteSurrender(r)
 	}
@@ -160,13 +160,13 @@ func (w *watcher) took(r *protocol.Report) {
 
 // markUnreachable records a failed attempt. A change of only the cause enqueues nothing, because no decision depends on
 // it.
-func (w *watcher) lost(err error) {
+func (w *watcher) markUnreachable(err error) {
 	cause := ask.Cause(err)
 	w.mu.Lock()
-	before, known, news := w.report, w.asked, w.silence != cause
+	before, known, changed := w.report, w.asked, w.silence != cause
 	w.asked, w.report, w.silence = true, nil, cause
 	w.mu.Unlock()
-	if news {
+	if changed {
 		w.log().Info("instance is unreachable", "error", err.Error())
 	}
 	if before != nil || !known {
@@ -178,8 +178,8 @@ func (w *watcher) lost(err error) {
 func (w *watcher) reconnect() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.sever != nil {
-		w.sever(errReconnect)
+	if w.cancelStream != nil {
+		w.cancelStream(errReconnect)
 	}
 }
 

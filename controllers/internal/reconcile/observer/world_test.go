@@ -24,7 +24,7 @@ import (
 
 var shop = types.NamespacedName{Namespace: "shop", Name: "c1"}
 
-const patience = 10 * time.Second
+const timeout = 10 * time.Second
 
 func check(t *testing.T, err error) {
 	t.Helper()
@@ -60,17 +60,17 @@ type manager struct {
 // bench is an observer with managers that share one port, each on its own loopback address.
 type bench struct {
 	*gomega.WithT
-	t         *testing.T
-	authority *pkitest.Authority
-	observer  *Observer
-	port      int
-	managers  []*manager
-	queue     workqueue.TypedRateLimitingInterface[reconcile.Request]
+	t        *testing.T
+	ca       *pkitest.Authority
+	observer *Observer
+	port     int
+	managers []*manager
+	queue    workqueue.TypedRateLimitingInterface[reconcile.Request]
 }
 
 func newBench(t *testing.T, instances int) *bench {
 	t.Helper()
-	b := &bench{WithT: gomega.NewWithT(t), t: t, authority: pkitest.New(t, "test authority")}
+	b := &bench{WithT: gomega.NewWithT(t), t: t, ca: pkitest.New(t, "test authority")}
 	for n := range instances {
 		b.start(n + 1)
 	}
@@ -91,7 +91,7 @@ func (b *bench) start(n int) *manager {
 	listener, err := net.Listen("tcp", fmt.Sprintf("%s:%d", ip, b.port))
 	check(b.t, err)
 	b.port = listener.Addr().(*net.TCPAddr).Port
-	m.serve(issued(b.t, b.authority, name), listener)
+	m.serve(issued(b.t, b.ca, name), listener)
 	b.managers = append(b.managers, m)
 	return m
 }
@@ -209,7 +209,7 @@ func (m *manager) endStreams() {
 
 func (b *bench) follow(managers ...*manager) {
 	b.t.Helper()
-	b.followWith(issued(b.t, b.authority, "cnmsql-control"), managers...)
+	b.followWith(issued(b.t, b.ca, "cnmsql-control"), managers...)
 }
 
 func (b *bench) followWith(c pki.Identity, managers ...*manager) {
@@ -223,21 +223,21 @@ func (b *bench) followWith(c pki.Identity, managers ...*manager) {
 
 func (b *bench) look(m *manager) Sight { return b.observer.Look(shop, m.target.Instance) }
 
-func (b *bench) heard(m *manager) {
+func (b *bench) reachable(m *manager) {
 	b.t.Helper()
-	b.Eventually(func() bool { return b.look(m).Report != nil }).WithTimeout(patience).Should(gomega.BeTrue())
+	b.Eventually(func() bool { return b.look(m).Report != nil }).WithTimeout(timeout).Should(gomega.BeTrue())
 }
 
-func (b *bench) silent(m *manager) {
+func (b *bench) unreachable(m *manager) {
 	b.t.Helper()
-	b.Eventually(func() bool { s := b.look(m); return s.Asked && s.Report == nil }).WithTimeout(patience).Should(gomega.BeTrue())
+	b.Eventually(func() bool { s := b.look(m); return s.Asked && s.Report == nil }).WithTimeout(timeout).Should(gomega.BeTrue())
 }
 
 // unreachableBecause waits until a manager is unreachable with this cause.
-func (b *bench) silentBecause(m *manager, cause string) {
+func (b *bench) unreachableBecause(m *manager, cause string) {
 	b.t.Helper()
-	b.silent(m)
-	b.Eventually(func() string { return b.look(m).Silence }).WithTimeout(patience).Should(gomega.HavePrefix(cause))
+	b.unreachable(m)
+	b.Eventually(func() string { return b.look(m).Silence }).WithTimeout(timeout).Should(gomega.HavePrefix(cause))
 }
 
 // woken returns the number of enqueues since the last call.

@@ -63,17 +63,17 @@ func Secrets(mgr manager.Manager, namespaces ...string) (cache.Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the cache of Secret metadata: %w", err)
 	}
-	if err := mgr.Add(early{c}); err != nil {
+	if err := mgr.Add(standbyCache{c}); err != nil {
 		return nil, fmt.Errorf("adding the cache of Secret metadata: %w", err)
 	}
 	return c, nil
 }
 
 // standbyCache is a cache that the manager starts with its own, before leader election.
-type early struct{ cache.Cache }
+type standbyCache struct{ cache.Cache }
 
 // GetCache makes the manager treat this runnable as a cache.
-func (e early) GetCache() cache.Cache { return e.Cache }
+func (e standbyCache) GetCache() cache.Cache { return e.Cache }
 
 // SecretMetadata is the object to watch or read in the cache that Secrets returns.
 func SecretMetadata() *metav1.PartialObjectMetadata {

@@ -116,7 +116,7 @@ func (AwaitFeatures) NeedLeaderElection() bool { return false }
 // Start implements manager.Runnable.
 func (a AwaitFeatures) Start(ctx context.Context) error {
 	unavailable := slices.DeleteFunc(slices.Clone(features), func(f feature) bool { return *f.why(&a.Rights) == nil })
-	tick := time.NewTicker(rightsAgain)
+	tick := time.NewTicker(rightsInterval)
 	defer tick.Stop()
 	for len(unavailable) > 0 {
 		select {

@@ -35,7 +35,7 @@ func TestTheOperatorRestartsOnlyOnceBackupsCanRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := upgrading{outage: time.Now().Add(time.Hour), done: time.Now().Add(2 * time.Hour)}
 		err := AwaitFeatures{Live: server, Rights: Rights{NoBackups: errors.New("no permission")}}.Start(t.Context())
-		if late := time.Since(server.done); err == nil || late < 0 || late > rightsAgain {
+		if late := time.Since(server.done); err == nil || late < 0 || late > rightsInterval {
 			t.Errorf("stopped %s after the upgrade, with %v", late, err)
 		}
 	})

@@ -34,7 +34,7 @@ type Rights struct {
 // RightsIn checks the operator's permissions in the namespaces; none means all. It fails if no namespace is readable,
 // because an informer would retry forever. live must read from the API server.
 func RightsIn(ctx context.Context, live client.Reader, namespaces ...string) (r Rights, err error) {
-	if err := r.look(ctx, live, namespaces); err != nil {
+	if err := r.checkNamespaces(ctx, live, namespaces); err != nil {
 		return r, err
 	}
 	for _, f := range features {
@@ -46,7 +46,7 @@ func RightsIn(ctx context.Context, live client.Reader, namespaces ...string) (r 
 	return r, err
 }
 
-func (r *Rights) look(ctx context.Context, live client.Reader, namespaces []string) error {
+func (r *Rights) checkNamespaces(ctx context.Context, live client.Reader, namespaces []string) error {
 	if len(namespaces) == 0 {
 		return readable(ctx, live, "")
 	}
@@ -67,21 +67,21 @@ func (r *Rights) look(ctx context.Context, live client.Reader, namespaces []stri
 }
 
 // rightsInterval is how often missing permissions are checked again.
-const rightsAgain = time.Minute
+const rightsInterval = time.Minute
 
 // AwaitNamespaces stops the operator with an error once a refused namespace becomes readable, so that it restarts and
 // watches that namespace too.
-type Gain struct {
+type AwaitNamespaces struct {
 	Live    client.Reader
 	Refused []string
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable: a standby operator must restart too.
-func (Gain) NeedLeaderElection() bool { return false }
+func (AwaitNamespaces) NeedLeaderElection() bool { return false }
 
 // Start implements manager.Runnable.
-func (g Gain) Start(ctx context.Context) error {
-	tick := time.NewTicker(rightsAgain)
+func (g AwaitNamespaces) Start(ctx context.Context) error {
+	tick := time.NewTicker(rightsInterval)
 	defer tick.Stop()
 	for len(g.Refused) > 0 {
 		select {

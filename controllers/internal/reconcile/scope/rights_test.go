@@ -39,7 +39,7 @@ func (l limited) List(_ context.Context, list client.ObjectList, options ...clie
 	return apierrors.NewForbidden(schema.GroupResource{Resource: "things"}, "", errors.New("no right"))
 }
 
-func TestAnOperatorThatCannotReadSaysWhereAndWhatToDo(t *testing.T) {
+func TestMissingPermissionNamesNamespaceAndRemedy(t *testing.T) {
 	noCRD := &meta.NoKindMatchError{GroupKind: api.GroupVersion.WithKind("Cluster").GroupKind()}
 	for _, tc := range []struct {
 		name       string
@@ -72,7 +72,7 @@ func TestAnOperatorThatCannotReadSaysWhereAndWhatToDo(t *testing.T) {
 }
 
 // A deleted namespace must not stop the operator in the others, and is watched again once it exists.
-func TestANamespaceThatCannotBeReadIsLeftOutUntilItCan(t *testing.T) {
+func TestUnreadableNamespaceIsSkippedUntilReadable(t *testing.T) {
 	server := limited{may: []string{"shop"}}
 	r, err := RightsIn(t.Context(), server, "shop", "till", "bank")
 	if err != nil || !slices.Equal(r.Namespaces, []string{"shop"}) || !slices.Equal(r.Refused, []string{"till", "bank"}) {
@@ -86,17 +86,17 @@ func TestANamespaceThatCannotBeReadIsLeftOutUntilItCan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		if err := (Gain{Live: server, Refused: r.Refused}).Start(ctx); err != nil {
+		if err := (AwaitNamespaces{Live: server, Refused: r.Refused}).Start(ctx); err != nil {
 			t.Error(err)
 		}
 		server.may = append(server.may, "bank")
-		if err := (Gain{Live: server, Refused: r.Refused}).Start(t.Context()); err == nil || !strings.Contains(err.Error(), "namespace bank") {
+		if err := (AwaitNamespaces{Live: server, Refused: r.Refused}).Start(t.Context()); err == nil || !strings.Contains(err.Error(), "namespace bank") {
 			t.Error(err)
 		}
 	})
 }
 
-func TestNodesAreLeftAloneWhereTheyMayNotBeRead(t *testing.T) {
+func TestNodesAreNotWatchedWithoutPermission(t *testing.T) {
 	for _, may := range []bool{true, false} {
 		if r, err := RightsIn(t.Context(), limited{may: []string{""}, nodes: may}); r.Nodes != may || err != nil {
 			t.Errorf("may %t: %+v, %v", may, r, err)

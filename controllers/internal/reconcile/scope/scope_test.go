@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 )
 
-func TestCacheHoldsOnlyWhatCarriesAClustersLabel(t *testing.T) {
+func TestCacheHoldsOnlyLabelledObjects(t *testing.T) {
 	options, err := Cache()
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +38,7 @@ func TestCacheHoldsOnlyWhatCarriesAClustersLabel(t *testing.T) {
 }
 
 // A node's status is large and changes constantly.
-func TestOfANodeOnlyTheCordonIsKept(t *testing.T) {
+func TestCachedNodeKeepsOnlyItsCordon(t *testing.T) {
 	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", ResourceVersion: "7"}, Spec: corev1.NodeSpec{Unschedulable: true, ProviderID: "x"}}
 	n.Status.Images = []corev1.ContainerImage{{Names: []string{"mysql"}}}
 	kept, err := cordon(n)
@@ -52,7 +52,7 @@ func TestOfANodeOnlyTheCordonIsKept(t *testing.T) {
 }
 
 // A kind with its own list of namespaces would ignore the default list, so none may have one.
-func TestCacheOfTwoNamespacesLeavesAThirdAlone(t *testing.T) {
+func TestCacheIsLimitedToItsNamespaces(t *testing.T) {
 	options, err := Cache("shop", "till")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestCacheOfTwoNamespacesLeavesAThirdAlone(t *testing.T) {
 	}
 }
 
-func TestOfASecretOnlyItsIdentityIsKept(t *testing.T) {
+func TestCachedSecretKeepsOnlyItsIdentity(t *testing.T) {
 	m := SecretMetadata()
 	m.Name, m.Namespace, m.ResourceVersion, m.UID = "mine", "shop", "7", "uid"
 	m.Annotations = map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "the content again"}
@@ -90,7 +90,7 @@ func TestOfASecretOnlyItsIdentityIsKept(t *testing.T) {
 	}
 }
 
-func TestOnlyChangesThatMatterWakeAReconciler(t *testing.T) {
+func TestChangedPassesOnlyWatchedChanges(t *testing.T) {
 	old := &api.Cluster{ObjectMeta: metav1.ObjectMeta{UID: "uid", Generation: 1, ResourceVersion: "1"}}
 	for _, tc := range []struct {
 		name   string
@@ -117,7 +117,7 @@ func TestOnlyChangesThatMatterWakeAReconciler(t *testing.T) {
 	}
 }
 
-func TestOfPodsOnlyTheEndWakes(t *testing.T) {
+func TestDeletedPassesOnlyDeletions(t *testing.T) {
 	if Deleted.Create(event.CreateEvent{}) || Deleted.Update(event.UpdateEvent{}) || Deleted.Generic(event.GenericEvent{}) {
 		t.Error("more than the end wakes")
 	}

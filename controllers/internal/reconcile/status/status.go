@@ -126,7 +126,7 @@ func Changed(cluster *api.Cluster, condition metav1.Condition) bool {
 }
 
 // transitionTime is how long a change of primary takes, with a margin.
-const moment = 2 * time.Second
+const transitionTime = 2 * time.Second
 
 // Moving returns how long an informational status write should wait, because the primary is changing or has just
 // changed. Each write to a Cluster wakes all its watchers and makes concurrent writes conflict, including the promotion
@@ -142,7 +142,7 @@ func Moving(c *api.Cluster, now, sign time.Time) time.Duration {
 	left := time.Duration(0)
 	for _, since := range times {
 		if !since.IsZero() && !now.Before(since) {
-			left = max(left, moment-now.Sub(since))
+			left = max(left, transitionTime-now.Sub(since))
 		}
 	}
 	return left

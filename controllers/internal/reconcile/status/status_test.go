@@ -135,7 +135,7 @@ func TestPatchSendsNoDefaultsAndNothingWhenNothingChanged(t *testing.T) {
 }
 
 // An empty field is omitted from the write. It must also leave the stored object, or its old value would stay forever.
-func TestWhatBecomesEmptyOrZeroIsGoneFromTheStoredStatus(t *testing.T) {
+func TestEmptiedFieldsLeaveTheStoredStatus(t *testing.T) {
 	c := cluster()
 	c.Status.DivergedInstances, c.Status.FailedInstances = []string{"c1-2"}, []string{"c1-3"}
 	c.Status.Divergence = []api.Divergence{{Instance: "c1-2", GTIDSet: "x", Count: 3}}
@@ -158,7 +158,7 @@ func TestWhatBecomesEmptyOrZeroIsGoneFromTheStoredStatus(t *testing.T) {
 
 // A stalled operator may write long after another has taken over. It must not report more acknowledgements than are in
 // effect.
-func TestAnOldCountOfAcknowledgementsIsNotWritten(t *testing.T) {
+func TestStaleAcknowledgementCountIsNotWritten(t *testing.T) {
 	s := fakeapi.New(t, cluster())
 	old := read(t, s)
 	fields := status.Fields{SemiSync: &api.SemiSyncStatus{Configured: 2, Effective: 1}}
@@ -172,7 +172,7 @@ func TestAnOldCountOfAcknowledgementsIsNotWritten(t *testing.T) {
 	}
 }
 
-func TestWhatOnlyPeopleReadWaitsWhileTheRoleMoves(t *testing.T) {
+func TestInformationalWritesWaitDuringAPrimaryChange(t *testing.T) {
 	now := time.Now()
 	ago := func(d time.Duration) metav1.MicroTime { return metav1.NewMicroTime(now.Add(-d)) }
 	for name, tc := range map[string]struct {

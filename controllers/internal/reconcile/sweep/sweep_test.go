@@ -44,7 +44,7 @@ func run(t *testing.T, s *fakeapi.Server, c *api.Cluster) []string {
 	return s.Taken()
 }
 
-func TestOfARemovedInstanceNothingStays(t *testing.T) {
+func TestObjectsOfARemovedInstanceAreDeleted(t *testing.T) {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: service("c1-2", nil).ObjectMeta}
 	s := fakeapi.New(t, service("c1-1", nil), service("c1-2", nil), service("c1-3", nil), service("c1-4", nil), claim,
 		objects.Role(cluster(), "c1-1"), objects.Role(cluster(), "c1-2"))
@@ -59,7 +59,7 @@ func TestOfARemovedInstanceNothingStays(t *testing.T) {
 	}
 }
 
-func TestWhatMayStillBeNeededOrIsNotOursStays(t *testing.T) {
+func TestNeededAndForeignObjectsAreKept(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		service func(*corev1.Service)
@@ -108,7 +108,7 @@ func (s stale) List(ctx context.Context, list client.ObjectList, opts ...client.
 	return s.old.List(ctx, list, opts...)
 }
 
-func TestObjectThatWasReplacedMeanwhileStays(t *testing.T) {
+func TestReplacedObjectIsKept(t *testing.T) {
 	now := service("c1-2", func(s *corev1.Service) { s.UID, s.OwnerReferences = "uid-of-another", nil })
 	s := fakeapi.New(t, now)
 	old := fakeapi.New(t, service("c1-2", nil))
@@ -124,7 +124,7 @@ func TestObjectThatWasReplacedMeanwhileStays(t *testing.T) {
 	}
 }
 
-func TestOneErrorDoesNotKeepTheOthers(t *testing.T) {
+func TestOneErrorDoesNotBlockOtherDeletions(t *testing.T) {
 	s := fakeapi.New(t, service("c1-2", nil), objects.Role(cluster(), "c1-2"))
 	s.Fail("c1-2", errors.New("not now"))
 	err := sweep.Removed(t.Context(), s, s.Live, cluster(), &corev1.ServiceList{}, &rbacv1.RoleList{})

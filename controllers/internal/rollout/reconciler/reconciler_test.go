@@ -130,7 +130,7 @@ func TestAClusterWithoutAStrategyIsNotWrittenTo(t *testing.T) {
 	}
 }
 
-func TestOptingInAnnotatesThePodAndComesToRest(t *testing.T) {
+func TestOptingInAnnotatesThePodAndConverges(t *testing.T) {
 	w := newWorld(t, api.UpdateUnsupervised, unannotated)
 	if writes := w.settle(); len(writes) != 2 {
 		t.Errorf("writes %v, want the status and the Pod", writes)

@@ -32,7 +32,7 @@ type forgery struct {
 func policiesLimitInstances(t *testing.T, s *apitest.Server) {
 	f := forge(t, s)
 	for _, w := range slices.Concat(admissiontest.Taken(), admissiontest.Refused()) {
-		t.Run(w.Name, func(t *testing.T) { f.judged(t, w) })
+		t.Run(w.Name, func(t *testing.T) { f.check(t, w) })
 	}
 	t.Run("a promotion is stored", f.promotes)
 }
@@ -88,7 +88,7 @@ func (f *forgery) inForce(t *testing.T) {
 }
 
 // check stores the write's initial state, sends the write as a dry run, and checks the response.
-func (f *forgery) judged(t *testing.T, w admissiontest.Write) {
+func (f *forgery) check(t *testing.T, w admissiontest.Write) {
 	stored := f.store(t, w)
 	got, err := f.send(t.Context(), t, w, stored)
 	words := w.Refused

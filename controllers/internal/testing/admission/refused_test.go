@@ -31,7 +31,7 @@ func (r refusal) check(t *testing.T, err error) {
 }
 
 // The table is that of the unit tests in config.
-func refusesWhatCannotWork(t *testing.T, s *apitest.Server) {
+func invalidSpecsAreRejected(t *testing.T, s *apitest.Server) {
 	u := newUser(t, s)
 	raw, err := os.ReadFile(configDir + "/testdata/refused.yaml")
 	must(t, err)
@@ -70,7 +70,7 @@ func refusesWhatCannotWork(t *testing.T, s *apitest.Server) {
 }
 
 // Not even an administrator can set the primary's generation freely.
-func statusKeepsItsRules(t *testing.T, s *apitest.Server) {
+func statusRulesAreEnforced(t *testing.T, s *apitest.Server) {
 	u := newUser(t, s)
 	c := u.cluster(`{instances: 3}`)
 	must(t, u.Create(t.Context(), c))

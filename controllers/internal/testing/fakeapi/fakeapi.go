@@ -135,7 +135,7 @@ func (s *Server) create(ctx context.Context, c client.WithWatch, o client.Object
 		return s.DryRun
 	}
 	s.wrote("create", o)
-	s.may("create", "", (&client.CreateOptions{}).ApplyOptions(opts).FieldManager, o)
+	s.authorize("create", "", (&client.CreateOptions{}).ApplyOptions(opts).FieldManager, o)
 	if err := s.fail[o.GetName()]; err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (s *Server) create(ctx context.Context, c client.WithWatch, o client.Object
 
 func (s *Server) update(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
 	s.wrote("update", o)
-	s.may("update", "", (&client.UpdateOptions{}).ApplyOptions(opts).FieldManager, o)
+	s.authorize("update", "", (&client.UpdateOptions{}).ApplyOptions(opts).FieldManager, o)
 	return c.Update(ctx, o, opts...)
 }
 
@@ -154,7 +154,7 @@ func (s *Server) patch(ctx context.Context, c client.WithWatch, o client.Object,
 		return c.Get(ctx, client.ObjectKeyFromObject(o), o)
 	}
 	s.wrote("patch", o)
-	s.may("patch", "", options.FieldManager, o)
+	s.authorize("patch", "", options.FieldManager, o)
 	if err := s.fail[o.GetName()]; err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (s *Server) patch(ctx context.Context, c client.WithWatch, o client.Object,
 
 func (s *Server) apply(ctx context.Context, c client.WithWatch, o runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
 	s.wrote("apply", o)
-	s.may("apply", "", (&client.ApplyOptions{}).ApplyOptions(opts).FieldManager, o)
+	s.authorize("apply", "", (&client.ApplyOptions{}).ApplyOptions(opts).FieldManager, o)
 	return c.Apply(ctx, o, opts...)
 }
 
@@ -174,7 +174,7 @@ func (s *Server) delete(ctx context.Context, c client.WithWatch, o client.Object
 	}
 	options := (&client.DeleteOptions{}).ApplyOptions(opts)
 	if p := options.Preconditions; p != nil && p.UID != nil {
-		s.may("delete", "", ours, o) // only reconcilers set this precondition
+		s.authorize("delete", "", operatorPrefix, o) // only reconcilers set this precondition
 		now, _ := o.DeepCopyObject().(client.Object)
 		if err := c.Get(ctx, client.ObjectKeyFromObject(o), now); err != nil {
 			return err
@@ -188,19 +188,19 @@ func (s *Server) delete(ctx context.Context, c client.WithWatch, o client.Object
 
 func (s *Server) subPatch(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 	s.wrote("patch "+sub, o)
-	s.may("patch", sub, (&client.SubResourcePatchOptions{}).ApplyOptions(opts).FieldManager, o)
+	s.authorize("patch", sub, (&client.SubResourcePatchOptions{}).ApplyOptions(opts).FieldManager, o)
 	return c.SubResource(sub).Patch(ctx, o, p, opts...)
 }
 
 func (s *Server) subUpdate(ctx context.Context, c client.Client, sub string, o client.Object, opts ...client.SubResourceUpdateOption) error {
 	s.wrote("update "+sub, o)
-	s.may("update", sub, (&client.SubResourceUpdateOptions{}).ApplyOptions(opts).FieldManager, o)
+	s.authorize("update", sub, (&client.SubResourceUpdateOptions{}).ApplyOptions(opts).FieldManager, o)
 	return c.SubResource(sub).Update(ctx, o, opts...)
 }
 
 func (s *Server) subApply(ctx context.Context, c client.Client, sub string, o runtime.ApplyConfiguration, opts ...client.SubResourceApplyOption) error {
 	s.wrote("apply "+sub, o)
-	s.may("apply", sub, (&client.SubResourceApplyOptions{}).ApplyOpts(opts).FieldManager, o)
+	s.authorize("apply", sub, (&client.SubResourceApplyOptions{}).ApplyOpts(opts).FieldManager, o)
 	if s.Stale > 0 {
 		s.Stale--
 		return apierrors.NewConflict(schema.GroupResource{}, describe(o), errors.New("it has been changed"))

@@ -15,12 +15,12 @@ import (
 )
 
 // operatorPrefix begins the field manager of every reconciler. Any other write comes from a test.
-const ours = "cnmsql-"
+const operatorPrefix = "cnmsql-"
 
 // authorize fails the test if the shipped ClusterRole forbids a reconciler's write. by is the write's field manager.
-func (s *Server) may(verb, sub, by string, o any) {
+func (s *Server) authorize(verb, sub, by string, o any) {
 	s.t.Helper()
-	if !strings.HasPrefix(by, ours) {
+	if !strings.HasPrefix(by, operatorPrefix) {
 		return
 	}
 	role, err := readRole()

@@ -15,7 +15,7 @@ const maxNote = 1024
 
 // Warn emits a warning event if condition reports a foreign object or a failed apply, and the stored status does not
 // show that yet.
-func Tell(recorder events.EventRecorder, cluster *api.Cluster, condition metav1.Condition) {
+func Warn(recorder events.EventRecorder, cluster *api.Cluster, condition metav1.Condition) {
 	reason := map[string]string{
 		api.ReasonForeignObject: api.EventForeignObject, api.ReasonApplyFailed: api.EventApplyFailed,
 	}[condition.Reason]
