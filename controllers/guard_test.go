@@ -113,7 +113,7 @@ func TestInvalidStoredClusterGetsAConditionAndNoInstance(t *testing.T) {
 			for _, name := range []string{"credentials", "certificates", "services", "lease", "fencing", "semisync", "topology"} { // topology reads what the others wrote
 				request := ctrl.Request{NamespacedName: client.ObjectKeyFromObject(c)}
 				if result, err := reconciled(t, name, all[name], request); err == nil && result.RequeueAfter > 0 && result.RequeueAfter < time.Second {
-					t.Errorf("%s looks again after %s", name, result.RequeueAfter)
+					t.Errorf("%s requeues after %s", name, result.RequeueAfter)
 				}
 			}
 			if len(wrong) == 0 {
@@ -139,7 +139,7 @@ func TestInvalidStoredClusterGetsAConditionAndNoInstance(t *testing.T) {
 		})
 	}
 	if guarded < 50 {
-		t.Errorf("only %d are for the guard: is this table still read?", guarded)
+		t.Errorf("only %d cases reach the reconcilers' validation; is the table still read?", guarded)
 	}
 }
 

@@ -41,14 +41,14 @@ func TestDecide(t *testing.T) {
 		reason string
 		says   []string
 	}{
-		{"everything is there", func(*api.Cluster, []found) {}, nil, api.ReasonReconciled, nil},
+		{"all Secrets are complete", func(*api.Cluster, []found) {}, nil, api.ReasonReconciled, nil},
 		{
 			"a new Cluster", func(_ *api.Cluster, f []found) { clear(f) },
 			[]string{"c1-root: create username password", "c1-app: create username password", "c1-replication: create username password", "c1-control: create username password"},
 			api.ReasonReconciled, nil,
 		},
 		{
-			"a database whose owner could not be called like it",
+			"a database whose name is not a valid owner",
 			func(c *api.Cluster, f []found) { c.Spec.Bootstrap.InitDB.Database = "Root"; f[app] = found{} },
 			nil, api.ReasonSecretIncomplete, []string{`"Root"`, "spec.bootstrap.initdb.owner"},
 		},
@@ -62,7 +62,7 @@ func TestDecide(t *testing.T) {
 		},
 		{"root needs no user name", func(_ *api.Cluster, f []found) { f[root] = secret("", "p") }, nil, api.ReasonReconciled, nil},
 		{
-			"an incomplete Secret that another controller keeps",
+			"an incomplete Secret of another controller",
 			func(_ *api.Cluster, f []found) { f[replication] = secret("x", ""); f[replication].foreign = true },
 			nil, api.ReasonSecretIncomplete, []string{"c1-replication", "password"},
 		},
@@ -98,7 +98,7 @@ func TestDecide(t *testing.T) {
 			nil, api.ReasonSecretIncomplete, []string{"Secret mine", "username and password"},
 		},
 		{
-			"one missing Secret does not keep the others from being made",
+			"one missing Secret does not block the others",
 			func(c *api.Cluster, f []found) {
 				clear(f)
 				c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"}
@@ -119,8 +119,8 @@ func TestDecide(t *testing.T) {
 		{"32 bytes for replication", func(_ *api.Cluster, f []found) { f[replication] = secret("x", strings.Repeat("é", 16)) }, nil, api.ReasonReconciled, nil},
 		{"34 bytes in 17 characters for replication", func(_ *api.Cluster, f []found) { f[replication] = secret("x", strings.Repeat("é", 17)) }, nil, api.ReasonSecretIncomplete, []string{"34 bytes", "at most 32"}},
 		{"the server's own account for replication", func(_ *api.Cluster, f []found) { f[replication] = secret("mysql.sys", "p") }, nil, api.ReasonSecretIncomplete, []string{"c1-replication", "mysql.sys"}},
-		{"a name that no account may have for replication", func(_ *api.Cluster, f []found) { f[replication] = secret(strings.Repeat("x", 33), "p") }, nil, api.ReasonSecretIncomplete, []string{"c1-replication"}},
-		{"another's account for the manager", func(_ *api.Cluster, f []found) { f[control] = secret("root", "p") }, nil, api.ReasonSecretIncomplete, []string{"c1-control", `"root"`, `must be "cnmsql_control"`}},
+		{"an invalid user name for replication", func(_ *api.Cluster, f []found) { f[replication] = secret(strings.Repeat("x", 33), "p") }, nil, api.ReasonSecretIncomplete, []string{"c1-replication"}},
+		{"a wrong user name for the manager", func(_ *api.Cluster, f []found) { f[control] = secret("root", "p") }, nil, api.ReasonSecretIncomplete, []string{"c1-control", `"root"`, `must be "cnmsql_control"`}},
 		{"the server's own account for the application", func(_ *api.Cluster, f []found) { f[app] = secret("Root", "p") }, nil, api.ReasonSecretIncomplete, []string{"Root"}},
 		{"special characters", func(_ *api.Cluster, f []found) { f[root] = secret("root", "a#b'c\"d\\e;f %p@/:?é") }, nil, api.ReasonReconciled, nil},
 	} {

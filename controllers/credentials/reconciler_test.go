@@ -124,7 +124,7 @@ func TestEstablishedClusterNeverGetsANewPassword(t *testing.T) {
 		t.Errorf("condition %+v", got)
 	}
 	if n := len(b.events.Events); n != 1 {
-		t.Errorf("%d events for one state of things", n)
+		t.Errorf("%d events for one unchanged problem", n)
 	}
 	if err := b.Create(t.Context(), stored("c1-root", map[string]string{"password": "p"})); err != nil {
 		t.Fatal(err)
@@ -144,14 +144,14 @@ func TestFailedSecretCreationIsReported(t *testing.T) {
 	b.Fail("c1-root", errors.New("quota exceeded"))
 	for range 2 {
 		if _, err := b.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKey{Namespace: "shop", Name: "c1"}}); err == nil {
-			t.Error("no error: nobody would try again")
+			t.Error("no error, so the pass would not be retried")
 		}
 	}
 	if c := b.condition(t); c.Reason != api.ReasonApplyFailed || !strings.Contains(c.Message, "c1-root") || !strings.Contains(c.Message, "retries") {
 		t.Errorf("condition %+v", c)
 	}
 	if n := len(b.events.Events); n != 1 {
-		t.Fatalf("%d events for one state of things", n)
+		t.Fatalf("%d events for one unchanged problem", n)
 	}
 	if e := <-b.events.Events; !strings.Contains(e, api.EventApplyFailed) || !strings.Contains(e, "quota exceeded") {
 		t.Errorf("event %q", e)
@@ -168,7 +168,7 @@ func TestUserProvidedSecretIsNeverWrittenOrOwned(t *testing.T) {
 	}
 	err := b.Server.Live.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "mine"}, &corev1.Secret{})
 	if !apierrors.IsNotFound(err) {
-		t.Errorf("the user's Secret was made: %v", err)
+		t.Errorf("the user's Secret was created: %v", err)
 	}
 	event := <-b.events.Events
 	if !strings.Contains(event, "mine") || !strings.Contains(event, api.EventCredentialsIncomplete) {

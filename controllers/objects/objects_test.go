@@ -32,7 +32,7 @@ func TestTemplateHashIgnoresScalingAndSwitchover(t *testing.T) {
 			c := minimal()
 			change(c)
 			if after := objects.TemplateHash(c, "c1-1", options); after != before {
-				t.Errorf("the Pod is outdated by it")
+				t.Errorf("the change makes the Pod outdated")
 			}
 			if pod := objects.Pod(c, "c1-1", options); pod.Annotations[api.AnnotationTemplateHash] != before {
 				t.Errorf("the Pod's annotation is %q, not %q", pod.Annotations[api.AnnotationTemplateHash], before)
@@ -155,7 +155,7 @@ func TestInstancesListsExistingAndPlannedNames(t *testing.T) {
 	}{
 		{"a new Cluster", nil, 0, []string{"c1-1", "c1-2", "c1-3"}},
 		{"one exists", []string{"c1-1"}, 1, []string{"c1-1", "c1-2", "c1-3"}},
-		{"ordinals are not used again", []string{"c1-1", "c1-4"}, 5, []string{"c1-1", "c1-4", "c1-6"}},
+		{"ordinals are not reused", []string{"c1-1", "c1-4"}, 5, []string{"c1-1", "c1-4", "c1-6"}},
 		{"more than wanted", []string{"c1-1", "c1-2", "c1-3", "c1-4"}, 4, []string{"c1-1", "c1-2", "c1-3", "c1-4"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -192,19 +192,19 @@ func TestRemovedIsTrueOnlyForPermanentlyRemovedInstances(t *testing.T) {
 		want           bool
 	}{
 		{"taken out", "c1-2", func(*api.ClusterStatus) {}, true},
-		{"the last one taken out", "c1-4", func(*api.ClusterStatus) {}, true},
+		{"the last one removed", "c1-4", func(*api.ClusterStatus) {}, true},
 		{"a member", "c1-3", func(*api.ClusterStatus) {}, false},
-		{"still to be made", "c1-5", func(*api.ClusterStatus) {}, false},
+		{"still to be created", "c1-5", func(*api.ClusterStatus) {}, false},
 		{"of another Cluster", "c2-2", func(*api.ClusterStatus) {}, false},
 		{"no instance", "", func(*api.ClusterStatus) {}, false},
 		{"the primary", "c1-2", func(s *api.ClusterStatus) { s.CurrentPrimary = "c1-2" }, false},
-		{"gives the role up", "c1-2", func(s *api.ClusterStatus) { s.PrimaryTransition = &api.PrimaryTransition{From: "c1-2", To: "c1-1"} }, false},
+		{"is being demoted", "c1-2", func(s *api.ClusterStatus) { s.PrimaryTransition = &api.PrimaryTransition{From: "c1-2", To: "c1-1"} }, false},
 		{"is to be promoted", "c1-2", func(s *api.ClusterStatus) { s.PrimaryTransition = &api.PrimaryTransition{From: "c1-1", To: "c1-2"} }, false},
-		{"others change the role", "c1-2", func(s *api.ClusterStatus) { s.PrimaryTransition = &api.PrimaryTransition{From: "c1-1", To: "c1-3"} }, true},
+		{"a transition between other instances", "c1-2", func(s *api.ClusterStatus) { s.PrimaryTransition = &api.PrimaryTransition{From: "c1-1", To: "c1-3"} }, true},
 		{"the instances are lost", "c1-2", func(s *api.ClusterStatus) { s.InstanceNames = nil }, false},
 		{"the primary is lost", "c1-2", func(s *api.ClusterStatus) { s.CurrentPrimary = "" }, false},
-		{"the last number is lost, a later one is there", "c1-2", func(s *api.ClusterStatus) { s.LatestGeneratedNode = 0 }, true},
-		{"the last number is lost", "c1-4", func(s *api.ClusterStatus) { s.LatestGeneratedNode = 0 }, false},
+		{"the last ordinal is lost, but a higher one exists", "c1-2", func(s *api.ClusterStatus) { s.LatestGeneratedNode = 0 }, true},
+		{"the last ordinal is lost", "c1-4", func(s *api.ClusterStatus) { s.LatestGeneratedNode = 0 }, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := minimal()
@@ -214,7 +214,7 @@ func TestRemovedIsTrueOnlyForPermanentlyRemovedInstances(t *testing.T) {
 				t.Errorf("removed: %v", got)
 			}
 			if tc.want && slices.Contains(objects.Instances(c), tc.instance) {
-				t.Error("it is made and removed at once")
+				t.Error("it is both planned and removed")
 			}
 		})
 	}
@@ -236,16 +236,16 @@ func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 		}
 		c.Spec.EnablePDB = new(false)
 		if objects.PDB(c) != nil {
-			t.Errorf("%d instances: it is switched off and made", members)
+			t.Errorf("%d instances: a disabled budget is created", members)
 		}
 		c.Spec.EnablePDB, c.Spec.NodeMaintenanceWindow = new(true), &api.NodeMaintenanceWindow{InProgress: true}
 		if objects.PDB(c) != nil {
-			t.Errorf("%d instances: evictions are held back although nodes are being maintained", members)
+			t.Errorf("%d instances: a budget blocks evictions during node maintenance", members)
 		}
 		c.Spec.NodeMaintenanceWindow = nil
 		c.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionTrue}}
 		if objects.PDB(c) != nil {
-			t.Errorf("%d instances: a budget lacks Pods that are not to be there", members)
+			t.Errorf("%d instances: a hibernated Cluster has a budget", members)
 		}
 		c.Status.Conditions = nil
 	}

@@ -40,7 +40,7 @@ func TestProbesNeedNoCertificate(t *testing.T) {
 	for _, s := range append(objects.RoleServices(minimal()), objects.InstanceService(minimal(), "c1-1")) {
 		for _, p := range s.Spec.Ports {
 			if p.TargetPort.StrVal == "probes" || p.Port == api.PortProbes {
-				t.Errorf("the Service %s leads to the probes", s.Name)
+				t.Errorf("the Service %s exposes the probe port", s.Name)
 			}
 		}
 	}

@@ -24,11 +24,11 @@ func TestMaxReadyLagRoutesReadsOnlyToReadyPods(t *testing.T) {
 		return names
 	}
 	if got := published(); !slices.Equal(got, []string{"c1-ro", "c1-r"}) {
-		t.Errorf("without a bound %v lead to Pods that are not Ready", got)
+		t.Errorf("without maxReadyLag, %v route to Pods that are not Ready", got)
 	}
 	c.Spec.Replication.MaxReadyLag = &metav1.Duration{Duration: 30 * time.Second}
 	if got := published(); len(got) > 0 {
-		t.Errorf("with a bound %v lead to Pods that are not Ready", got)
+		t.Errorf("with maxReadyLag, %v route to Pods that are not Ready", got)
 	}
 }
 

@@ -48,10 +48,10 @@ func TestUnenforcedPolicyIsMissing(t *testing.T) {
 		want      string
 	}{
 		{name: "in all namespaces"},
-		{name: "in all, and it works in two", works: []string{"shop", "till"}},
-		{name: "in those that it works in", installed: []string{"shop", "till"}, works: []string{"till", "shop"}},
-		{name: "in one of two", installed: []string{"shop"}, works: []string{"shop", "till"}, want: "instance-lease instance-pods instance-status"},
-		{name: "in two, and it works in all", installed: []string{"shop", "till"}, want: "instance-lease instance-pods instance-status"},
+		{name: "bound in all namespaces, two are watched", works: []string{"shop", "till"}},
+		{name: "bound in the watched namespaces", installed: []string{"shop", "till"}, works: []string{"till", "shop"}},
+		{name: "bound in one of two namespaces", installed: []string{"shop"}, works: []string{"shop", "till"}, want: "instance-lease instance-pods instance-status"},
+		{name: "bound in two namespaces, all are watched", installed: []string{"shop", "till"}, want: "instance-lease instance-pods instance-status"},
 		{name: "a policy is gone", change: func(p policies, _ bindings) { p[1].Labels = nil }, want: "instance-pods"},
 		{name: "it fails open", change: func(p policies, _ bindings) { p[0].Spec.FailurePolicy = new(admissionv1.Ignore) }, want: "instance-lease"},
 		{name: "nothing binds it", change: func(_ policies, b bindings) { b[2].Spec.PolicyName = "other" }, want: "instance-status"},
@@ -129,7 +129,7 @@ func TestMissingPoliciesAreLoggedOnceAndMeasured(t *testing.T) {
 			{"still", func() {}, "", all},
 			{"it is installed", func() { s.policies, s.bindings = installed() }, "are in force", []float64{0, 0, 0}},
 			{"one is deleted", func() { s.policies = s.policies[1:] }, `"instance-lease"`, []float64{1, 0, 0}},
-			{"it may not look", func() {
+			{"listing is forbidden", func() {
 				s.err = apierrors.NewForbidden(schema.GroupResource{Resource: "policies"}, "", errors.New("no right"))
 			}, "cannot check", nil},
 			{"still not", func() {}, "", nil},

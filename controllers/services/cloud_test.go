@@ -63,7 +63,7 @@ func TestOperatorAndCloudControllerDoNotFight(t *testing.T) {
 			b.cloud(t, "c1-rw", from+n)
 			b.reconcile(t)
 			if writes := b.Taken(); len(writes) > 0 {
-				t.Fatalf("%s, the cloud's write %d is answered: %v", when, n, writes)
+				t.Fatalf("%s, the cloud's write %d caused writes: %v", when, n, writes)
 			}
 			if s := b.service(t, "c1-rw"); !kept(s, from+n) {
 				t.Fatalf("%s, the cloud's write %d is undone: %+v", when, n, s)

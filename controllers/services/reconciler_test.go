@@ -78,7 +78,7 @@ func TestServicesAreCreatedOnce(t *testing.T) {
 	b.Taken()
 	for range 10 {
 		if result := b.reconcile(t); result.RequeueAfter != 0 {
-			t.Errorf("asks to be called again after %s", result.RequeueAfter)
+			t.Errorf("requeues after %s", result.RequeueAfter)
 		}
 	}
 	if writes := b.Taken(); len(writes) > 0 {
@@ -130,7 +130,7 @@ func TestForeignServiceIsKeptAndReportedOnce(t *testing.T) {
 	b.Hide("c1-ro") // it lacks the Cluster label, so it is not in the cache
 	before := b.service(t, "c1-ro").ResourceVersion
 	if result := b.reconcile(t); result.RequeueAfter < time.Second {
-		t.Errorf("looks again after %s", result.RequeueAfter)
+		t.Errorf("requeues after %s", result.RequeueAfter)
 	}
 	b.reconcile(t)
 	if b.service(t, "c1-ro").ResourceVersion != before {
@@ -150,7 +150,7 @@ func TestOneFailedServiceDoesNotBlockTheOthers(t *testing.T) {
 	b := newBench(t)
 	b.Fail("c1-rw", errors.New("quota exceeded"))
 	if _, err := b.Reconcile(t.Context(), ctrl.Request{NamespacedName: key}); err == nil {
-		t.Error("no error: nobody would try again")
+		t.Error("no error, so the pass would not be retried")
 	}
 	b.service(t, "c1-2")
 	if c := b.condition(t); c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "quota exceeded") || !strings.Contains(c.Message, "c1-rw") {
@@ -247,12 +247,12 @@ func TestOnlyOwnedUnwantedServicesAreDeleted(t *testing.T) {
 	})
 	b.reconcile(t)
 	if got := b.service(t, "c1-lb").Spec.Selector[api.LabelRole]; got != api.RoleReplica {
-		t.Errorf("it leads to the role %q", got)
+		t.Errorf("it routes to the role %q", got)
 	}
 	b.patch(t, func(c *api.Cluster) { c.Spec.Managed.Services.Additional[0].SelectorType = api.ServiceRW })
 	b.reconcile(t)
 	if got := b.service(t, "c1-lb").Spec.Selector[api.LabelRole]; got != api.RolePrimary {
-		t.Errorf("it leads to the role %q", got)
+		t.Errorf("it routes to the role %q", got)
 	}
 	b.patch(t, func(c *api.Cluster) {
 		c.Spec.Managed.Services = &api.ManagedServices{DisabledDefaultServices: []api.DefaultService{"ro"}}
@@ -302,6 +302,6 @@ func TestTemplateChangesAndRemovalsAreApplied(t *testing.T) {
 	b.reconcile(t)
 	s = b.service(t, "c1-rw")
 	if s.Spec.Type != corev1.ServiceTypeClusterIP || len(s.Spec.LoadBalancerSourceRanges) > 0 || s.Labels["team"] != "" {
-		t.Errorf("taken back: type %s, ranges %v, labels %v", s.Spec.Type, s.Spec.LoadBalancerSourceRanges, s.Labels)
+		t.Errorf("after removing the template: type %s, ranges %v, labels %v", s.Spec.Type, s.Spec.LoadBalancerSourceRanges, s.Labels)
 	}
 }

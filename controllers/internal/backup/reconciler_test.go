@@ -33,9 +33,9 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a foreign object is not adopted":                   {nil, foreign},
 		"a deleted Job or Cluster fails the backup":         {nil, canceled},
 
-		"an evicted backup starts again, but not for ever":      {nil, evicted},
-		"an evicted backup ends with its Cluster":               {nil, evictedWithoutCluster},
-		"the scratch volume fits the donor and is not retained": {retainedScratch, scratchVolume},
+		"an evicted backup is retried a limited number of times": {nil, evicted},
+		"an evicted backup ends with its Cluster":                {nil, evictedWithoutCluster},
+		"the scratch volume fits the donor and is not retained":  {retainedScratch, scratchVolume},
 
 		"a delete Job keeps the settings of a deleted Cluster": {withIdentity, deleteWithFormerSettings},
 		"deleting a pending Backup needs no Job":               {beingRecovered, deletePending},

@@ -57,11 +57,11 @@ func (w *world) service(t *testing.T) *corev1.Service {
 func TestSecondApplyWritesNothing(t *testing.T) {
 	w := newWorld(t)
 	if !w.apply(t, service()) {
-		t.Error("the first apply says that it changed nothing")
+		t.Error("the first apply reports no change")
 	}
 	for range 10 {
 		if w.apply(t, service()) {
-			t.Error("a later apply says that it changed something")
+			t.Error("a later apply reports a change")
 		}
 	}
 	if writes := w.Taken(); len(writes) != 1 {
@@ -120,9 +120,9 @@ func TestForeignFieldsAreKept(t *testing.T) {
 // The fake client cannot reset publishNotReadyAddresses, so the envtest of package services covers that field.
 func TestDriftInOwnedFieldsIsRepaired(t *testing.T) {
 	for name, drift := range map[string]func(*corev1.ServiceSpec){
-		"another selector":           func(s *corev1.ServiceSpec) { s.Selector = map[string]string{"x": "hijacked"} },
-		"a key more in the selector": func(s *corev1.ServiceSpec) { s.Selector["team"] = "red" },
-		"another port":               func(s *corev1.ServiceSpec) { s.Ports[0].Port = 3307 },
+		"another selector":             func(s *corev1.ServiceSpec) { s.Selector = map[string]string{"x": "hijacked"} },
+		"an extra key in the selector": func(s *corev1.ServiceSpec) { s.Selector["team"] = "red" },
+		"another port":                 func(s *corev1.ServiceSpec) { s.Ports[0].Port = 3307 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -140,7 +140,7 @@ func TestDriftInOwnedFieldsIsRepaired(t *testing.T) {
 			}
 			w.Taken()
 			if w.apply(t, service()); len(w.Taken()) > 0 {
-				t.Error("and then written again")
+				t.Error("the repaired Service is written again")
 			}
 		})
 	}

@@ -32,7 +32,7 @@ func TestChangedReportEnqueuesTheCluster(t *testing.T) {
 		t.Errorf("sight %+v", got)
 	}
 	if m.subject != "cnmsql-control" {
-		t.Errorf("the observer proved itself as %q", m.subject)
+		t.Errorf("the observer authenticated as %q", m.subject)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestInstanceIsUnknownUntilTheFirstAttemptEnds(t *testing.T) {
 	b.follow(m)
 	b.Eventually(m.opened).WithTimeout(timeout).Should(gomega.BeNumerically(">=", 1))
 	if s := b.look(m); s.Asked && m.opened() < 2 {
-		t.Errorf("sight %+v while the first attempt goes on", s)
+		t.Errorf("state %+v during the first attempt", s)
 	}
 	b.unreachable(m)
 	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
@@ -89,7 +89,7 @@ func TestBrokenStreamIsRetriedBeforeItCountsAsUnreachable(t *testing.T) {
 	m.endStreams()
 	b.Eventually(m.opened).WithTimeout(timeout).Should(gomega.Equal(before + 1))
 	if b.look(m).Report == nil {
-		t.Error("silent although it answered the next attempt")
+		t.Error("unreachable although it answered the next attempt")
 	}
 	if n := b.woken(); n != 0 {
 		t.Errorf("woken %d times", n)
@@ -114,19 +114,19 @@ func TestUnreadMeasuresTimeWithoutServerState(t *testing.T) {
 	b.follow(m)
 	b.reachable(m)
 	if s := b.look(m); s.Unread != 0 {
-		t.Errorf("not read for %s while its facts come", s.Unread)
+		t.Errorf("Unread is %s although reports include mysqld's state", s.Unread)
 	}
 	before := time.Now()
 	m.push(func(r *protocol.Report) { r.MySQL = nil })
 	b.Eventually(func() bool { return b.look(m).Report.MySQL == nil }).WithTimeout(timeout).Should(gomega.BeTrue())
 	first := b.look(m).Unread
 	if first <= 0 || first > time.Since(before) {
-		t.Errorf("not read for %s", first)
+		t.Errorf("Unread is %s", first)
 	}
 	check(t, m.server.Close())
 	b.unreachable(m)
 	if s := b.look(m); s.Unread <= first || s.Unread > time.Since(before) {
-		t.Errorf("silent, and not read for %s after %s", s.Unread, first)
+		t.Errorf("unreachable, and Unread is %s after %s", s.Unread, first)
 	}
 	again := b.start(1)
 	again.push(func(r *protocol.Report) { r.MySQL = &protocol.MySQL{} })
@@ -209,7 +209,7 @@ func TestErrorResponseIsTheCauseOfUnreachability(t *testing.T) {
 func TestWrongCertificateOnEitherSideCountsAsUnreachable(t *testing.T) {
 	b := newBench(t, 2)
 	m := b.managers[0]
-	other := pkitest.New(t, "another authority")
+	other := pkitest.New(t, "another CA")
 	b.followWith(issued(t, other, "cnmsql-control"), m)
 	b.unreachableBecause(m, "its certificate is not trusted")
 	good, foreign := issued(t, b.ca, "cnmsql-control"), issued(t, other, "cnmsql-control")
@@ -224,7 +224,7 @@ func TestWrongCertificateOnEitherSideCountsAsUnreachable(t *testing.T) {
 	check(t, b.observer.Follow(shop, "uid-of-c1", good, []Target{moved}))
 	b.unreachable(m)
 	if b.observer.Follow(shop, "uid-of-c1", pki.Identity{CA: good.CA}, nil) == nil {
-		t.Error("credentials without a key were taken")
+		t.Error("credentials without a key were accepted")
 	}
 }
 
@@ -261,7 +261,7 @@ func TestRefreshReturnsOnlyTimelyReports(t *testing.T) {
 		return len(got) == 1 && got["c1-1"] != nil && time.Since(started) < 2*protocol.RefreshTimeout
 	}).WithTimeout(timeout).Should(gomega.BeTrue())
 	if b.look(b.managers[1]).Report == nil {
-		t.Error("a slow answer is no silence while the stream goes on")
+		t.Error("a slow answer made an instance with an open stream unreachable")
 	}
 }
 
@@ -275,10 +275,10 @@ func TestOldReportDoesNotReplaceALaterOne(t *testing.T) {
 	old.Sequence, old.Server.State = 0, protocol.ServerDown
 	w.store(&old)
 	if b.look(m).Report.Server.State == protocol.ServerDown {
-		t.Error("the old report was taken")
+		t.Error("the old report was stored")
 	}
 	if _, err := w.pod().Parse([]byte("{")); err == nil {
-		t.Error("half a report was taken")
+		t.Error("a truncated report was accepted")
 	}
 }
 
@@ -295,12 +295,12 @@ func TestSetSemiSync(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	if b.observer.SetSemiSync(t.Context(), shop, "c1-9", protocol.SemiSyncSettings{}) == nil {
-		t.Error("an instance that is not followed was asked")
+		t.Error("a request to an unobserved instance succeeded")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if b.observer.SetSemiSync(ctx, shop, "c1-1", protocol.SemiSyncSettings{Generation: 3}) == nil {
-		t.Error("an ended context was ignored")
+		t.Error("a cancelled context was ignored")
 	}
 }
 

@@ -17,10 +17,10 @@ func TestShapeIgnoresRoutineProgress(t *testing.T) {
 	}
 	before := shapeOf(report(10, 0, ""))
 	if shapeOf(report(2000, 1, "")) != before {
-		t.Error("a replica that is a little further behind, or a stamp under way, wakes the operator")
+		t.Error("a little more lag, or a pending heartbeat write, causes a reconcile")
 	}
 	if shapeOf(report(10, 0, "no space left")) == before {
-		t.Error("a stamp that fails wakes nobody")
+		t.Error("a failed heartbeat write causes no reconcile")
 	}
 	const own, source = "3e11fa47-71ca-11e1-9e33-c80aa9429562", "4d22aa10-0000-11ee-be56-0242ac120002"
 	replica := func(executed string) *protocol.Report {
@@ -32,18 +32,18 @@ func TestShapeIgnoresRoutineProgress(t *testing.T) {
 	}
 	calm := shapeOf(replica(source + ":1-10"))
 	if shapeOf(replica(source+":1-11")) != calm {
-		t.Error("each transaction of the primary wakes the operator")
+		t.Error("each transaction of the primary causes a reconcile")
 	}
 	if shapeOf(replica(source+":1-10,"+own+":1")) == calm {
-		t.Error("that somebody wrote to a replica wakes nobody")
+		t.Error("an errant transaction on a replica causes no reconcile")
 	}
 	late := report(10, 6000, "")
 	late.MySQL.SemiSync.Waiting = 0
 	if shapeOf(late) == before {
-		t.Error("commits that wait for no acknowledgement wake nobody")
+		t.Error("commits that stall without waiting for an acknowledgement cause no reconcile")
 	}
 	if shapeOf(report(10, 6000, "")) == before {
-		t.Error("acknowledgements that do not come wake nobody, nor that they come again")
+		t.Error("missing or resumed acknowledgements cause no reconcile")
 	}
 }
 
@@ -52,9 +52,9 @@ func TestReadOnlyChangeCausesAReconcile(t *testing.T) {
 	server := func(readOnly, superReadOnly bool) shape {
 		return shapeOf(&protocol.Report{MySQL: &protocol.MySQL{ReadOnly: readOnly, SuperReadOnly: superReadOnly}})
 	}
-	open, half, closed := server(false, false), server(true, false), server(true, true)
-	if open == half || half == closed || open == closed {
-		t.Error("a change of read_only or of super_read_only wakes nobody")
+	writable, readOnly, superReadOnly := server(false, false), server(true, false), server(true, true)
+	if writable == readOnly || readOnly == superReadOnly || writable == superReadOnly {
+		t.Error("a change of read_only or super_read_only causes no reconcile")
 	}
 }
 

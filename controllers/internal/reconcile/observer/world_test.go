@@ -70,7 +70,7 @@ type bench struct {
 
 func newBench(t *testing.T, instances int) *bench {
 	t.Helper()
-	b := &bench{WithT: gomega.NewWithT(t), t: t, ca: pkitest.New(t, "test authority")}
+	b := &bench{WithT: gomega.NewWithT(t), t: t, ca: pkitest.New(t, "test CA")}
 	for n := range instances {
 		b.start(n + 1)
 	}

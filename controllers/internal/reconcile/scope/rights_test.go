@@ -47,10 +47,10 @@ func TestMissingPermissionNamesNamespaceAndRemedy(t *testing.T) {
 		namespaces []string
 		want       []string
 	}{
-		{name: "all, and it may", server: limited{may: []string{""}}},
-		{name: "two, and it may", server: limited{may: []string{"shop", "till"}}, namespaces: []string{"shop", "till"}},
-		{name: "all, and it may read one", server: limited{may: []string{"shop"}}, want: []string{"all namespaces", "WATCH_NAMESPACE"}},
-		{name: "none of two", server: limited{}, namespaces: []string{"till", "bank"}, want: []string{"namespace till", "namespace bank", "RoleBinding"}},
+		{name: "all namespaces, all readable", server: limited{may: []string{""}}},
+		{name: "two namespaces, both readable", server: limited{may: []string{"shop", "till"}}, namespaces: []string{"shop", "till"}},
+		{name: "all namespaces, one readable", server: limited{may: []string{"shop"}}, want: []string{"all namespaces", "WATCH_NAMESPACE"}},
+		{name: "two namespaces, neither readable", server: limited{}, namespaces: []string{"till", "bank"}, want: []string{"namespace till", "namespace bank", "RoleBinding"}},
 		{name: "no CRD", server: limited{failing: noCRD}, want: []string{"config/crd"}},
 		{name: "something else", server: limited{failing: errors.New("no route")}, namespaces: []string{"shop"}, want: []string{"no route"}},
 	} {
@@ -61,7 +61,7 @@ func TestMissingPermissionNamesNamespaceAndRemedy(t *testing.T) {
 			}
 			for _, want := range tc.want {
 				if !strings.Contains(err.Error(), want) {
-					t.Errorf("%q does not say %q", err, want)
+					t.Errorf("%q does not contain %q", err, want)
 				}
 			}
 			if err == nil && (!slices.Equal(r.Namespaces, tc.namespaces) || r.Refused != nil || r.Why != nil) {
@@ -80,7 +80,7 @@ func TestUnreadableNamespaceIsSkippedUntilReadable(t *testing.T) {
 	}
 	for _, want := range []string{"namespace till", "namespace bank"} {
 		if !strings.Contains(r.Why.Error(), want) {
-			t.Errorf("%q does not say %q", r.Why, want)
+			t.Errorf("%q does not contain %q", r.Why, want)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -103,6 +103,6 @@ func TestNodesAreNotWatchedWithoutPermission(t *testing.T) {
 		}
 	}
 	if _, err := RightsIn(t.Context(), limited{failing: errors.New("no route")}); err == nil {
-		t.Error("an API server that does not answer is taken for one that refuses")
+		t.Error("an unreachable API server is mistaken for a missing permission")
 	}
 }

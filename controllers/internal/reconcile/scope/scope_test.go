@@ -97,10 +97,10 @@ func TestChangedPassesOnlyWatchedChanges(t *testing.T) {
 		change func(*api.Cluster)
 		wakes  bool
 	}{
-		{"somebody else's status", func(c *api.Cluster) { c.Status.GTIDExecutedByInstance = map[string]string{"c1-1": "x"} }, false},
+		{"an unwatched status field", func(c *api.Cluster) { c.Status.GTIDExecutedByInstance = map[string]string{"c1-1": "x"} }, false},
 		{"a condition", func(c *api.Cluster) { c.Status.Conditions = []metav1.Condition{{Type: "Ready"}} }, false},
 		{"an annotation", func(c *api.Cluster) { c.Annotations = map[string]string{"a": "b"} }, false},
-		{"the specification", func(c *api.Cluster) { c.Generation = 2 }, true},
+		{"the spec", func(c *api.Cluster) { c.Generation = 2 }, true},
 		{"the instances", func(c *api.Cluster) { c.Status.InstanceNames = []string{"c1-1"} }, true},
 		{"the primary", func(c *api.Cluster) { c.Status.CurrentPrimary = "c1-1" }, true},
 		{"a change of primary", func(c *api.Cluster) { c.Status.PrimaryTransition = &api.PrimaryTransition{To: "c1-1"} }, true},
@@ -119,10 +119,10 @@ func TestChangedPassesOnlyWatchedChanges(t *testing.T) {
 
 func TestDeletedPassesOnlyDeletions(t *testing.T) {
 	if Deleted.Create(event.CreateEvent{}) || Deleted.Update(event.UpdateEvent{}) || Deleted.Generic(event.GenericEvent{}) {
-		t.Error("more than the end wakes")
+		t.Error("an event other than a deletion passes")
 	}
 	if !Deleted.Delete(event.DeleteEvent{}) {
-		t.Error("the end does not wake")
+		t.Error("a deletion does not pass")
 	}
 }
 

@@ -77,7 +77,7 @@ func TestApplyWritesOnceAndOnlyItsOwnFields(t *testing.T) {
 		t.Errorf("condition %+v", c)
 	}
 	if !apply(t, s, "cnmsql-lease", status.Owns{PrimaryLease: true}, status.Fields{}) || read(t, s).Status.PrimaryLease != nil {
-		t.Error("a field that its owner gave up is still there")
+		t.Error("a field that its owner omitted is still there")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestPatchSendsNoDefaultsAndNothingWhenNothingChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if changed.Spec.ImageName != api.DefaultImageName || read(t, s).Spec.ImageName != "" {
-		t.Error("the patch touched the specification")
+		t.Error("the patch changed the spec")
 	}
 }
 
@@ -179,15 +179,15 @@ func TestInformationalWritesWaitDuringAPrimaryChange(t *testing.T) {
 		given func(*api.ClusterStatus)
 		want  time.Duration
 	}{
-		"there was no primary yet": {func(*api.ClusterStatus) {}, 0},
-		"it has the role for long": {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(time.Minute)) }, 0},
-		"it has just taken it":     {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(500 * time.Millisecond)) }, 1500 * time.Millisecond},
-		"its clock is ahead":       {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(-time.Hour)) }, 0},
-		"the role has begun to move": {func(s *api.ClusterStatus) {
+		"there was no primary yet":     {func(*api.ClusterStatus) {}, 0},
+		"promoted long ago":            {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(time.Minute)) }, 0},
+		"just promoted":                {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(500 * time.Millisecond)) }, 1500 * time.Millisecond},
+		"the primary's clock is ahead": {func(s *api.ClusterStatus) { s.CurrentPrimaryTimestamp = new(ago(-time.Hour)) }, 0},
+		"a transition has just begun": {func(s *api.ClusterStatus) {
 			s.CurrentPrimaryTimestamp = new(ago(time.Hour))
 			s.PrimaryTransition = &api.PrimaryTransition{Generation: 1, StartedAt: ago(time.Second)}
 		}, time.Second},
-		"it moves for long, as when a Lease has to expire": {func(s *api.ClusterStatus) {
+		"a long transition, as when a Lease must expire": {func(s *api.ClusterStatus) {
 			s.PrimaryTransition = &api.PrimaryTransition{Generation: 1, StartedAt: ago(10 * time.Second)}
 		}, 0},
 	} {
@@ -197,7 +197,7 @@ func TestInformationalWritesWaitDuringAPrimaryChange(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, got, tc.want)
 		}
 		if got := status.Moving(c, now, now.Add(-200*time.Millisecond)); got != 1800*time.Millisecond {
-			t.Errorf("%s, and something was seen of which it does not tell: %s", name, got)
+			t.Errorf("%s, with a sign that the status does not show: %s", name, got)
 		}
 	}
 }

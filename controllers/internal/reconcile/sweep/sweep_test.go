@@ -68,9 +68,9 @@ func TestNeededAndForeignObjectsAreKept(t *testing.T) {
 	}{
 		{name: "its Pod is still there", pod: true},
 		{name: "it has no owner", service: func(s *corev1.Service) { s.OwnerReferences = nil }},
-		{name: "an earlier Cluster of the name made it", service: func(s *corev1.Service) { s.OwnerReferences[0].UID = "uid-of-an-earlier-c1" }},
+		{name: "it belongs to an earlier Cluster of the same name", service: func(s *corev1.Service) { s.OwnerReferences[0].UID = "uid-of-an-earlier-c1" }},
 		{name: "the Cluster is not its controller", service: func(s *corev1.Service) { s.OwnerReferences[0].Controller = nil }},
-		{name: "it is no instance's", service: func(s *corev1.Service) { delete(s.Labels, api.LabelInstance) }},
+		{name: "it belongs to no instance", service: func(s *corev1.Service) { delete(s.Labels, api.LabelInstance) }},
 		{name: "it has another Cluster's label", service: func(s *corev1.Service) { s.Labels[api.LabelCluster] = "c2" }},
 		{name: "it is in another namespace", service: func(s *corev1.Service) { s.Namespace = "other" }},
 		{name: "the status has no instances", cluster: func(c *api.Cluster) { c.Status.InstanceNames = nil }},
@@ -113,10 +113,10 @@ func TestReplacedObjectIsKept(t *testing.T) {
 	s := fakeapi.New(t, now)
 	old := fakeapi.New(t, service("c1-2", nil))
 	if err := sweep.Removed(t.Context(), stale{s, old}, s.Live, cluster(), &corev1.ServiceList{}); err == nil {
-		t.Error("no error: nobody would look again")
+		t.Error("no error, so the pass would not be retried")
 	}
 	if err := s.Live.Get(t.Context(), client.ObjectKeyFromObject(now), now); err != nil {
-		t.Errorf("the Service that is not ours: %v", err)
+		t.Errorf("the foreign Service: %v", err)
 	}
 	gone := fakeapi.New(t)
 	if err := sweep.Removed(t.Context(), stale{gone, old}, gone.Live, cluster(), &corev1.ServiceList{}); err != nil {

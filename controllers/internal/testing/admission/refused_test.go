@@ -76,9 +76,9 @@ func statusRulesAreEnforced(t *testing.T, s *apitest.Server) {
 	must(t, u.Create(t.Context(), c))
 	u.establish(c)
 	for name, patch := range map[string]string{
-		"two generations at once":         `{status: {currentPrimaryGeneration: 99}}`,
-		"a primary without a generation":  `{status: {currentPrimary: shop-9}}`,
-		"a generation that is taken back": `{status: {currentPrimaryGeneration: null}}`,
+		"two generations at once":        `{status: {currentPrimaryGeneration: 99}}`,
+		"a primary without a generation": `{status: {currentPrimary: shop-9}}`,
+		"a generation that decreases":    `{status: {currentPrimaryGeneration: null}}`,
 	} {
 		NewWithT(t).Expect(u.Status().Patch(t.Context(), c, mergePatch(t, patch))).To(MatchError(ContainSubstring("currentPrimary")), name)
 	}

@@ -36,8 +36,8 @@ func TestAdmission(t *testing.T) {
 		name string
 		run  func(*testing.T, *apitest.Server)
 	}{
-		{"the API server refuses what cannot work", invalidSpecsAreRejected},
-		{"the status keeps its rules", statusRulesAreEnforced},
+		{"invalid specs are rejected", invalidSpecsAreRejected},
+		{"status rules are enforced", statusRulesAreEnforced},
 		{"policies limit instances", policiesLimitInstances},
 		{"shorthand is stored in the released form", shorthandIsExpanded},
 		{"a group scales to nine instances", groupsScaleToNine},
