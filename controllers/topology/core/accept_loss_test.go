@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,7 +26,7 @@ func TestAnAcceptedLossBecomesATransition(t *testing.T) {
 	if got := d.Status.DivergedInstances; len(got) != 1 || got[0] != "c1-3" {
 		t.Errorf("diverged %v: the chosen one is the truth, and who holds more keeps its data aside", got)
 	}
-	says(t, d, "LossAccepted: c1-2 is being promoted as requested")
+	Want(t, d, HasEvent(api.EventLossAccepted, "c1-2"))
 	w.then(d)
 	if _, there := w.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
 		t.Error("the annotation stays, and would be followed again")
@@ -78,13 +77,12 @@ func TestAnAcceptedLossIsRefusedWithTheReasonAndTheAnnotationRemoved(t *testing.
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
-			says(t, d, "AcceptLossRefused: ")
-			says(t, d, tc.says)
+			Want(t, d, HasEvent(api.EventAcceptLossRefused, tc.says))
 			if tr := d.Status.PrimaryTransition; tr != nil && tr.Cause == api.CauseAcceptedLoss {
 				t.Errorf("transition %+v", tr)
 			}
-			if got := strings.Join(actions(d), "; "); !strings.Contains(got, "clear accept-loss") {
-				t.Errorf("actions %q", got)
+			if !hasAction(d, ClearAcceptLoss) {
+				t.Errorf("actions %q", actions(d))
 			}
 		})
 	}
@@ -93,18 +91,18 @@ func TestAnAcceptedLossIsRefusedWithTheReasonAndTheAnnotationRemoved(t *testing.
 func TestAnAcceptedLossWaitsUntilTheOldPrimaryCannotWrite(t *testing.T) {
 	for name, tc := range map[string]struct {
 		world *world
-		says  string
+		check Check
 	}{
-		"its lease is held":             {sound().lose(1).accepting("c1-2", ""), "waiting until the lease of c1-1/pod-1"},
-		"it is silent and may be alive": {sound().silence(1).accepting("c1-2", ""), "its manager is unreachable, but its Pod is Ready"},
+		"its lease is held":             {sound().lose(1).accepting("c1-2", ""), HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "c1-1/pod-1")},
+		"it is silent and may be alive": {sound().silence(1).accepting("c1-2", ""), HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable)},
 	} {
 		d := Decide(tc.world.Snapshot)
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("%s: transition %+v", name, d.Status.PrimaryTransition)
 		}
-		says(t, d, tc.says)
-		if got := strings.Join(actions(d), "; "); strings.Contains(got, "accept-loss") {
-			t.Errorf("%s: actions %q", name, got)
+		Want(t, d, tc.check)
+		if hasAction(d, ClearAcceptLoss) {
+			t.Errorf("%s: actions %q", name, actions(d))
 		}
 	}
 	w := torn().accepting("c1-2", "3:1")

@@ -63,9 +63,9 @@ func TestAckWarning(t *testing.T) {
 
 func TestAdviceAndEventsWarnBeforeTheLastAckerGoes(t *testing.T) {
 	const warning = "; commits will block while c1-2 is out of service"
-	says(t, Decide(pair().duplicateKey(2).Snapshot), "kubectl cnmsql reinit c1 c1-2 re-clones it"+warning)
-	says(t, Decide(pair().claims().duplicateKey(2).reinit("c1-2").Snapshot), "the clone source is c1-1"+warning)
-	says(t, Decide(pair().with(api.AnnotationRestart, order).Snapshot), "a restart was requested"+warning)
+	Want(t, Decide(pair().duplicateKey(2).Snapshot), HasMessage("kubectl cnmsql reinit c1 c1-2 re-clones it"+warning))
+	Want(t, Decide(pair().claims().duplicateKey(2).reinit("c1-2").Snapshot), HasEvent(api.EventReinitialising, "the clone source is c1-1"+warning))
+	Want(t, Decide(pair().with(api.AnnotationRestart, order).Snapshot), HasEvent(api.EventRestarting, "a restart was requested"+warning))
 }
 
 // The remedy that the warning gives.

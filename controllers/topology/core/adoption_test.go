@@ -46,7 +46,7 @@ func TestAnAdoptionIsCommittedAndStartsTheMembers(t *testing.T) {
 	}
 	does(t, d, "create Pod c1-1", "create Pod c1-2")
 	w.Cluster.Status, w.Adoption = d.Status, nil
-	says(t, Decide(w.Snapshot), "to be marked as adopted")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseProvisioning, api.ReasonAdopting, "marked"))
 }
 
 func TestUnmarkedVolumesAreReadBeforeAnAdoptionIsCommitted(t *testing.T) {
@@ -71,7 +71,7 @@ func TestWithoutAnAdoptionNothingIsStartedOrCreated(t *testing.T) {
 		w := recreated()
 		change(w)
 		d := Decide(w.Snapshot)
-		says(t, d, want)
+		Want(t, d, HasMessage(want))
 		does(t, d)
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("%s: transition %+v", want, d.Status.PrimaryTransition)
@@ -88,30 +88,31 @@ func TestTheElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
 		}
 	}
 	for _, tc := range []struct {
-		name     string
-		world    func() *world
-		change   func(*world)
-		to, says string
+		name   string
+		world  func() *world
+		change func(*world)
+		to     string
+		check  Check
 	}{
-		{"all hold the same", sound, func(*world) {}, "c1-2", ""},
-		{"the recorded primary holds more", sound, func(w *world) { w.i(2).Report.MySQL.Executed = set("1:1-100, 2:1-5") }, "c1-2", ""},
-		{"a replica was snapshotted later", sound, func(w *world) { w.i(3).Report.MySQL.Executed = set("1:1-100, 2:1-5") }, "c1-3", ""},
-		{"the record missed a failover", sound, func(w *world) { w.i(3).Report.MySQL.Executed = set("1:1-100, 3:1") }, "", "accept-loss"},
-		{"the primary's volume is missing", sound, func(w *world) { w.Instances = slices.Delete(w.Instances, 1, 2) }, "", "is missing or empty"},
-		{"the primary's volume is empty", sound, func(w *world) { w.unfinishedClone(2) }, "", "accept-loss"},
-		{"a replica was never fully cloned", sound, func(w *world) { w.unfinishedClone(3) }, "c1-2", ""},
-		{"a replica has not started", sound, func(w *world) { w.silence(3) }, "", "waiting for c1-3 to start"},
-		{"a removed instance left its volume", sound, func(w *world) { w.lose(3).Cluster.Status.InstanceNames = []string{"c1-1", "c1-2"} }, "c1-2", ""},
-		{"a restored Lease is held", sound, func(w *world) { w.Lease.Holder = "c1-1/old" }, "", "waiting until the lease"},
-		{"nothing is recorded", sound, func(w *world) { w.Cluster.Status.Adoption.Primary = "" }, "c1-1", ""},
+		{"all hold the same", sound, func(*world) {}, "c1-2", nil},
+		{"the recorded primary holds more", sound, func(w *world) { w.i(2).Report.MySQL.Executed = set("1:1-100, 2:1-5") }, "c1-2", nil},
+		{"a replica was snapshotted later", sound, func(w *world) { w.i(3).Report.MySQL.Executed = set("1:1-100, 2:1-5") }, "c1-3", nil},
+		{"the record missed a failover", sound, func(w *world) { w.i(3).Report.MySQL.Executed = set("1:1-100, 3:1") }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "accept-loss")},
+		{"the primary's volume is missing", sound, func(w *world) { w.Instances = slices.Delete(w.Instances, 1, 2) }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "is missing or empty")},
+		{"the primary's volume is empty", sound, func(w *world) { w.unfinishedClone(2) }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "accept-loss")},
+		{"a replica was never fully cloned", sound, func(w *world) { w.unfinishedClone(3) }, "c1-2", nil},
+		{"a replica has not started", sound, func(w *world) { w.silence(3) }, "", HasPhase(api.PhaseProvisioning, api.ReasonAdopting, "c1-3")},
+		{"a removed instance left its volume", sound, func(w *world) { w.lose(3).Cluster.Status.InstanceNames = []string{"c1-1", "c1-2"} }, "c1-2", nil},
+		{"a restored Lease is held", sound, func(w *world) { w.Lease.Holder = "c1-1/old" }, "", HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld)},
+		{"nothing is recorded", sound, func(w *world) { w.Cluster.Status.Adoption.Primary = "" }, "c1-1", nil},
 
 		{"MariaDB: equal positions after a switchover", mariadb, func(w *world) {
 			at("0-2-100", "0-2-100", "0-2-100")(w)
 			w.i(2).Report.MySQL.Replicated = position("0-1-50")
-		}, "c1-2", ""},
-		{"MariaDB: a replica lags", mariadb, at("0-2-90", "0-2-100", "0-2-100"), "c1-2", ""},
-		{"MariaDB: a replica was snapshotted later", mariadb, at("0-2-90", "0-2-100", "0-2-105"), "c1-3", ""},
-		{"MariaDB: a later primary has lower numbers", mariadb, at("0-3-95", "0-2-100", "0-3-95"), "", "did not write"},
+		}, "c1-2", nil},
+		{"MariaDB: a replica lags", mariadb, at("0-2-90", "0-2-100", "0-2-100"), "c1-2", nil},
+		{"MariaDB: a replica was snapshotted later", mariadb, at("0-2-90", "0-2-100", "0-2-105"), "c1-3", nil},
+		{"MariaDB: a later primary has lower numbers", mariadb, at("0-3-95", "0-2-100", "0-3-95"), "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "did not write")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := adopted(tc.world())
@@ -120,7 +121,7 @@ func TestTheElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; (tr == nil) != (tc.to == "") || tr != nil && (tr.To != tc.to || tr.Kind != api.TransitionFailover) {
 				t.Errorf("transition %+v: %s", tr, d.Status.PhaseReason)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -136,7 +137,7 @@ func TestAnAdoptionWithoutAnyDataNamesThePVCsToDelete(t *testing.T) {
 			if d.Status.Phase != api.PhaseBlocked || d.Status.PrimaryTransition != nil {
 				t.Errorf("status %+v", d.Status)
 			}
-			says(t, d, "kubectl delete -n shop mysql/c1 pvc/c1-1 pvc/c1-2 pvc/c1-3,")
+			Want(t, d, HasMessage("kubectl delete -n shop mysql/c1 pvc/c1-1 pvc/c1-2 pvc/c1-3,"))
 		})
 	}
 }

@@ -47,7 +47,7 @@ func TestAHolderOfDisownedTransactionsIsDivergedWithOrWithoutAPrimary(t *testing
 			w.i(2).Age = 0 // Read after the primary, so a comparison alone would only suspect it.
 			d := Decide(w.Snapshot)
 			diverges(t, d, "c1-2")
-			says(t, d, set("4:1-3").String())
+			Want(t, d, HasEvent(api.EventDiverged, set("4:1-3").String()))
 			again := Decide(w.then(d).Snapshot)
 			diverges(t, again, "c1-2")
 			if got := events(again); len(got) > 0 {
@@ -70,7 +70,7 @@ func TestAHolderOfDisownedTransactionsIsNeverPromoted(t *testing.T) {
 		w.Cluster.Status.TargetPrimary = "c1-2"
 		d := Decide(w.Snapshot)
 		promotes(t, d, "")
-		says(t, d, "it has diverged")
+		Want(t, d, HasEvent(api.EventSwitchoverRefused, "it has diverged"))
 	})
 	t.Run("drain", func(t *testing.T) {
 		w := forked()
@@ -85,7 +85,7 @@ func TestAHolderOfDisownedTransactionsIsNeverPromoted(t *testing.T) {
 		}
 		d := Decide(w.Snapshot)
 		promotes(t, d, "")
-		says(t, d, "c1-1 holds transactions that the archive has disowned")
+		Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-1 holds transactions that the archive has disowned"))
 	})
 }
 

@@ -23,17 +23,17 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 	moves := map[string]struct {
 		prepare func(*world)
 		now     bool // although both are behind
-		says    string
+		check   Check
 	}{
-		"asked for":                {func(w *world) { w.Cluster.Status.TargetPrimary = "c1-3" }, false, "the switchover to c1-3 starts once it has caught up"},
-		"the Pod is being stopped": {func(w *world) { w.i(1).Pod.Terminating = true }, true, "because the primary's Pod is being stopped"},
+		"asked for":                {func(w *world) { w.Cluster.Status.TargetPrimary = "c1-3" }, false, All(HasCode("SwitchoverWaiting"), AwaitsCatchUp("c1-3", api.CauseAsked))},
+		"the Pod is being stopped": {func(w *world) { w.i(1).Pod.Terminating = true }, true, HasCause(api.CauseStopping)},
 		"clients do not reach it": {func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			w.Cluster.Status.PrimaryUnroutedSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
-		}, true, "because -rw does not route to the primary"},
-		"the node is cordoned":       {func(w *world) { w.i(1).Pod.Cordoned = true }, false, "the primary's node is cordoned; the switchover starts once c1-2 or c1-3 has caught up"},
-		"the primary is to restart":  {func(w *world) { w.with(api.AnnotationRestart, "c1-1@now") }, false, "waiting: the switchover starts once c1-2 or c1-3 has caught up"},
-		"another is preferred to it": {func(w *world) { w.prefer("c1-3") }, false, "failback to the preferred instance c1-3 is pending; waiting for it to catch up"},
+		}, true, HasCause(api.CauseUnreachable)},
+		"the node is cordoned":       {func(w *world) { w.i(1).Pod.Cordoned = true }, false, All(AwaitsCatchUp("c1-2", api.CauseCordoned), HasMessage("c1-2 or c1-3"))},
+		"the primary is to restart":  {func(w *world) { w.with(api.AnnotationRestart, "c1-1@now") }, false, All(AwaitsCatchUp("c1-2", api.CauseRestart), HasMessage("c1-2 or c1-3"))},
+		"another is preferred to it": {func(w *world) { w.prefer("c1-3") }, false, AwaitsCatchUp("c1-3", api.CausePreferred)},
 	}
 	for name, m := range moves {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestAMoveThatCanWaitGoesToNobodyWhoIsFarBehind(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; (tr != nil) != m.now {
 				t.Fatalf("rule %q, transition %+v", d.Rule, tr)
 			}
-			says(t, d, m.says)
+			Want(t, d, m.check)
 			if m.now {
 				return
 			}
@@ -93,7 +93,7 @@ func TestAKilledServerIsWaitedForWhereNobodyCouldOpenBefore(t *testing.T) {
 	killed := func() *world { return deadPrimary().late(2, late).lag(2, late).late(3, late).lag(3, late) }
 	w := killed()
 	d := Decide(w.Snapshot)
-	says(t, d, "it is restarting; waiting up to 45 s for it, because c1-2 needs longer to apply its relay log")
+	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonPrimaryFailed, "45 s", "c1-2 needs longer"))
 	if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseFailingOver {
 		t.Errorf("phase %s, transition %+v", d.Status.Phase, d.Status.PrimaryTransition)
 	}
@@ -138,7 +138,7 @@ func TestASwitchoverToALateReplicaEndsInTime(t *testing.T) {
 	w := sound().late(2, 20*time.Minute)
 	w.Cluster.Status.TargetPrimary = "c1-2"
 	w.Cluster.Spec.MaxSwitchoverDelay = 600
-	says(t, Decide(w.Snapshot), "c1-2 cannot become the primary: it is 1200 s behind, more than maxSwitchoverDelay (600 s)")
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "1200 s behind", "maxSwitchoverDelay (600 s)"))
 	w.Cluster.Spec.MaxSwitchoverDelay = 3600
 	w.i(1).Pod.Ready = false // so that the switchover does not wait
 	w.then(Decide(w.Snapshot)).stepDown("1:1-100")
@@ -152,5 +152,5 @@ func TestASwitchoverToALateReplicaEndsInTime(t *testing.T) {
 	if d.Status.PrimaryTransition != nil || d.Status.TargetPrimary != "c1-1" {
 		t.Errorf("transition %+v, target %s", d.Status.PrimaryTransition, d.Status.TargetPrimary)
 	}
-	says(t, d, "it did not finish within maxSwitchoverDelay (3600 s)")
+	Want(t, d, HasEvent(api.EventSwitchoverAborted, "maxSwitchoverDelay (3600 s)"))
 }

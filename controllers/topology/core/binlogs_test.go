@@ -50,13 +50,10 @@ func TestAReplicaThatThePrimarysBinaryLogsNoLongerReachIsSaidToBeSo(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
-			says(t, d, "Degraded: "+tc.says)
-			says(t, d, "ReplicationBroken: "+tc.says)
+			Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, tc.says))
+			Want(t, d, HasEvent(api.EventReplicationBroken, tc.says))
 			if got := d.Status.ReplicationBrokenInstances; len(got) != 1 || got[0] != "c1-3" {
 				t.Errorf("broken %v", got)
-			}
-			if c := condition(d, api.ConditionReady); c.Reason != api.ReasonReplicationBroken {
-				t.Errorf("reason %s", c.Reason)
 			}
 			for _, a := range d.Actions {
 				if a.Kind != LabelPod {
@@ -118,8 +115,8 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	}
 	stops()
 	d := Decide(w.Snapshot)
-	says(t, d, "ReplicationBroken: c1-2 is not replicating: its applier stopped with error 1062 on table shop.t: Could not execute")
-	says(t, d, "c1-2 does not replicate: error 1062 on table shop.t; if this persists, kubectl")
+	Want(t, d, HasEvent(api.EventReplicationBroken, "c1-2", "error 1062 on table shop.t: Could not execute"))
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, "c1-2", "error 1062 on table shop.t; if this persists, kubectl"))
 	first := condition(d, api.ConditionReady)
 	for range 3 {
 		for name, change := range map[string]func(){"tried again": tried, "stopped again": stops} {

@@ -23,18 +23,18 @@ func TestNothingIsMadeBeforeWhatItNeeds(t *testing.T) {
 	w.NotReadyYet = "credentials"
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Provisioning: waiting for credentials")
+	Want(t, d, HasPhase(api.PhaseProvisioning, api.ReasonProvisioning, "credentials"))
 	w = fresh()
 	w.SpecProblem = "spec.imageName: bad"
 	d = Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Blocked: the spec is invalid: spec.imageName: bad")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonInvalid, w.SpecProblem))
 	// The same after the transition was written.
 	w = bootstrapping()
 	w.SpecProblem = "spec.imageName: bad"
 	d = Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Blocked: the spec is invalid: spec.imageName: bad")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonInvalid, w.SpecProblem))
 }
 
 func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
@@ -44,10 +44,10 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 	}{
 		"volumes exist": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1"}}}}
-		}, "BootstrapRefused: PVCs of an earlier Cluster"},
+		}, "PVCs of an earlier Cluster"},
 		"only some of them go": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1", Terminating: true}, {Name: "c1-1-binlog"}}}}
-		}, "BootstrapRefused: PVCs of an earlier Cluster"},
+		}, "PVCs of an earlier Cluster"},
 		"the lease is held":     {func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "is held by c1-1/pod-1"},
 		"it was established":    {func(w *world) { at := *sound().Cluster.Status.EstablishedAt; w.Cluster.Status.EstablishedAt = &at }, "names no primary although"},
 		"a generation is known": {func(w *world) { w.Cluster.Status.CurrentPrimaryGeneration = 4 }, "(generation 4)"},
@@ -57,8 +57,7 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 			tc.change(w)
 			d := Decide(w.Snapshot)
 			does(t, d)
-			says(t, d, "Blocked: ")
-			says(t, d, tc.says)
+			Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused), HasEvent(api.EventBootstrapRefused, tc.says))
 			if d.Status.PrimaryTransition != nil {
 				t.Errorf("transition %+v", d.Status.PrimaryTransition)
 			}
@@ -82,9 +81,9 @@ func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 			w.then(Decide(w.Snapshot)).Instances = nil
 			d := Decide(w.Snapshot)
 			does(t, d)
-			says(t, d, "BootstrapRefused: the annotations record a failover")
+			Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused), HasEvent(api.EventBootstrapRefused, "annotations"))
 			for key := range annotations {
-				says(t, d, " "+key+"-")
+				Want(t, d, HasMessage(" "+key+"-"))
 			}
 			w.then(d).Cluster.Annotations = nil
 			d = Decide(w.Snapshot)
@@ -105,7 +104,7 @@ func TestVolumeClaimsOfAnEarlierClusterThatAreOnTheirWayOutAreWaitedFor(t *testi
 	}
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Provisioning: waiting for PVCs that are being deleted (c1-1, c1-2)")
+	Want(t, d, HasPhase(api.PhaseProvisioning, api.ReasonProvisioning, "being deleted (c1-1, c1-2)"))
 	if d.Status.PrimaryTransition != nil || len(d.Events) > 0 {
 		t.Errorf("transition %+v, events %q", d.Status.PrimaryTransition, events(d))
 	}

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -86,7 +85,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 			tc.world.Now = now.Add(tc.left - time.Second)
 			tc.world.Fresh = true
 			again := Decide(tc.world.Snapshot)
-			if !strings.Contains(again.Status.PhaseReason, "blocked until") || len(again.Events) > 0 {
+			if condition(again, api.ConditionFailoverBlocked).Reason != api.ReasonFailoverBraked || len(again.Events) > 0 {
 				t.Errorf("a second before: %s, events %q", again.Status.PhaseReason, events(again))
 			}
 		})
@@ -111,8 +110,8 @@ func TestAtTheEndOfTheBrakeTheFailoverFollowsWithoutAnyOtherEvent(t *testing.T) 
 func TestABrakedFailoverIsToldOnceWithTheMessageThatIsKept(t *testing.T) {
 	w := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3).annotated(time.Minute, 3)
 	d := Decide(w.Snapshot)
-	says(t, d, "FailoverBlocked: the primary c1-1 has failed")
-	says(t, d, "blocked until 2030-01-02T03:13:05Z by failoverPolicy.minTimeBetweenFailovers")
+	Want(t, d, HasEvent(api.EventFailoverBlocked, "c1-1"))
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonFailoverBraked, "2030-01-02T03:13:05Z", "failoverPolicy.minTimeBetweenFailovers"))
 	if len(d.Logs) != 1 || d.Logs[0].Message != "failover blocked by anti-flap cooldown" || d.Logs[0].Fields[0] != "lastFailover" || d.Logs[0].Fields[2] != "cooldown" {
 		t.Errorf("logs %+v", d.Logs)
 	}
@@ -173,7 +172,7 @@ func TestTheBrakeHoldsNothingElseBack(t *testing.T) {
 		w.Instances = w.Instances[1:]
 		w.add(1)
 		d := Decide(w.Snapshot)
-		says(t, d, "PrimaryRecovered")
+		Want(t, d, HasEvent(api.EventPrimaryRecovered))
 		if d.Status.PrimaryFailingSince != nil || d.Status.Phase != api.PhaseReady {
 			t.Errorf("since %v, phase %s", d.Status.PrimaryFailingSince, d.Status.Phase)
 		}
@@ -186,7 +185,7 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 	if d.Status.PrimaryTransition != nil || d.Recheck != 7*time.Second || d.Status.Phase != api.PhaseReady {
 		t.Errorf("transition %+v, recheck %s, phase %s", d.Status.PrimaryTransition, d.Recheck, d.Status.Phase)
 	}
-	says(t, d, "failback to the preferred instance c1-2 is pending; waiting for the failover cooldown: blocked until")
+	Want(t, d, HasMessage("failback to the preferred instance c1-2", "cooldown: blocked until"))
 	w.Now = now.Add(7 * time.Second)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
 		t.Error("it does not follow")
@@ -201,7 +200,7 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("transition %+v", d.Status.PrimaryTransition)
 		}
-		says(t, d, "replacing it is blocked until")
+		Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "blocked until"))
 	}
 }
 
@@ -217,7 +216,7 @@ func TestAHistoryThatCannotBeReadBrakesUntilSomebodyCorrectsIt(t *testing.T) {
 		t.Fatalf("transition %+v, condition %+v", d.Status.PrimaryTransition, c)
 	}
 	for _, say := range []string{"has no lastFailoverTarget", "has no " + api.AnnotationLastFailoverTarget, "remove status.lastFailoverTimestamp"} {
-		says(t, d, say)
+		Want(t, d, HasMessage(say))
 	}
 	if d.Status.LastFailoverTimestamp == nil {
 		t.Error("it was changed")

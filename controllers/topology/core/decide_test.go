@@ -3,7 +3,6 @@ package core
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -20,48 +19,48 @@ import (
 
 // situations are worlds by what is the matter with them, with the rule that speaks.
 var situations = []struct {
-	name, rule string
+	name, code string
 	world      func() *world
 	phase      api.Phase
 }{
-	{"all is well", "the primary is healthy", sound, api.PhaseReady},
-	{"a rollout recreates the primary's Pod", "the primary is restarted in place", primaryBeingUpdated, api.PhaseUpgrading},
-	{"a new Cluster", "no primary yet", fresh, api.PhaseProvisioning},
-	{"the first primary is being made", "the first primary is being made", bootstrapping, api.PhaseProvisioning},
-	{"the status was wiped", "the status was lost", wiped, api.PhaseBlocked},
-	{"the primary is fenced and its server still runs", "the primary is fenced", func() *world { return sound().fence(1) }, api.PhaseFailingOver},
-	{"the primary's volume is full", "the primary cannot write to its volume", func() *world { return sound().room(0, 1) }, api.PhaseDegraded},
-	{"the primary's server is down", "the primary has failed", deadPrimary, api.PhaseFailingOver},
-	{"the primary's Pod is gone", "the primary has failed", func() *world { return sound().lose(1).free() }, api.PhaseFailingOver},
-	{"the primary failed a moment ago", "the primary has failed", func() *world { return sound().lose(1) }, api.PhaseFailingOver},
-	{"a switchover is running", "a switchover is running", moving, api.PhaseSwitchover},
-	{"the primary handed over", "a switchover is running", func() *world { return moving().stepDown("1:1-100") }, api.PhaseSwitchover},
-	{"the target claimed the role", "the primary is not writable yet", func() *world { return moving().stepDown("1:1-100").claimed() }, api.PhaseFailingOver},
-	{"the target is writable", "the primary is healthy", func() *world { return moving().stepDown("1:1-100").claimed().opened() }, api.PhaseReady},
-	{"a failover is running", "a failover is running", failingOver, api.PhaseFailingOver},
-	{"the primary is silent and heard", "the primary cannot be reached", func() *world { w := sound(); w.i(1).Report = nil; return w }, api.PhaseDegraded},
-	{"the primary's machine shuts down", "the primary's Pod is being stopped", func() *world { w := sound(); w.i(1).Report.Stopping = true; return w }, api.PhaseSwitchover},
-	{"the primary's Pod is being stopped", "the primary's Pod is being stopped", func() *world { w := sound(); w.i(1).Pod.Terminating = true; return w }, api.PhaseSwitchover},
-	{"a switchover is asked for", "a switchover is asked for", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w }, api.PhaseSwitchover},
-	{"the target of a switchover lags", "a switchover waits for its target", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w.late(3, time.Minute) }, api.PhaseReady},
-	{"the primary's node is cordoned", "the primary's node is cordoned", func() *world { w := sound(); w.i(1).Pod.Cordoned = true; return w }, api.PhaseSwitchover},
-	{"the primary alone is to be restarted", "the primary needs a restart", func() *world { return sound().with(api.AnnotationRestart, "c1-1@"+order) }, api.PhaseSwitchover},
-	{"a replica is to be restarted", "the primary is healthy", func() *world { return sound().with(api.AnnotationRestart, order) }, api.PhaseReady},
-	{"a preferred instance is fit", "another instance is preferred", func() *world { return sound().prefer("c1-3") }, api.PhaseSwitchover},
-	{"nobody may be promoted, and a loss was accepted", "a loss was accepted", func() *world { return torn().with(api.AnnotationAcceptLoss, "c1-2="+set("3:1").String()) }, api.PhaseFailingOver},
-	{"nobody may be promoted", "the primary has failed", func() *world { return deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "") }, api.PhaseBlocked},
-	{"-rw does not route to the primary", "the primary is not routed", func() *world { return unrouted(time.Minute) }, api.PhaseSwitchover},
-	{"no client reaches the primary, which cannot hand over", "the primary is not routed", func() *world { return byTheirWord(time.Minute) }, api.PhaseFailingOver},
-	{"the primary has still to stop", "a failover is running", func() *world { w := byTheirWord(0); w.transition(api.TransitionFailover, ""); return w }, api.PhaseFailingOver},
-	{"a replica is lost", "the primary is healthy", func() *world { return sound().lose(3) }, api.PhaseDegraded},
-	{"a replica is being made anew", "the primary is healthy", func() *world { return sound().claims().reinit("c1-3") }, api.PhaseDegraded},
-	{"the primary is to be made anew", "the primary is healthy", func() *world { return sound().claims().reinit("c1-1,c1-9") }, api.PhaseReady},
-	{"a replica is to be made anew after a switchover", "a switchover is running", func() *world { return moving().claims().reinit("c1-3") }, api.PhaseSwitchover},
-	{"a replica is too far behind", "the primary is healthy", func() *world { return sound().purged("1:1-95").cutAt(3, "1:1-90") }, api.PhaseDegraded},
-	{"the only instance failed", "the primary has failed", alone, api.PhaseDegraded},
-	{"the Cluster is to be hibernated", "the Cluster is hibernated", func() *world { return sound().with(api.AnnotationHibernation, "on") }, api.PhaseHibernated},
-	{"the Cluster sleeps", "the Cluster is hibernated", sleeping, api.PhaseHibernated},
-	{"the Cluster is being woken", "the Cluster is hibernated", rousing, api.PhaseProvisioning},
+	{"all is well", "PrimaryHealthy", sound, api.PhaseReady},
+	{"a rollout recreates the primary's Pod", "PrimaryUpdating", primaryBeingUpdated, api.PhaseUpgrading},
+	{"a new Cluster", "NoPrimary", fresh, api.PhaseProvisioning},
+	{"the first primary is being made", "Bootstrapping", bootstrapping, api.PhaseProvisioning},
+	{"the status was wiped", "StatusLost", wiped, api.PhaseBlocked},
+	{"the primary is fenced and its server still runs", "PrimaryFenced", func() *world { return sound().fence(1) }, api.PhaseFailingOver},
+	{"the primary's volume is full", "PrimaryStorageFailed", func() *world { return sound().room(0, 1) }, api.PhaseDegraded},
+	{"the primary's server is down", "PrimaryFailed", deadPrimary, api.PhaseFailingOver},
+	{"the primary's Pod is gone", "PrimaryFailed", func() *world { return sound().lose(1).free() }, api.PhaseFailingOver},
+	{"the primary failed a moment ago", "PrimaryFailed", func() *world { return sound().lose(1) }, api.PhaseFailingOver},
+	{"a switchover is running", "SwitchoverRunning", moving, api.PhaseSwitchover},
+	{"the primary handed over", "SwitchoverRunning", func() *world { return moving().stepDown("1:1-100") }, api.PhaseSwitchover},
+	{"the target claimed the role", "PrimaryOpening", func() *world { return moving().stepDown("1:1-100").claimed() }, api.PhaseFailingOver},
+	{"the target is writable", "PrimaryHealthy", func() *world { return moving().stepDown("1:1-100").claimed().opened() }, api.PhaseReady},
+	{"a failover is running", "FailoverRunning", failingOver, api.PhaseFailingOver},
+	{"the primary is silent and heard", "PrimaryUnreachable", func() *world { w := sound(); w.i(1).Report = nil; return w }, api.PhaseDegraded},
+	{"the primary's machine shuts down", "PrimaryStopping", func() *world { w := sound(); w.i(1).Report.Stopping = true; return w }, api.PhaseSwitchover},
+	{"the primary's Pod is being stopped", "PrimaryStopping", func() *world { w := sound(); w.i(1).Pod.Terminating = true; return w }, api.PhaseSwitchover},
+	{"a switchover is asked for", "SwitchoverRequested", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w }, api.PhaseSwitchover},
+	{"the target of a switchover lags", "SwitchoverWaiting", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w.late(3, time.Minute) }, api.PhaseReady},
+	{"the primary's node is cordoned", "PrimaryCordoned", func() *world { w := sound(); w.i(1).Pod.Cordoned = true; return w }, api.PhaseSwitchover},
+	{"the primary alone is to be restarted", "PrimaryRestart", func() *world { return sound().with(api.AnnotationRestart, "c1-1@"+order) }, api.PhaseSwitchover},
+	{"a replica is to be restarted", "PrimaryHealthy", func() *world { return sound().with(api.AnnotationRestart, order) }, api.PhaseReady},
+	{"a preferred instance is fit", "Failback", func() *world { return sound().prefer("c1-3") }, api.PhaseSwitchover},
+	{"nobody may be promoted, and a loss was accepted", "LossAccepted", func() *world { return torn().with(api.AnnotationAcceptLoss, "c1-2="+set("3:1").String()) }, api.PhaseFailingOver},
+	{"nobody may be promoted", "PrimaryFailed", func() *world { return deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "") }, api.PhaseBlocked},
+	{"-rw does not route to the primary", "PrimaryUnroutable", func() *world { return unrouted(time.Minute) }, api.PhaseSwitchover},
+	{"no client reaches the primary, which cannot hand over", "PrimaryUnroutable", func() *world { return byTheirWord(time.Minute) }, api.PhaseFailingOver},
+	{"the primary has still to stop", "FailoverRunning", func() *world { w := byTheirWord(0); w.transition(api.TransitionFailover, ""); return w }, api.PhaseFailingOver},
+	{"a replica is lost", "PrimaryHealthy", func() *world { return sound().lose(3) }, api.PhaseDegraded},
+	{"a replica is being made anew", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-3") }, api.PhaseDegraded},
+	{"the primary is to be made anew", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-1,c1-9") }, api.PhaseReady},
+	{"a replica is to be made anew after a switchover", "SwitchoverRunning", func() *world { return moving().claims().reinit("c1-3") }, api.PhaseSwitchover},
+	{"a replica is too far behind", "PrimaryHealthy", func() *world { return sound().purged("1:1-95").cutAt(3, "1:1-90") }, api.PhaseDegraded},
+	{"the only instance failed", "PrimaryFailed", alone, api.PhaseDegraded},
+	{"the Cluster is to be hibernated", "Hibernated", func() *world { return sound().with(api.AnnotationHibernation, "on") }, api.PhaseHibernated},
+	{"the Cluster sleeps", "Hibernated", sleeping, api.PhaseHibernated},
+	{"the Cluster is being woken", "Hibernated", rousing, api.PhaseProvisioning},
 }
 
 func fresh() *world {
@@ -102,15 +101,15 @@ func TestSituationsAreSpokenOfByTheirRules(t *testing.T) {
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {
 			d := Decide(s.world().Snapshot)
-			if d.Rule != s.rule || d.Status.Phase != s.phase {
-				t.Errorf("rule %q, phase %s (%s); want %q, %s", d.Rule, d.Status.Phase, d.Status.PhaseReason, s.rule, s.phase)
+			if d.Code != s.code || d.Status.Phase != s.phase {
+				t.Errorf("rule %q, phase %s (%s); want %q, %s", d.Code, d.Status.Phase, d.Status.PhaseReason, s.code, s.phase)
 			}
 		})
-		spoken[s.rule] = true
+		spoken[s.code] = true
 	}
 	for _, r := range PrimaryRules {
-		if !spoken[r.Name] {
-			t.Errorf("no situation is spoken of by the rule %q", r.Name)
+		if !spoken[r.Code] {
+			t.Errorf("no situation is spoken of by the rule %q", r.Code)
 		}
 	}
 }
@@ -203,7 +202,7 @@ func TestInvalidSpecificationIsToldOnceAndDoesNotKeepAPrimaryFromBeingReplaced(t
 	if d.Status.PrimaryTransition == nil || !meta.IsStatusConditionFalse(d.Status.Conditions, api.ConditionSpecValid) {
 		t.Errorf("transition %+v, conditions %+v", d.Status.PrimaryTransition, d.Status.Conditions)
 	}
-	says(t, d, "InvalidSpec: spec.instances: too many")
+	Want(t, d, HasEvent(api.EventInvalidSpec, w.SpecProblem))
 	w.then(d)
 	if again := Decide(w.Snapshot); slices.ContainsFunc(again.Events, func(e Event) bool { return e.Reason == api.EventInvalidSpec }) {
 		t.Error("it is told twice")
@@ -280,13 +279,13 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		name  string
 		world func() *world
 		after time.Duration
-		says  string
+		check Check
 	}{
-		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, "because -rw does not route to the primary"},
-		{"a primary that has failed", failed, 30 * time.Second, "promoting c1-2"},
-		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, "it has not been writable for 45 s"},
-		{"a switchover", switching, time.Minute, "it did not finish within maxSwitchoverDelay (60 s)"},
-		{"a failover", promoting, election.NoticeTimeout, "it cannot reach the API server"},
+		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, HasCause(api.CauseUnreachable)},
+		{"a primary that has failed", failed, 30 * time.Second, HasEvent(api.EventFailoverStarted, "c1-2")},
+		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, All(HasCode("PrimaryFailed"), HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "45 s"))},
+		{"a switchover", switching, time.Minute, HasEvent(api.EventSwitchoverAborted, "maxSwitchoverDelay (60 s)")},
+		{"a failover", promoting, election.NoticeTimeout, HasEvent(api.EventFailoverStarted, "cannot reach the API server")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := tc.world()
@@ -294,14 +293,14 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 			w.then(begun)
 			w.Now = now.Add(tc.after - time.Millisecond)
 			early := Decide(w.Snapshot)
-			if slices.ContainsFunc(append(events(early), early.Status.PhaseReason), func(text string) bool { return strings.Contains(text, tc.says) }) {
+			if tc.check(early) == nil {
 				t.Errorf("too early: %q, %s", events(early), early.Status.PhaseReason)
 			}
 			if again := Decide(w.then(early).Snapshot); !equality.Semantic.DeepEqual(early.Status, again.Status) {
 				t.Errorf("it is written again:\n%s", cmp.Diff(early.Status, again.Status))
 			}
 			w.Now = now.Add(tc.after)
-			says(t, Decide(w.Snapshot), tc.says)
+			Want(t, Decide(w.Snapshot), tc.check)
 		})
 	}
 }

@@ -86,7 +86,7 @@ func TestOneThatWasReadAfterThePrimaryIsJudgedByThePrimarysNextReport(t *testing
 			t.Fatalf("marked %v, looked at again after %s, recorded %v", d.Status.DivergedInstances, d.Recheck, d.Status.GTIDExecutedByInstance)
 		}
 		w.then(d).Cluster.Status.TargetPrimary = "c1-3"
-		says(t, Decide(w.Snapshot), "c1-3 cannot become the primary: it may have diverged")
+		Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-3 cannot become the primary: it may have diverged"))
 		w.Cluster.Status.TargetPrimary = "c1-1"
 		w.Now = w.Now.Add(3 * time.Second) // and is again read later than the primary
 		if !own {
@@ -108,7 +108,7 @@ func TestAMarkedInstanceIsNotElectedWhenThePrimaryIsGone(t *testing.T) {
 	}
 	w.silence(3)
 	d = Decide(w.Snapshot)
-	says(t, d, "c1-2 holds transactions that the primary did not have")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "c1-2 holds transactions that the primary did not have"))
 	if d.Status.Phase != api.PhaseBlocked || d.Status.PrimaryTransition != nil {
 		t.Errorf("it alone is left: phase %s, transition %+v", d.Status.Phase, d.Status.PrimaryTransition)
 	}

@@ -13,15 +13,15 @@ func TestTheRoleLeavesACordonedNode(t *testing.T) {
 		name   string
 		change func(*world)
 		to     string
-		says   string
+		check  Check
 	}{
-		{"a replica on another node", func(*world) {}, "c1-2", "because the primary's node is cordoned"},
-		{"only one is on another node", func(w *world) { w.i(2).Pod.Cordoned = true }, "c1-3", ""},
-		{"the preferred of equals", func(w *world) { w.prefer("c1-3") }, "c1-3", ""},
-		{"the primary is the preferred one", func(w *world) { w.prefer("c1-1") }, "c1-2", ""},
-		{"all nodes are cordoned", func(w *world) { w.i(2).Pod.Cordoned, w.i(3).Pod.Cordoned = true, true }, "", "no replica on another node can take over"},
-		{"it is switched off", func(w *world) { w.Cluster.Spec.EnableSwitchoverOnDrain = new(false) }, "", ""},
-		{"nobody else is fit", func(w *world) { w.lose(2).lose(3) }, "", ""},
+		{"a replica on another node", func(*world) {}, "c1-2", HasCode("PrimaryCordoned")},
+		{"only one is on another node", func(w *world) { w.i(2).Pod.Cordoned = true }, "c1-3", nil},
+		{"the preferred of equals", func(w *world) { w.prefer("c1-3") }, "c1-3", nil},
+		{"the primary is the preferred one", func(w *world) { w.prefer("c1-1") }, "c1-2", nil},
+		{"all nodes are cordoned", func(w *world) { w.i(2).Pod.Cordoned, w.i(3).Pod.Cordoned = true, true }, "", HasMessage("no replica on another node can take over")},
+		{"it is switched off", func(w *world) { w.Cluster.Spec.EnableSwitchoverOnDrain = new(false) }, "", nil},
+		{"nobody else is fit", func(w *world) { w.lose(2).lose(3) }, "", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound()
@@ -32,7 +32,7 @@ func TestTheRoleLeavesACordonedNode(t *testing.T) {
 			if (tr == nil) != (tc.to == "") || tr != nil && (tr.To != tc.to || tr.Cause != api.CauseCordoned || tr.Kind != api.TransitionSwitchover) {
 				t.Errorf("transition %+v: %s", tr, d.Status.PhaseReason)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -55,7 +55,7 @@ func TestAMoveFromACordonedNodeThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.
 	if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseReady {
 		t.Errorf("transition %+v, phase %s", d.Status.PrimaryTransition, d.Status.Phase)
 	}
-	says(t, d, "because the last attempt was aborted: it cannot")
+	Want(t, d, HasMessage("aborted: it cannot"))
 	w.Now = now.Add(primary.FirstFailbackPause)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
 		t.Error("never again")

@@ -19,55 +19,56 @@ func TestElection(t *testing.T) {
 		name   string
 		change func(*world)
 		winner string
-		says   string
+		check  Check
 	}{
-		{"equals: the lowest ordinal", func(*world) {}, "c1-2", "holds all known transactions"},
-		{"who holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", "holds all known transactions"},
-		{"what was received counts as held", func(w *world) { w.held(2, "1:1-100", "").held(3, "1:1-90", "1:91-102") }, "c1-3", ""},
-		{"between equals who has less to apply", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", ""},
-		{"the largest set is found wherever it stands", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", ""},
-		{"neither holds all", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-98:100", "") }, "", "each hold transactions that the other does not"},
-		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", "is missing 4 of the primary's"},
-		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", ""},
-		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", "unreachable and not checked: c1-3"},
+		{"equals: the lowest ordinal", func(*world) {}, "c1-2", IsMissing("c1-2", 0)},
+		{"who holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", IsMissing("c1-3", 0)},
+		{"what was received counts as held", func(w *world) { w.held(2, "1:1-100", "").held(3, "1:1-90", "1:91-102") }, "c1-3", nil},
+		{"between equals who has less to apply", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", nil},
+		{"the largest set is found wherever it stands", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", nil},
+		{"neither holds all", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-98:100", "") }, "", HasVerdict("each hold transactions that the other does not")},
+		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", IsMissing("c1-2", 4)},
+		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", nil},
+		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"an acknowledged commit may be with who does not answer", func(w *world) {
 			w.away(3, snapshot.ReturnTimeout)
 			w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
-		}, "c1-2", "an acknowledged commit may exist only there"},
-		{"errant transactions", func(w *world) { w.held(2, "1:1-100, 2:1-3", "") }, "c1-3", "holds all known transactions"},
-		{"only errant candidates", func(w *world) { w.held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "") }, "", "that the primary did not have"},
+		}, "c1-2", HasRisk(Risk{UnreadAckers: true})},
+		{"errant transactions", func(w *world) { w.held(2, "1:1-100, 2:1-3", "") }, "c1-3", IsMissing("c1-3", 0)},
+		{"only errant candidates", func(w *world) { w.held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "") }, "", HasVerdict("that the primary did not have")},
 		{"a mark persists", func(w *world) {
 			w.Cluster.Status.DivergedInstances = []string{"c1-2"}
 			w.Cluster.Status.Divergence = []api.Divergence{{Instance: "c1-2", GTIDSet: set("2:1").String(), Count: 1}}
-		}, "c1-3", ""},
-		{"a broken applier", func(w *world) { w.i(2).Report.MySQL.Replication.SQLErrno = 1062 }, "c1-3", ""},
-		{"a broken applier that holds more", func(w *world) { w.held(2, "1:1-90", "1:91-105").i(2).Report.MySQL.Replication.SQLErrno = 1062 }, "", "cannot be promoted"},
+		}, "c1-3", nil},
+		{"a broken applier", func(w *world) { w.i(2).Report.MySQL.Replication.SQLErrno = 1062 }, "c1-3", nil},
+		{"a broken applier that holds more", func(w *world) { w.held(2, "1:1-90", "1:91-105").i(2).Report.MySQL.Replication.SQLErrno = 1062 }, "", HasVerdict("cannot be promoted")},
 		{"a lost connection does not count", func(w *world) {
 			r := w.i(2).Report.MySQL.Replication
 			r.IOErrno, r.IORunning, r.SecondsBehind = 2003, false, nil
 			w.i(2).Pod.Ready = false
-		}, "c1-2", ""},
-		{"no data yet", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: "cloning"} }, "c1-3", ""},
-		{"a Pod that is being stopped", func(w *world) { w.i(2).Pod.Terminating = true }, "c1-3", ""},
-		{"a server that is not read", func(w *world) { w.i(2).Report.MySQL = nil }, "c1-3", "unreachable and not checked: c1-2"},
-		{"who was removed", func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-3"} }, "c1-3", ""},
+		}, "c1-2", nil},
+		{"no data yet", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: "cloning"} }, "c1-3", nil},
+		{"a Pod that is being stopped", func(w *world) { w.i(2).Pod.Terminating = true }, "c1-3", nil},
+		{"a server that is not read", func(w *world) { w.i(2).Report.MySQL = nil }, "c1-3", All(IsUnread("c1-2"), HasVerdict("c1-2"))},
+		{"who was removed", func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-3"} }, "c1-3", nil},
 		{"who was made after the primary was last heard", func(w *world) {
 			w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"}
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
-		}, "c1-3", "holds all known transactions"},
-		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", "holds all known transactions"},
-		{"all replicas are unreachable", func(w *world) { w.silence(2).silence(3) }, "", "c1-2 is unreachable; c1-3 is unreachable"},
-		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", "promotionGTIDExecuted cannot be read"},
-		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", "currentPrimaryServerUUID is not set"},
+		}, "c1-3", IsMissing("c1-3", 0)},
+		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", IsMissing("c1-2", 0)},
+		{"all replicas are unreachable", func(w *world) { w.silence(2).silence(3) }, "", All(IsUnread("c1-2"), IsUnread("c1-3"))},
+		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", HasVerdict("promotionGTIDExecuted")},
+		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", HasVerdict("currentPrimaryServerUUID")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := deadPrimary()
 			tc.change(w)
 			d := Decide(w.Snapshot)
 			e := d.Status.LastElection
-			if e == nil || e.Winner != tc.winner || !strings.Contains(e.Verdict, tc.says) {
-				t.Fatalf("election %+v, want %q, %q", e, tc.winner, tc.says)
+			if e == nil || e.Winner != tc.winner {
+				t.Fatalf("election %+v, want %q", e, tc.winner)
 			}
+			Want(t, d, tc.check)
 			if blocked := d.Status.Phase == api.PhaseBlocked; blocked != (tc.winner == "") {
 				t.Errorf("phase %s: %s", d.Status.Phase, d.Status.PhaseReason)
 			}
@@ -98,8 +99,8 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 			if d.Status.PrimaryTransition != nil || condition(d, api.ConditionFailoverBlocked).Reason != api.ReasonNoSafeCandidate {
 				t.Fatalf("marked before %t, %s: transition %+v, %s", marked, durability, d.Status.PrimaryTransition, d.Status.PhaseReason)
 			}
-			says(t, d, "c1-3 holds transactions that c1-2 does not ("+set("1:101-105").String()+") and cannot be promoted")
-			says(t, d, "promote it as it is (kubectl cnmsql accept-loss c1 c1-3)")
+			Want(t, d, HasVerdict("c1-3 holds transactions that c1-2 does not ("+set("1:101-105").String()+") and cannot be promoted"))
+			Want(t, d, HasVerdict("kubectl cnmsql accept-loss c1 c1-3"))
 			// Its own are no reason to wait.
 			if got := d.Status.Divergence; len(got) != 1 || got[0].GTIDSet != set("3:1-2").String() {
 				t.Errorf("divergence %+v", got)
@@ -164,27 +165,27 @@ func TestFailoverWaitsForWhatItMust(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		world   func() *world
-		says    string
+		check   Check
 		recheck time.Duration
 		refresh bool
 	}{
-		{"the delay", func() *world { w := deadPrimary(); w.Cluster.Spec.FailoverDelay = 30; return w }, "after failoverDelay (30 s)", 30 * time.Second, false},
+		{"the delay", func() *world { w := deadPrimary(); w.Cluster.Spec.FailoverDelay = 30; return w }, HasPhase(api.PhaseFailingOver, api.ReasonPrimaryFailed, "failoverDelay (30 s)"), 30 * time.Second, false},
 		{"what is left of the delay, counted from the status", func() *world {
 			w := deadPrimary()
 			w.Cluster.Spec.FailoverDelay = 30
 			since(w, 20*time.Second)
 			return w
-		}, "after failoverDelay (30 s)", 10 * time.Second, false},
-		{"the lease", func() *world { return sound().lose(1) }, "until its lease is released or expired", 13 * time.Second, false},
-		{"a lease that is not there", func() *world { w := sound().lose(1); w.Lease = Lease{}; return w }, "until its lease is released or expired", api.PrimaryLeaseTTL, false},
-		{"fresh facts", func() *world { w := deadPrimary(); w.Fresh = false; return w }, "", 0, true},
+		}, HasPhase(api.PhaseFailingOver, api.ReasonPrimaryFailed, "failoverDelay (30 s)"), 10 * time.Second, false},
+		{"the lease", func() *world { return sound().lose(1) }, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld), 13 * time.Second, false},
+		{"a lease that is not there", func() *world { w := sound().lose(1); w.Lease = Lease{}; return w }, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld), api.PrimaryLeaseTTL, false},
+		{"fresh facts", func() *world { w := deadPrimary(); w.Fresh = false; return w }, nil, 0, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)
 			if d.Refresh != tc.refresh || d.Status.PrimaryTransition != nil || d.Recheck != tc.recheck {
 				t.Errorf("refresh %t, transition %+v, recheck %s", d.Refresh, d.Status.PrimaryTransition, d.Recheck)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -196,7 +197,7 @@ func TestBlockedFailoverStillMakesThePrimarysPodAgain(t *testing.T) {
 		t.Errorf("phase %s", d.Status.Phase)
 	}
 	does(t, d, "create Pod c1-1")
-	says(t, d, "FailoverBlocked")
+	Want(t, d, HasEvent(api.EventFailoverBlocked))
 	if again := Decide(w.then(d).Snapshot); len(events(again)) > 0 {
 		t.Errorf("told again: %q", events(again))
 	}
@@ -213,38 +214,39 @@ func TestFormerPrimaryThatDoesNotAnswerIsDeletedAndItsLabelTakenFirst(t *testing
 }
 
 func TestRunningFailover(t *testing.T) {
+	promoting := All(HasPhase(api.PhaseFailingOver, api.ReasonFailingOver, "is being promoted"), HasNoEvent(api.EventFailoverStarted))
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
 		to     string
-		says   string
+		check  Check
 	}{
-		{"the target is at it", func(*world) {}, "c1-2", "is being promoted"},
-		{"the target's server died before it took the lease", func(w *world) { w.crash(2) }, "c1-3", "could not take over"},
+		{"the target is at it", func(*world) {}, "c1-2", promoting},
+		{"the target's server died before it took the lease", func(w *world) { w.crash(2) }, "c1-3", HasEvent(api.EventFailoverStarted, "could not take over")},
 		{"the target refuses this attempt", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "c1-3 holds more", "attempt-1"
 			w.held(3, "1:1-102", "")
-		}, "c1-3", "c1-3 holds more"},
+		}, "c1-3", HasEvent(api.EventFailoverStarted, "c1-3 holds more")},
 		{"the target refuses this attempt, and others hold as much", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "its watchdog process does not run", "attempt-1"
-		}, "c1-3", "watchdog"},
+		}, "c1-3", HasEvent(api.EventFailoverStarted, "watchdog")},
 		{"the target refuses an attempt that has just begun", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "its watchdog process does not run", "attempt-1"
 			w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now)
-		}, "c1-2", "watchdog"},
+		}, "c1-2", HasMessage("watchdog")},
 		{"the target refused an earlier attempt", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "c1-3 holds more", "attempt-0"
-		}, "c1-2", "is being promoted"},
+		}, "c1-2", promoting},
 		{"the target's Pod is gone and it held the lease", func(w *world) {
 			w.lose(2)
 			w.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: time.Second}
-		}, "c1-2", "waiting until the lease of c1-2/pod-2"},
-		{"the target's server hangs", func(w *world) { w.hang(2) }, "c1-3", "does not respond to its instance manager"},
+		}, "c1-2", HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "c1-2/pod-2")},
+		{"the target's server hangs", func(w *world) { w.hang(2) }, "c1-3", HasEvent(api.EventFailoverStarted, "does not respond to its instance manager")},
 		{"the target's server hangs for a moment, while it has much to apply", func(w *world) {
 			w.i(2).Report.MySQL = nil
 			w.Now = now.Add(time.Hour)
-		}, "c1-2", "is being promoted"},
-		{"the old primary comes back", func(w *world) { w.add(1); w.Instances = w.Instances[1:] }, "c1-2", "is being promoted"},
+		}, "c1-2", promoting},
+		{"the old primary comes back", func(w *world) { w.add(1); w.Instances = w.Instances[1:] }, "c1-2", promoting},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := failingOver()
@@ -253,7 +255,7 @@ func TestRunningFailover(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; tr == nil || tr.To != tc.to || tr.Kind != api.TransitionFailover {
 				t.Errorf("transition %+v", tr)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -287,7 +289,7 @@ func TestOldPrimaryThatHoldsMoreThanAnyReplacementResumes(t *testing.T) {
 	if d.Status.PrimaryTransition != nil || d.Status.TargetPrimary != "c1-1" {
 		t.Errorf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, "c1-1 came back and resumes as primary")
+	Want(t, d, HasEvent(api.EventPrimaryRecovered, "c1-1"))
 }
 
 func TestOnlyInstanceWhoseDataIsGoneIsNotMadeAnew(t *testing.T) {
@@ -295,7 +297,7 @@ func TestOnlyInstanceWhoseDataIsGoneIsNotMadeAnew(t *testing.T) {
 	w.i(1).Volumes, w.i(1).MissingVolumes = nil, []string{"c1-1"}
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Blocked: the data of c1-1, the only instance, is gone")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-1"))
 }
 
 // A Pod that was deleted by force may go on for a while beside its successor, which then waits for the volume. Nobody is told
@@ -306,9 +308,9 @@ func TestOnlyInstanceWhoseVolumeIsStillLockedIsWaitedFor(t *testing.T) {
 	r.MySQL, r.Server.State, r.Provision = nil, protocol.ServerProvisioning, &protocol.Provision{Step: protocol.StepLocking}
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-1 "" false`)
-	says(t, d, "Degraded: the primary c1-1 has failed (its manager has not checked its data directory yet), and there is no replica; waiting for it to come back")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonPrimaryFailed, "has not checked its data directory yet"))
 	r.Provision.Step = protocol.StepInitialising
-	says(t, Decide(w.Snapshot), "Blocked: the data of c1-1, the only instance, is gone")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-1"))
 }
 
 func TestMassRestartWaitsForThePrimaryOrElects(t *testing.T) {
@@ -323,7 +325,7 @@ func TestMassRestartWaitsForThePrimaryOrElects(t *testing.T) {
 	w.i(1).Pod.Role = ""
 	w.add(2)
 	w.Lease = Lease{Known: true, Holder: "c1-1/pod-1"}
-	if d := Decide(w.Snapshot); d.Rule != "the primary is not writable yet" {
+	if d := Decide(w.Snapshot); d.Code != "PrimaryOpening" {
 		t.Errorf("rule %q", d.Rule)
 	}
 }

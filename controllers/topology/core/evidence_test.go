@@ -2,7 +2,6 @@ package core
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -103,7 +102,7 @@ func TestUnreachablePrimaryIsToldOnceAndKeepsItsLabel(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
 	d := Decide(w.Snapshot)
-	says(t, d, "PrimaryUnreachable: the operator cannot reach the primary c1-1")
+	Want(t, d, HasEvent(api.EventPrimaryUnreachable, "c1-1"))
 	does(t, d)
 	if d = Decide(w.then(d).Snapshot); len(d.Events) > 0 {
 		t.Errorf("told again: %q", events(d))
@@ -159,14 +158,16 @@ func TestNewPrimaryHasItsOwnTimeToOpen(t *testing.T) {
 	since(w, time.Minute)
 	w.claimed()
 	d := Decide(w.Snapshot)
-	if d.Rule != "the primary is not writable yet" || d.Status.PrimaryTransition != nil {
+	if d.Code != "PrimaryOpening" || d.Status.PrimaryTransition != nil {
 		t.Errorf("rule %q: %s", d.Rule, d.Status.PhaseReason)
 	}
-	says(t, d, "Promoted: c1-2 is the primary (failover, generation 4)")
-	if slices.ContainsFunc(actions(d), func(a string) bool { return strings.HasPrefix(a, "label Pod c1-2") }) {
+	Want(t, d, HasEvent(api.EventPromoted, "c1-2", "(failover, generation 4)"))
+	if slices.ContainsFunc(slices.Concat(d.First, d.Actions), func(a Action) bool { return a.Kind == LabelPod && a.Instance == "c1-2" }) {
 		t.Errorf("actions %q: it is shown as a replica until it can be shown as the primary", actions(d))
 	}
-	says(t, d, "FailingOver: c1-2 is about to be writable\n")
+	if d.Status.Phase != api.PhaseFailingOver || d.Status.PhaseReason != "c1-2 is about to be writable" {
+		t.Errorf("%s: %s; want no cause yet", d.Status.Phase, d.Status.PhaseReason)
+	}
 	// While it opens, whatever is on its way to another Pod is shut out: then only one request is left for which clients wait.
 	does(t, d, `label Pod c1-1 "" false`, `label Pod c1-3 "replica" true`, "record failover c1")
 	w.then(d).opened()
@@ -191,7 +192,7 @@ func TestAnOpeningThatLastsSaysWhy(t *testing.T) {
 	w.then(d)
 	w.i(2).Report.Role.Doing = "taking the lease"
 	w.Now = w.Now.Add(primary.OpeningQuietPeriod)
-	says(t, Decide(w.Snapshot), "c1-2 is about to be writable: taking the lease")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseFailingOver, api.ReasonNoPrimary, "c1-2", "taking the lease"))
 }
 
 func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
@@ -201,10 +202,10 @@ func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
 	r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = true, true
 	r.Lease, r.Role.Doing = protocol.Lease{Fenced: true}, "taking the primary lease"
 	since(w, primary.OpeningQuietPeriod)
-	says(t, Decide(w.Snapshot), "c1-1 is about to be writable: "+why)
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseFailingOver, api.ReasonNoPrimary, "c1-1", why))
 	since(w, api.PrimaryLeaseTTL)
 	w.free().Fresh = true
-	says(t, Decide(w.Snapshot), "it has not been writable for 15 s: "+why)
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventFailoverStarted, "15 s: "+why))
 }
 
 func TestConnectionLostToAChangingPrimaryIsNoBrokenReplication(t *testing.T) {
@@ -242,7 +243,7 @@ func TestRecoveryIsToldAfterAFailureOnly(t *testing.T) {
 	w.then(d)
 	w.i(1).Pod, w.i(1).Report = &Pod{UID: "new", Ready: true, Running: true}, &was
 	d = Decide(w.Snapshot)
-	says(t, d, "PrimaryRecovered: the primary c1-1 is writable")
+	Want(t, d, HasEvent(api.EventPrimaryRecovered, "c1-1"))
 	if d.Status.PrimaryFailingSince != nil {
 		t.Error("it still counts as failing")
 	}
@@ -340,7 +341,7 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 			w.i(1).Report, w.i(1).Pod = &report, &Pod{UID: uid, Running: true}
 			w.Lease = Lease{Known: true, Holder: api.LeaseHolder("c1-1", uid)}
 			d := Decide(w.Snapshot)
-			if stopped(d) || d.Rule != "the primary is not writable yet" || d.Status.PrimaryTransition != nil {
+			if stopped(d) || d.Code != "PrimaryOpening" || d.Status.PrimaryTransition != nil {
 				t.Errorf("rule %q, actions %q, transition %+v", d.Rule, actions(d), d.Status.PrimaryTransition)
 			}
 			w.then(d)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,12 +13,12 @@ import (
 
 func TestExplanationNamesTheRuleByItsPlaceInTheDocument(t *testing.T) {
 	for want, w := range map[string]*world{
-		"the primary is healthy": sound(), "the primary has failed": sound().crash(1),
-		"a switchover is asked for": func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-2"; return w }(),
+		"PrimaryHealthy": sound(), "PrimaryFailed": sound().crash(1),
+		"SwitchoverRequested": func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-2"; return w }(),
 	} {
 		o := Explain(w.Snapshot).Decision
-		if o.Rule != want || PrimaryRules[o.Number-1].Name != want || o.Does != PrimaryRules[o.Number-1].Does {
-			t.Errorf("rule %d, %s; want %s", o.Number, o.Rule, want)
+		if r := PrimaryRules[o.Number-1]; o.Code != want || r.Code != want || o.Rule != r.Name || o.Does != r.Does {
+			t.Errorf("rule %d, %s; want %s", o.Number, o.Code, want)
 		}
 	}
 }
@@ -46,11 +47,11 @@ func TestExplanationTellsWhoWouldBePromotedIfThePrimaryDied(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := Explain(w.Snapshot)
-	if e.Decision.Rule != "the primary is healthy" || len(e.WithoutPrimary) != 1 {
+	if e.Decision.Code != "PrimaryHealthy" || len(e.WithoutPrimary) != 1 {
 		t.Fatalf("%+v", e)
 	}
 	step := e.WithoutPrimary[0]
-	if o := step.Outcome; o.Winner != "c1-3" || o.Rule != "the primary has failed" || !strings.HasPrefix(step.Assuming, "c1-1 fails now") || len(o.Election.Candidates) != 2 {
+	if o := step.Outcome; o.Winner != "c1-3" || o.Code != "PrimaryFailed" || !strings.HasPrefix(step.Assuming, "c1-1 fails now") || len(o.Election.Candidates) != 2 {
 		t.Errorf("%+v", step)
 	}
 	if after, err := w.Dump(); err != nil || string(before) != string(after) {
@@ -111,7 +112,7 @@ func TestExplanationShowsEachConditionThatChanges(t *testing.T) {
 		fields = append(fields, c.Field)
 	}
 	for _, want := range []string{"conditions[Ready]", "primaryTransition", "targetPrimary", "primaryFailingSince"} {
-		if !strings.Contains(strings.Join(fields, " "), want) {
+		if !slices.Contains(fields, want) {
 			t.Errorf("%s is not among %v", want, fields)
 		}
 	}

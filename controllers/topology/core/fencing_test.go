@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -42,10 +41,7 @@ func TestAFencedReplicaLeavesEveryServiceAtOnce(t *testing.T) {
 	w.then(d).halt(2)
 	d = Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Degraded: c1-2 is fenced")
-	if c := meta.FindStatusCondition(d.Status.Conditions, api.ConditionReady); c.Reason != api.ReasonFenced {
-		t.Errorf("the reason is %s", c.Reason)
-	}
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonFenced, "c1-2"))
 	if slices.Contains(d.Status.FailedInstances, "c1-2") {
 		t.Error("what a person has stopped has not failed")
 	}
@@ -94,7 +90,7 @@ func TestAFencedPrimaryIsReplacedOnceItsServerHasStoppedAndKeepsItsPod(t *testin
 	w := sound().fence(1)
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-1 "" false`)
-	says(t, d, "the primary c1-1: it is fenced, and its server is about to stop")
+	Want(t, d, HasCode("PrimaryFenced"), HasPhase(api.PhaseFailingOver, api.ReasonFenced, "c1-1"))
 	if d.Status.PrimaryTransition != nil || d.Recheck > api.PrimaryLeaseTTL {
 		t.Errorf("transition %+v, looks again after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
@@ -133,7 +129,7 @@ func TestAFencedPrimaryWhoseServerDoesNotStopHasFailed(t *testing.T) {
 	w.Now = w.Now.Add(api.PrimaryLeaseTTL)
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "the primary c1-1 has failed (it is fenced, and its server has not stopped after 15 s); waiting until its lease is released or expired")
+	Want(t, d, HasCode("PrimaryFailed"), HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "has not stopped after 15 s"))
 	if tr := Decide(w.free().Snapshot).Status.PrimaryTransition; tr == nil || tr.Cause != api.CauseFenced {
 		t.Errorf("transition %+v", tr)
 	}
@@ -169,7 +165,7 @@ func TestTheOnlyInstanceThatIsFencedSaysSo(t *testing.T) {
 	w.Instances = w.Instances[:1]
 	w.Cluster.Status.InstanceNames, w.Cluster.Spec.Instances = []string{"c1-1"}, 1
 	d := Decide(w.Snapshot)
-	says(t, d, "Degraded: the primary c1-1 is fenced, and there is no replica that could take over")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonFenced, "c1-1", "no replica"))
 	does(t, d, `label Pod c1-1 "" false`)
 }
 
@@ -204,12 +200,12 @@ func TestAFencedInstanceIsNoCandidate(t *testing.T) {
 
 	w = sound().fence(2)
 	w.Cluster.Status.TargetPrimary = "c1-2"
-	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: it is fenced")
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "fenced"))
 }
 
 func TestASwitchoverToAnInstanceThatIsFencedMeanwhileEnds(t *testing.T) {
 	d := Decide(moving().fence(2).Snapshot)
-	says(t, d, "SwitchoverAborted: the switchover from c1-1 to c1-2 was aborted: it is fenced")
+	Want(t, d, HasEvent(api.EventSwitchoverAborted, "from c1-1 to c1-2", "fenced"))
 	if d.Status.PrimaryTransition != nil {
 		t.Errorf("transition %+v", d.Status.PrimaryTransition)
 	}
@@ -222,7 +218,7 @@ func TestAFencedReplicaIsAWitnessThatIsMissing(t *testing.T) {
 	if d.Status.PrimaryTransition != nil {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, "unreachable instances (c1-2 (fenced))")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "c1-2 (fenced)"))
 }
 
 // The wait for a primary that is being started ends in time, whatever comes and goes beside it and whoever's clock its
@@ -234,7 +230,7 @@ func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 		failed := metav1.NewMicroTime(w.Now.Add(-time.Hour))
 		w.Cluster.Status.PrimaryFailingSince, w.Fresh, w.Lease.Holder = &failed, true, ""
 		d := Decide(w.Snapshot)
-		says(t, d, "c1-1 is starting; waiting up to 45 s for it")
+		Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "c1-1 is starting", "45 s"))
 		return w.then(d)
 	}
 	t.Run("another restarts again and again", func(t *testing.T) {
@@ -269,7 +265,7 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing
 	w := sound().held(2, "1:1-80", "").held(3, "1:1-80", "").lose(1).free()
 	w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync, w.Fresh = nil, nil, true
 	d := Decide(w.Snapshot)
-	says(t, d, "is missing 20 transactions that c1-1 had, and commits did not wait for a replica's acknowledgement; the Pod of c1-1 is being recreated; waiting up to 45 s for it")
+	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "did not wait for a replica's acknowledgement", "the Pod of c1-1", "45 s"), IsMissing("c1-2", 20))
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
@@ -283,7 +279,7 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing
 // A person has fenced the primary and a replica that may alone hold an acknowledged commit. Nothing is lost as long as their
 // data are not left behind, also where availability goes first: the person has but to end a fence.
 func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testing.T) {
-	const lacks = "c1-2 is missing 20 transactions that c1-1 had, and an acknowledged commit among them may exist only on unreachable instances (c1-3 (fenced)); unfence c1-1, or bring back one of them"
+	blocked := All(HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "c1-3 (fenced)", "unfence c1-1"), IsMissing("c1-2", 20))
 	behind := func(durability api.DataDurability) *world {
 		w := sound().acknowledged(1, durability).fence(1, 3).halt(3).held(2, "1:1-80", "").halt(1)
 		w.Fresh = true
@@ -294,7 +290,7 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 	if d.Status.PrimaryTransition != nil {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, lacks)
+	Want(t, d, blocked)
 	if c := condition(d, api.ConditionFailoverBlocked); c.Status != metav1.ConditionTrue || c.Reason != api.ReasonWitnessesMissing {
 		t.Errorf("condition %+v", c)
 	}
@@ -331,7 +327,7 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		w.i(3).Report.Server, w.i(3).Report.MySQL = w.i(2).Report.Server, w.i(2).Report.MySQL
 		change(w)
 		d := Decide(w.Snapshot)
-		says(t, d, "is missing 20 transactions that c1-1 had, and commits did not wait for a replica's acknowledgement; unfence c1-1")
+		Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "did not wait for a replica's acknowledgement", "unfence c1-1"), IsMissing("c1-2", 20))
 		if d.Status.PrimaryTransition != nil {
 			t.Errorf("%s: %+v", name, d.Status.PrimaryTransition)
 		}
@@ -339,18 +335,18 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 	// What was recorded of it counts where it handed nothing over.
 	w = behind(api.DurabilityPreferred)
 	w.Lease.Handoff = nil
-	says(t, Decide(w.Snapshot), lacks)
+	Want(t, Decide(w.Snapshot), blocked)
 	// What it handed over counts where less was recorded.
 	w = behind(api.DurabilityPreferred)
 	w.Cluster.Status.GTIDExecutedByInstance["c1-1"] = set("1:1-80").String()
-	says(t, Decide(w.Snapshot), lacks)
+	Want(t, Decide(w.Snapshot), blocked)
 	// The fence has ended, and its server is being started.
 	w = behind(api.DurabilityPreferred)
 	w.Cluster.Status.FencedInstances = []string{"c1-3"}
 	for _, state := range []protocol.ServerState{protocol.ServerFenced, protocol.ServerStarting} {
 		w.i(1).Report.Server.State = state
 		d = Decide(w.Snapshot)
-		says(t, d, "c1-1 is starting; waiting up to 45 s for it")
+		Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "c1-1 is starting", "45 s"))
 		if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
 			t.Fatalf("%s: transition %+v, looked at again after %s", state, d.Status.PrimaryTransition, d.Recheck)
 		}
@@ -362,5 +358,5 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
 	}
 	// Where durability goes first it is the witness that is missing, as for any primary.
-	says(t, Decide(behind(api.DurabilityRequired).Snapshot), "one of them must come back before c1-2 is promoted")
+	Want(t, Decide(behind(api.DurabilityRequired).Snapshot), HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "must come back before c1-2"))
 }

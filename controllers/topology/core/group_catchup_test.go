@@ -22,7 +22,7 @@ func TestRequestedSwitchoverInAGroupWaitsForTheBacklog(t *testing.T) {
 		},
 		"the deadline passes": {
 			given: waiting(func(w *groupWorld) { w.after(time.Hour) }),
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: api.EventSwitchoverAborted,
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasEvent(api.EventSwitchoverAborted),
 		},
 	})
 }

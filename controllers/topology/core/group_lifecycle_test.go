@@ -86,7 +86,7 @@ func TestAMemberIsTakenAwayOnlyIfTheGroupCanSpareIt(t *testing.T) {
 	fenced := func(w *groupWorld) *groupWorld { w.fence(3); return w.offline(3).view(1, 1, 2).after(time.Second) }
 	recovering := func(w *groupWorld) *groupWorld { return w.seen(3, api.MemberRecovering, 1, 2, 3).after(time.Second) }
 	waits := func(why string, given func(*groupWorld)) groupCase {
-		return groupCase{given: given, code: "PrimaryHealthy", phase: api.PhaseDegraded, says: why}
+		return groupCase{given: given, code: "PrimaryHealthy", phase: api.PhaseDegraded, check: HasMessage(why)}
 	}
 	decideGroupCases(t, map[string]groupCase{
 		"a restart without a majority":   waits("only 1 of 3 instances would be ONLINE", func(w *groupWorld) { fenced(w).restart("c1-2") }),
@@ -124,7 +124,7 @@ func TestAGroupHibernates(t *testing.T) {
 	w.without(api.AnnotationHibernation)
 	d := w.step()
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
-	if d.Status.Phase != api.PhaseProvisioning || !strings.Contains(d.Status.PhaseReason, "the group restarts once all instances are up") {
+	if d.Status.Phase != api.PhaseProvisioning || condition(d, api.ConditionReady).Reason != api.ReasonWaking || !strings.Contains(d.Status.PhaseReason, "the group restarts") {
 		t.Errorf("%s: %s", d.Status.Phase, d.Status.PhaseReason)
 	}
 	if d = w.start(1).start(2).start(3).step(); d.Code != "GroupDown" || d.Status.Phase != api.PhaseProvisioning {

@@ -44,7 +44,7 @@ func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 	decideGroupCases(t, map[string]groupCase{
 		"its server has crashed": {
 			given: func(w *groupWorld) { w.crash(1) },
-			code:  "NoAgreedView", phase: api.PhaseFailingOver, says: "has failed: its server is down", does: unlabeled,
+			code:  "NoAgreedView", phase: api.PhaseFailingOver, check: HasEvent(api.EventPrimaryFailing, "its server is down"), does: unlabeled,
 		},
 		"it has left the group": {
 			given: func(w *groupWorld) { w.offline(1) },
@@ -68,7 +68,7 @@ func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 		},
 		"only the operator cannot reach it": {
 			given: func(w *groupWorld) { w.silence(1) },
-			code:  "NoAgreedView", phase: api.PhaseDegraded, says: "may still be serving",
+			code:  "NoAgreedView", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonNoAgreedView, "may still be serving"),
 		},
 		"the operator reaches only the primary": {
 			given: func(w *groupWorld) { w.silence(2).silence(3) },
@@ -99,7 +99,7 @@ func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 		},
 		"the group has elected another": {
 			given: func(w *groupWorld) { w.crash(1); w.after(6*time.Second).view(2, 2, 3) },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-2 is the primary", does: []string{`label Pod c1-2 "primary" true`},
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasEvent(api.EventPromoted, "c1-2"), does: []string{`label Pod c1-2 "primary" true`},
 		},
 		"the elected one still applies its backlog": {
 			given: func(w *groupWorld) {
@@ -117,7 +117,7 @@ func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 				w.i(1).Report.MySQL.ReadOnly = true
 				w.after(10 * time.Second).after(5 * time.Second)
 			},
-			code: "PrimaryOpening", phase: api.PhaseDegraded, says: "kubectl cnmsql promote",
+			code: "PrimaryOpening", phase: api.PhaseDegraded, check: HasMessage("kubectl cnmsql promote"),
 		},
 	})
 }
@@ -128,11 +128,11 @@ func TestOnlyOnlineSecondariesServeReads(t *testing.T) {
 	decideGroupCases(t, map[string]groupCase{
 		"recovering": {
 			given: func(w *groupWorld) { w.seen(3, api.MemberRecovering, 1, 2, 3) },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 is RECOVERING", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonMemberNotOnline, "c1-3 is RECOVERING"), does: unrouted,
 		},
 		"in a minority": {
 			given: func(w *groupWorld) { w.seen(1, api.MemberUnreachable, 3).seen(2, api.MemberUnreachable, 3) },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 cannot reach a majority", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonMemberNotOnline, "c1-3 cannot reach a majority"), does: unrouted,
 		},
 		"expelled without knowing": {
 			given: func(w *groupWorld) { w.view(1, 1, 2) },
@@ -140,7 +140,7 @@ func TestOnlyOnlineSecondariesServeReads(t *testing.T) {
 		},
 		"on a lost node": {
 			given: func(w *groupWorld) { w.view(1, 1, 2).silence(3) },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 has dropped out", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonMemberNotOnline, "c1-3 has dropped out"), does: unrouted,
 		},
 		"unreachable for the operator only": {
 			given: func(w *groupWorld) { w.silence(3) },
@@ -148,21 +148,21 @@ func TestOnlyOnlineSecondariesServeReads(t *testing.T) {
 		},
 		"fenced": {
 			given: func(w *groupWorld) { w.fence(3) },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 is fenced", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonFenced, "c1-3"), does: unrouted,
 		},
 		"failing to join": {
 			given: func(w *groupWorld) {
 				*out(w).Membership = protocol.Membership{JoinProblem: protocol.JoinFailed, JoinError: "no seed answers"}
 			},
-			code: "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 cannot join the group: no seed answers", does: unrouted,
+			code: "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonMemberNotOnline, "c1-3", "no seed answers"), does: unrouted,
 		},
 		"errant": {
 			given: func(w *groupWorld) { r := out(w); r.Role.Errant, r.MySQL.Executed = set("3:1"), set("3:1,4:1-100") },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 has diverged", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonDiverged, "c1-3"), does: unrouted,
 		},
 		"behind the purged binary logs": {
 			given: func(w *groupWorld) { out(w).Membership.JoinProblem = protocol.JoinPurged },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "c1-3 is too far behind", does: unrouted,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, "c1-3 is too far behind"), does: unrouted,
 		},
 		"back during an election": {
 			given: func(w *groupWorld) { w.i(3).Pod.Routable = false; w.crash(1) },
@@ -180,7 +180,7 @@ func TestAMemberWhoseApplierFailedIsBrokenUntilItIsOnline(t *testing.T) {
 	g := w.i(3).Report.Group()
 	g.State, g.ApplierErrno, g.ApplierError = api.MemberError, 1062, "Duplicate entry 'secret' for key"
 	d := w.step()
-	says(t, d, "ReplicationBroken: c1-3 is not replicating: its applier stopped with error 1062")
+	Want(t, d, HasEvent(api.EventReplicationBroken, "c1-3", "1062"))
 	if strings.Contains(d.Status.PhaseReason, "secret") || condition(d, api.ConditionReady).Reason != api.ReasonReplicationBroken {
 		t.Errorf("Ready is %+v", condition(d, api.ConditionReady))
 	}

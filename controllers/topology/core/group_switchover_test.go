@@ -20,7 +20,7 @@ func TestARequestedSwitchoverInAGroupIsValidated(t *testing.T) {
 	refused := func(why string, given func(*groupWorld)) groupCase {
 		return groupCase{
 			given: func(w *groupWorld) { given(w); w.after(time.Minute).promote("c1-2") },
-			code:  "PrimaryHealthy", phase: api.PhaseDegraded, says: "SwitchoverRefused: c1-2 cannot become the primary: " + why,
+			code:  "PrimaryHealthy", phase: api.PhaseDegraded, check: HasEvent(api.EventSwitchoverRefused, "c1-2", why),
 		}
 	}
 	decideGroupCases(t, map[string]groupCase{
@@ -30,15 +30,15 @@ func TestARequestedSwitchoverInAGroupIsValidated(t *testing.T) {
 		},
 		"to no instance": {
 			given: func(w *groupWorld) { w.promote("c1-9") },
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "there is no such instance",
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasEvent(api.EventSwitchoverRefused, "there is no such instance"),
 		},
 		"to a later version": {
 			given: func(w *groupWorld) { w.versions("8.4.9", "8.4.10", "8.4.9").promote("c1-2") },
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "only a member of the lowest version",
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasEvent(api.EventSwitchoverRefused, "only a member of the lowest version"),
 		},
 		"to a member that has just joined": {
 			given: func(w *groupWorld) { w.promote("c1-2").i(2).Pod.Ready, w.i(2).Report.Server.Since = false, now },
-			code:  "SwitchoverRequested", phase: api.PhaseDegraded, says: "c1-2 is not Ready",
+			code:  "SwitchoverRequested", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonInstancesNotReady, "c1-2"),
 		},
 		"outside":          refused("it is not in the group", func(w *groupWorld) { w.offline(2).view(1, 1, 3) }),
 		"recovering":       refused("it is RECOVERING", func(w *groupWorld) { w.seen(2, api.MemberRecovering, 1, 2, 3) }),
@@ -53,7 +53,7 @@ func TestASwitchoverInAGroupEnds(t *testing.T) {
 		return func(w *groupWorld) { then(w.promote("c1-2").after(time.Second)) }
 	}
 	aborted := func(why string, then func(*groupWorld), does ...string) groupCase {
-		return groupCase{given: running(then), code: "SwitchoverRunning", phase: api.PhaseSwitchover, says: "was aborted: " + why, does: does}
+		return groupCase{given: running(then), code: "SwitchoverRunning", phase: api.PhaseSwitchover, check: HasEvent(api.EventSwitchoverAborted, why), does: does}
 	}
 	const resumes = `label Pod c1-1 "primary" true`
 	decideGroupCases(t, map[string]groupCase{
@@ -67,7 +67,7 @@ func TestASwitchoverInAGroupEnds(t *testing.T) {
 		},
 		"with the new primary's label alone": {
 			given: running(func(w *groupWorld) { w.elect(2) }),
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "c1-2 is the primary (switchover", does: []string{`label Pod c1-2 "primary" true`},
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasEvent(api.EventPromoted, "c1-2", "(switchover"), does: []string{`label Pod c1-2 "primary" true`},
 		},
 		"and then the old one's": {
 			given: running(func(w *groupWorld) { w.elect(2).step() }),
@@ -100,7 +100,7 @@ func TestAGroupsPrimaryIsMovedWithoutARequest(t *testing.T) {
 		},
 		"stopping, with switchovers off": {
 			given: func(w *groupWorld) { w.i(1).Pod.Terminating, w.Cluster.Spec.EnableSwitchoverOnDrain = true, new(false) },
-			code:  "PrimaryStopping", phase: api.PhaseDegraded, says: "the group elects another",
+			code:  "PrimaryStopping", phase: api.PhaseDegraded, check: HasMessage("the group elects another"),
 		},
 		"stopping, after a refusal": {
 			given: func(w *groupWorld) { w.i(1).Pod.Terminating = true; refuse(w) },
@@ -128,11 +128,11 @@ func TestAGroupsPrimaryIsMovedWithoutARequest(t *testing.T) {
 				w.braked(time.Hour, 0).remember(time.Minute, 3)
 				w.after(15 * time.Second)
 			},
-			code: "PrimaryUnroutable", phase: api.PhaseDegraded, says: "minTimeBetweenFailovers",
+			code: "PrimaryUnroutable", phase: api.PhaseDegraded, check: HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "minTimeBetweenFailovers"),
 		},
 		"briefly full": {
 			given: func(w *groupWorld) { w.room(0, 1) },
-			code:  "PrimaryStorageFailed", phase: api.PhaseDegraded, says: "VolumeNotWritable",
+			code:  "PrimaryStorageFailed", phase: api.PhaseDegraded, check: HasEvent(api.EventVolumeNotWritable),
 		},
 		"full": {
 			given: func(w *groupWorld) { w.room(0, 1, 2); w.after(10 * time.Second).after(5 * time.Second) },
@@ -152,7 +152,7 @@ func TestAGroupsPrimaryIsMovedWithoutARequest(t *testing.T) {
 		},
 		"cordoned like all others": {
 			given: func(w *groupWorld) { w.i(1).Pod.Cordoned, w.i(2).Pod.Cordoned, w.i(3).Pod.Cordoned = true, true, true },
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "no secondary can take over",
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasMessage("no secondary can take over"),
 		},
 		"another is preferred": {
 			given: func(w *groupWorld) { w.prefer("c1-3", "c1-1") },
@@ -160,11 +160,11 @@ func TestAGroupsPrimaryIsMovedWithoutARequest(t *testing.T) {
 		},
 		"the preferred one has a backlog": {
 			given: func(w *groupWorld) { w.prefer("c1-3").i(3).Report.Group().Backlog = 5000 },
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "waiting for it to catch up",
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: AwaitsCatchUp("c1-3", api.CausePreferred),
 		},
 		"the preferred one was refused": {
 			given: func(w *groupWorld) { w.prefer("c1-3"); refuse(w).after(9 * time.Minute) },
-			code:  "PrimaryHealthy", phase: api.PhaseReady, says: "because the last attempt was aborted",
+			code:  "PrimaryHealthy", phase: api.PhaseReady, check: HasMessage("because the last attempt was aborted"),
 		},
 		"the preferred one was refused long ago": {
 			given: func(w *groupWorld) { w.prefer("c1-3"); refuse(w).after(10 * time.Minute) },

@@ -216,8 +216,9 @@ type groupCase struct {
 	code  string
 	phase api.Phase
 	// to is the target of the pending switchover afterwards.
-	to, says string
-	does     []string
+	to    string
+	check Check
+	does  []string
 }
 
 func decideGroupCases(t *testing.T, cases map[string]groupCase) {
@@ -240,7 +241,7 @@ func decideGroupCases(t *testing.T, cases map[string]groupCase) {
 			if to != tc.to {
 				t.Errorf("switches over to %q, want %q", to, tc.to)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 			// Writing the generation to the other Pods changes no route.
 			for _, list := range []*[]Action{&d.First, &d.Actions} {
 				*list = slices.DeleteFunc(*list, func(a Action) bool {

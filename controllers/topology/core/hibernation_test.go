@@ -68,7 +68,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	d := Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	does(t, d, "delete Pod c1-2")
-	says(t, d, "Hibernating: stopping all instances as requested; c1-2 remains the primary")
+	Want(t, d, HasEvent(api.EventHibernating, "c1-2"))
 	w.then(d)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
@@ -87,7 +87,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	w.lose(1).lose(3)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
-	says(t, d, "to wake the Cluster: kubectl annotate mysql c1 mysql.cnmsql.co/hibernation-")
+	Want(t, d, HasMessage("kubectl annotate mysql c1 mysql.cnmsql.co/hibernation-"))
 	w.then(d)
 	w.Now = now.Add(24 * time.Hour)
 	if d = Decide(w.Snapshot); !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) || len(d.Actions)+len(d.Events) > 0 {
@@ -98,7 +98,7 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	d = Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonWaking, api.PhaseProvisioning)
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
-	says(t, d, "Waking: recreating the instances; c1-2 resumes as the primary")
+	Want(t, d, HasEvent(api.EventWaking, "c1-2"))
 	w.then(d)
 
 	back := ofSecond()
@@ -115,21 +115,21 @@ func TestWhatAHibernationWaitsFor(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
 		world        *world
-		rule, reason string
+		code, reason string
 		says         string
 	}{
-		{"nothing", on(sound()), "the Cluster is hibernated", api.ReasonHibernating, "stopping, primary first: c1-1, c1-2, c1-3"},
-		{"a switchover", on(moving()), "a switchover is running", api.ReasonHibernationWaits, "waiting: a primary change is in progress"},
-		{"a failover", on(deadPrimary()), "the primary has failed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is unhealthy (failed): its server is down"},
-		{"the first primary", on(bootstrapping()), "the first primary is being made", api.ReasonHibernationWaits, "waiting: there is no primary yet"},
-		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "the primary is healthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
-		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "the Cluster is hibernated", api.ReasonHibernated, "all instances are stopped"},
-		{"off", sound().with(api.AnnotationHibernation, "off"), "the primary is healthy", "", ""},
+		{"nothing", on(sound()), "Hibernated", api.ReasonHibernating, "stopping, primary first: c1-1, c1-2, c1-3"},
+		{"a switchover", on(moving()), "SwitchoverRunning", api.ReasonHibernationWaits, "waiting: a primary change is in progress"},
+		{"a failover", on(deadPrimary()), "PrimaryFailed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is unhealthy (failed): its server is down"},
+		{"the first primary", on(bootstrapping()), "Bootstrapping", api.ReasonHibernationWaits, "waiting: there is no primary yet"},
+		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "PrimaryHealthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
+		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "Hibernated", api.ReasonHibernated, "all instances are stopped"},
+		{"off", sound().with(api.AnnotationHibernation, "off"), "PrimaryHealthy", "", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
-			if c := condition(d, api.ConditionHibernated); d.Rule != tc.rule || c.Reason != tc.reason || !strings.Contains(c.Message, tc.says) {
-				t.Errorf("rule %q, condition %s: %s", d.Rule, c.Reason, c.Message)
+			if c := condition(d, api.ConditionHibernated); d.Code != tc.code || c.Reason != tc.reason || !strings.Contains(c.Message, tc.says) {
+				t.Errorf("rule %q, condition %s: %s", d.Code, c.Reason, c.Message)
 			}
 		})
 	}
@@ -142,8 +142,8 @@ func TestNobodyIsPromotedWhileAClusterSleeps(t *testing.T) {
 	d := Decide(w.Snapshot)
 	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
 	does(t, d, "clear accept-loss c1")
-	says(t, d, "SwitchoverRefused: c1-3 cannot become the primary: the Cluster is hibernated")
-	says(t, d, "was refused: the Cluster is hibernated")
+	Want(t, d, HasEvent(api.EventSwitchoverRefused, "c1-3", "hibernated"))
+	Want(t, d, HasEvent(api.EventAcceptLossRefused, "hibernated"))
 
 	// The primary's machine is lost in the middle, and another operator looks.
 	w = ofSecond().with(api.AnnotationHibernation, "on")
@@ -180,7 +180,7 @@ func TestAWokenPrimaryIsWaitedForUnlessItCannotResume(t *testing.T) {
 			w := rousing()
 			tc.change(w)
 			d := Decide(w.Snapshot)
-			if waits := d.Rule == "the Cluster is hibernated"; waits != tc.waits {
+			if waits := d.Code == "Hibernated"; waits != tc.waits {
 				t.Errorf("rule %q", d.Rule)
 			}
 			w.then(d)

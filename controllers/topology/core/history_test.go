@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -82,9 +81,10 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 			if got != tc.keeps {
 				t.Errorf("kept %+v, want %+v", got, tc.keeps)
 			}
-			warned := strings.Join(events(d), "; ")
-			if (warned == "") != (tc.warns == "") || !strings.Contains(warned, tc.warns) {
-				t.Errorf("warned of %q, want %q", warned, tc.warns)
+			if tc.warns != "" {
+				Want(t, d, HasEvent(api.EventHistoryDropped, tc.warns))
+			} else if got := events(d); len(got) > 0 {
+				t.Errorf("events %q", got)
 			}
 			tc.world.then(d)
 			again := Decide(tc.world.Snapshot)

@@ -55,7 +55,7 @@ func TestAReplicaThatTheBoundHoldsBackIsNamed(t *testing.T) {
 	w := sound().readyWithin(30*time.Second).lag(2, time.Hour)
 	w.i(1).Report.Heartbeat, w.i(2).Pod.Ready = &protocol.Heartbeat{WaitingMillis: 5000}, false
 	w.i(1).Report.MySQL.SemiSync.Waiting = 1
-	says(t, Decide(w.Snapshot), "behind maxReadyLag: c1-2, because heartbeat writes stop while commits wait for acknowledgements")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseDegraded, api.ReasonSemiSyncStalled, "maxReadyLag: c1-2, because heartbeat writes stop"))
 	// The kubelet has not looked yet.
 	if d := Decide(sound().readyWithin(30*time.Second).lag(2, time.Hour).Snapshot); d.Status.Phase != api.PhaseReady {
 		t.Errorf("%s: %s", d.Status.Phase, d.Status.PhaseReason)

@@ -2,7 +2,6 @@ package core
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -38,7 +37,7 @@ func TestScaleDownTakesTheNewestOnceItIsQuietAndAnotherHoldsWhatItHolds(t *testi
 		t.Fatalf("leaving %q of %v, looked at again after %s", d.Status.LeavingInstance, d.Status.InstanceNames, d.Recheck)
 	}
 	does(t, d, `label Pod c1-3 "replica" false`)
-	says(t, d, "c1-3 is being removed")
+	Want(t, d, HasMessage("c1-3 is being removed"))
 	w.then(d)
 	if d = Decide(w.Snapshot); len(d.Status.InstanceNames) != 3 {
 		t.Error("it went while it still received")
@@ -60,25 +59,28 @@ func TestScaleDownTakesTheNewestOnceItIsQuietAndAnotherHoldsWhatItHolds(t *testi
 
 // c1-2 was away for an hour, in which c1-3 alone acknowledged.
 func TestWhoMayAloneHoldWhatWasAcknowledgedIsNotRemoved(t *testing.T) {
-	const waits = "c1-3 is not removed yet, because it may be the only replica with the latest commits: "
+	waits := func(why string) Check {
+		text := "c1-3 is not removed yet, because it may be the only replica with the latest commits: " + why
+		return All(HasMessage(text), func(d Decision) error { return Mentions(condition(d, api.ConditionReady).Message, text) })
+	}
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
-		says   string
+		check  Check
 	}{
-		{"the other does not answer", func(w *world) { w.away(2, time.Hour) }, waits + "c1-2 cannot take over (repair it, or re-clone it: kubectl cnmsql reinit c1 c1-2)"},
-		{"it has no Pod", func(w *world) { w.lose(2) }, waits + "c1-2 cannot take over"},
-		{"it is being cloned", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: protocol.StepCloning} }, waits + "c1-2 cannot take over"},
-		{"its receiver has stopped", func(w *world) { w.i(2).Report.MySQL.Replication.IORunning = false }, waits + "c1-2 cannot take over"},
-		{"it is back, and has still to receive most of it", func(w *world) { w.held(2, "1:1-40", "1:41-60") }, waits + "c1-2 has not caught up with the primary yet"},
+		{"the other does not answer", func(w *world) { w.away(2, time.Hour) }, waits("c1-2 cannot take over (repair it, or re-clone it: kubectl cnmsql reinit c1 c1-2)")},
+		{"it has no Pod", func(w *world) { w.lose(2) }, waits("c1-2 cannot take over")},
+		{"it is being cloned", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: protocol.StepCloning} }, waits("c1-2 cannot take over")},
+		{"its receiver has stopped", func(w *world) { w.i(2).Report.MySQL.Replication.IORunning = false }, waits("c1-2 cannot take over")},
+		{"it is back, and has still to receive most of it", func(w *world) { w.held(2, "1:1-40", "1:41-60") }, waits("c1-2 has not caught up")},
 		{"nobody acknowledges, and the same holds", func(w *world) {
 			w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync = nil, nil
 			w.away(2, time.Hour)
-		}, waits + "c1-2 cannot take over"},
-		{"it is fenced itself", func(w *world) { w.Cluster.Status.FencedInstances = []string{"c1-3"} }, "c1-3 is not removed while it is fenced"},
-		{"the spec is invalid", func(w *world) { w.SpecProblem = "spec.minSyncReplicas: must be below instances" }, "must be below instances"},
-		{"the primary has no room", func(w *world) { w.i(1).Report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}} }, "volume is full"},
-		{"there is no primary", func(w *world) { w.silence(1) }, "may still be running"},
+		}, waits("c1-2 cannot take over")},
+		{"it is fenced itself", func(w *world) { w.Cluster.Status.FencedInstances = []string{"c1-3"} }, HasPhase(api.PhaseDegraded, api.ReasonFenced, "c1-3 is not removed")},
+		{"the spec is invalid", func(w *world) { w.SpecProblem = "spec.minSyncReplicas: must be below instances" }, HasEvent(api.EventInvalidSpec, "must be below instances")},
+		{"the primary has no room", func(w *world) { w.i(1).Report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}} }, HasPhase(api.PhaseDegraded, api.ReasonVolumeNotWritable)},
+		{"there is no primary", func(w *world) { w.silence(1) }, HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := toScale(2)
@@ -87,10 +89,7 @@ func TestWhoMayAloneHoldWhatWasAcknowledgedIsNotRemoved(t *testing.T) {
 			if len(d.Status.InstanceNames) != 3 || d.Status.LeavingInstance != "" {
 				t.Errorf("instances %v, leaving %q", d.Status.InstanceNames, d.Status.LeavingInstance)
 			}
-			says(t, d, tc.says)
-			if strings.HasPrefix(tc.says, waits) && !strings.Contains(condition(d, api.ConditionReady).Message, tc.says) {
-				t.Errorf("Ready says %q", condition(d, api.ConditionReady).Message)
-			}
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -111,7 +110,7 @@ func TestAnInstanceWhoseRemovalWasPutOffIsToldAgainOnceItTakesPart(t *testing.T)
 	if d.Status.LeavingInstance != "" || len(d.Status.InstanceNames) != 3 || d.Recheck > time.Second {
 		t.Errorf("leaving %q of %v, looked at again after %s", d.Status.LeavingInstance, d.Status.InstanceNames, d.Recheck)
 	}
-	says(t, d, "c1-3 is not removed yet: its removal was postponed")
+	Want(t, d, HasMessage("c1-3 is not removed yet: its removal was postponed"))
 	r := w.then(d).i(3).Report
 	r.Role.Name, r.MySQL.Replication.IORunning = "replica", true
 	if d = Decide(w.Snapshot); d.Status.LeavingInstance != "c1-3" {
@@ -151,7 +150,7 @@ func TestNobodyIsMadeAnewWhileTheOnlyOtherIsLeaving(t *testing.T) {
 func TestAManagerThatDoesNotKnowHowToLeaveIsNamed(t *testing.T) {
 	w := toScale(2)
 	w.i(3).Report.Role.Attempt = nil
-	says(t, Decide(w.Snapshot), "kubectl cnmsql restart c1 c1-3")
+	Want(t, Decide(w.Snapshot), HasMessage("kubectl cnmsql restart c1 c1-3"))
 }
 
 func TestAnInstanceThatIsLeavingTakesPartAgainWhenThePrimaryFails(t *testing.T) {

@@ -129,7 +129,7 @@ func TestTheTimelineIsTruncatedWithAWarning(t *testing.T) {
 	}
 	st.CurrentPrimaryGeneration = gtid.MaxTimelineEntries + 2
 	d := w.resolved(t)
-	says(t, d, api.EventMariaDBTimelineTruncated)
+	Want(t, d, HasEvent(api.EventMariaDBTimelineTruncated))
 	if got := d.Status.MariaDBTimeline; len(got) != gtid.MaxTimelineEntries || got[0].Generation != 3 {
 		t.Errorf("%d entries from generation %d", len(got), got[0].Generation)
 	}
@@ -225,8 +225,7 @@ func TestMaxTransactionsBehindCountsMariaDBTransactions(t *testing.T) {
 	w := mariadb().at(2, "0-1-97").at(3, "0-2-50").crash(1).free()
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(2))}
 	d := w.resolved(t)
-	says(t, d, "c1-2 is missing 3 of")
-	says(t, d, "c1-3 is missing 50 of")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate), IsMissing("c1-2", 3), IsMissing("c1-3", 50))
 }
 
 func TestALostStatusDoesNotCompareMariaDBPositionsByNumber(t *testing.T) {
@@ -262,7 +261,7 @@ func TestAnAccountThatBypassesReadOnlyDegradesTheCluster(t *testing.T) {
 	w.i(1).Report.MySQL.ReadOnlyBypassedBy = []string{"dba@%", "app@%"}
 	w.i(2).Report.MySQL.ReadOnlyBypassedBy = []string{"dba@%"}
 	d := w.resolved(t)
-	says(t, d, "Degraded: read_only does not stop app@%, dba@% from writing on c1-1, c1-2")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReadOnlyBypassed, "app@%, dba@%", "on c1-1, c1-2"))
 	if got := condition(d, api.ConditionDegraded).Reason; got != api.ReasonReadOnlyBypassed {
 		t.Errorf("reason %s", got)
 	}

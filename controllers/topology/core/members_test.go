@@ -24,7 +24,7 @@ func TestTheNextInstanceIsMadeWhenTheOneBeforeIsReady(t *testing.T) {
 			if got := d.Status.InstanceNames; len(got) != 3 {
 				t.Errorf("instances %v", got)
 			}
-			says(t, d, "1 more to be created, once c1-3 is Ready")
+			Want(t, d, HasMessage("1 more to be created, once c1-3 is Ready"))
 			w = sound()
 			w.Cluster.Spec.Instances = 4
 			change(w.i(2)) // an earlier one that was well when the last was made
@@ -320,7 +320,7 @@ func TestNoSecondInstanceIsMadeBeforeThePrimaryRenewsItsLease(t *testing.T) {
 	if !slices.Equal(d.Status.InstanceNames, []string{"c1-1"}) || d.Recheck > time.Second {
 		t.Errorf("instances %q, looked at again after %s", d.Status.InstanceNames, d.Recheck)
 	}
-	says(t, d, "2 more to be created, once c1-1 renews the primary lease")
+	Want(t, d, HasMessage("2 more to be created, once c1-1 renews the primary lease"))
 	w.Lease.Kept = false
 	if d := Decide(w.Snapshot); len(d.Status.InstanceNames) != 2 {
 		t.Errorf("instances %q", d.Status.InstanceNames)
@@ -363,5 +363,5 @@ func TestNoInstanceIsMadeThatCouldNotBeClonedAndItIsSaidWhy(t *testing.T) {
 	if len(d.Status.InstanceNames) != 3 {
 		t.Errorf("instances %q", d.Status.InstanceNames)
 	}
-	says(t, d, "1 more to be created: MySQL 9.7 of spec.imageName cannot be cloned from the primary c1-1, which runs 8.4.3")
+	Want(t, d, HasMessage("1 more to be created: MySQL 9.7 of spec.imageName cannot be cloned from the primary c1-1, which runs 8.4.3"))
 }

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -26,35 +25,35 @@ func TestLossIsBounded(t *testing.T) {
 		name   string
 		world  *world
 		winner string
-		says   string
+		check  Check
 	}{
-		{"no bound: the loss is told", far(), "c1-2", "is missing 20 of the primary's"},
+		{"no bound: the loss is told", far(), "c1-2", All(IsMissing("c1-2", 20), HasVerdict("20"))},
 		{"more than the bound: the closest is named with its gap", far().loseAtMost(10), "",
-			"c1-2 is missing 20 of the primary's last known transactions, more than maxTransactionsBehind (10); c1-3 is missing 21"},
-		{"and what would let it go on", far().loseAtMost(10), "", "c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that"},
-		{"exactly the bound", far().loseAtMost(20), "c1-2", "is missing 20 of the primary's"},
-		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", "holds all known transactions"},
-		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", "is missing 1 of the primary's"},
-		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", "is missing 5 of the primary's"},
-		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", "holds all known transactions"},
-		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", "is missing 1 of the primary's"},
-		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", "is missing 20 of the primary's"},
+			All(IsMissing("c1-2", 20), IsMissing("c1-3", 21), HasMessage("maxTransactionsBehind (10)"))},
+		{"and what would let it go on", far().loseAtMost(10), "", HasMessage("c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that")},
+		{"exactly the bound", far().loseAtMost(20), "c1-2", IsMissing("c1-2", 20)},
+		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", IsMissing("c1-2", 0)},
+		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", IsMissing("c1-2", 1)},
+		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", IsMissing("c1-3", 5)},
+		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", IsMissing("c1-3", 0)},
+		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", IsMissing("c1-2", 1)},
+		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", IsMissing("c1-2", 20)},
 		{"what it had at its promotion counts where nothing was recorded", func() *world {
 			w := deadPrimary().loseAtMost(0).held(2, "1:1-40", "").held(3, "1:1-40", "")
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-1")
 			return w
-		}(), "", "is missing 10 of the primary's"},
+		}(), "", IsMissing("c1-2", 10)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
 			e := d.Status.LastElection
-			if e == nil || e.Winner != tc.winner || !strings.Contains(e.Verdict, tc.says) {
-				t.Fatalf("election %+v, want %q, %q", e, tc.winner, tc.says)
+			if e == nil || e.Winner != tc.winner {
+				t.Fatalf("election %+v, want %q", e, tc.winner)
 			}
 			if (d.Status.Phase == api.PhaseBlocked) != (tc.winner == "") {
 				t.Errorf("phase %s: %s", d.Status.Phase, d.Status.PhaseReason)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -86,22 +85,22 @@ func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
 		name   string
 		change func(*world)
 		to     string
-		says   string
+		check  Check
 	}{
-		{"the first that is fit", func(w *world) { w.prefer("c1-3", "c1-2") }, "c1-3", "which is preferred"},
-		{"the first is not fit", func(w *world) { w.prefer("c1-3", "c1-2").crash(3) }, "c1-2", "which is preferred"},
-		{"the first is not Ready", func(w *world) { w.prefer("c1-3", "c1-2"); w.i(3).Pod.Ready = false }, "c1-2", ""},
-		{"the first does not exist", func(w *world) { w.prefer("c1-9", "c1-2") }, "c1-2", ""},
-		{"the primary is the first that there is", func(w *world) { w.prefer("c1-9", "c1-1", "c1-2") }, "", ""},
-		{"nobody is preferred", func(w *world) { w.prefer() }, "", ""},
+		{"the first that is fit", func(w *world) { w.prefer("c1-3", "c1-2") }, "c1-3", HasCause(api.CausePreferred)},
+		{"the first is not fit", func(w *world) { w.prefer("c1-3", "c1-2").crash(3) }, "c1-2", HasCause(api.CausePreferred)},
+		{"the first is not Ready", func(w *world) { w.prefer("c1-3", "c1-2"); w.i(3).Pod.Ready = false }, "c1-2", nil},
+		{"the first does not exist", func(w *world) { w.prefer("c1-9", "c1-2") }, "c1-2", nil},
+		{"the primary is the first that there is", func(w *world) { w.prefer("c1-9", "c1-1", "c1-2") }, "", nil},
+		{"nobody is preferred", func(w *world) { w.prefer() }, "", nil},
 		{"an instance is being cloned", func(w *world) {
 			w.prefer("c1-2")
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
-		}, "", ""},
-		{"another is still to be made", func(w *world) { w.prefer("c1-2"); w.Cluster.Spec.Instances = 4; w.i(3).Pod.Ready = false }, "", ""},
-		{"it is behind", func(w *world) { w.prefer("c1-2"); w.i(2).Report.MySQL.Replication.SecondsBehind = new(int64(11)) }, "", "failback to the preferred instance c1-2 is pending; waiting for it to catch up"},
-		{"somebody asks for another", func(w *world) { w.prefer("c1-2"); w.Cluster.Status.TargetPrimary = "c1-3" }, "c1-3", "from c1-1 to c1-3"},
-		{"the primary is not writable", func(w *world) { w.prefer("c1-2"); w.i(1).Report.MySQL.ReadOnly = true }, "", ""},
+		}, "", nil},
+		{"another is still to be made", func(w *world) { w.prefer("c1-2"); w.Cluster.Spec.Instances = 4; w.i(3).Pod.Ready = false }, "", nil},
+		{"it is behind", func(w *world) { w.prefer("c1-2"); w.i(2).Report.MySQL.Replication.SecondsBehind = new(int64(11)) }, "", AwaitsCatchUp("c1-2", api.CausePreferred)},
+		{"somebody asks for another", func(w *world) { w.prefer("c1-2"); w.Cluster.Status.TargetPrimary = "c1-3" }, "c1-3", HasCause(api.CauseAsked)},
+		{"the primary is not writable", func(w *world) { w.prefer("c1-2"); w.i(1).Report.MySQL.ReadOnly = true }, "", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound()
@@ -114,7 +113,7 @@ func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
 			case tr != nil && (tr.To != tc.to || tr.Kind != api.TransitionSwitchover || tr.Deadline == nil):
 				t.Errorf("transition %+v", tr)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -130,7 +129,7 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 		}
 		w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "it cannot", tr.Attempt
 		d := Decide(w.Snapshot)
-		says(t, d, "SwitchoverAborted")
+		Want(t, d, HasEvent(api.EventSwitchoverAborted))
 		w.then(d)
 		if f := w.Cluster.Status.Failback; f == nil || f.Attempts != attempt || f.Reason != "it cannot" {
 			t.Fatalf("attempt %d: %+v", attempt, f)
@@ -139,7 +138,7 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 		if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseReady {
 			t.Fatalf("attempt %d: at once again: %+v (%s)", attempt, d.Status.PrimaryTransition, d.Status.Phase)
 		}
-		says(t, d, "because the last attempt was aborted: it cannot")
+		Want(t, d, HasMessage("aborted: it cannot"))
 		w.then(d)
 		w.Now = w.Now.Add(pause)
 		pause *= 2

@@ -41,7 +41,7 @@ func TestALongRecoveryShowsItsProgressAndNoReplicaJoins(t *testing.T) {
 		w := recovering(pr).notRecovered(api.ReasonProvisioning, "in progress")
 		w.Now = now.Add(48 * time.Hour)
 		d := Decide(w.Snapshot)
-		says(t, d, "Provisioning: "+want)
+		Want(t, d, HasPhase(api.PhaseProvisioning, api.ReasonProvisioning, want))
 		does(t, d)
 		promotes(t, d, "c1-1")
 		if got := d.Status.InstanceNames; len(got) != 1 {
@@ -58,9 +58,9 @@ func TestARecoveryThatCannotProceedBlocksTheClusterWithItsCause(t *testing.T) {
 		protocol.CauseBackupNotFound:     fresh().notRecovered("BackupNotFound", "create the Backup"),
 	} {
 		d := Decide(w.then(Decide(w.Snapshot)).Snapshot)
-		says(t, d, "Blocked: recovery cannot proceed: c")
-		if ready := condition(d, api.ConditionReady); ready.Reason != string(cause) {
-			t.Errorf("Ready has the reason %q, want %q", ready.Reason, cause)
+		Want(t, d, HasMessage("recovery cannot proceed: c"))
+		if ready := condition(d, api.ConditionReady); d.Status.Phase != api.PhaseBlocked || ready.Reason != string(cause) {
+			t.Errorf("%s (%s), want Blocked (%s)", d.Status.Phase, ready.Reason, cause)
 		}
 		if condition(d, api.ConditionFailoverBlocked).Status != metav1.ConditionFalse {
 			t.Errorf("%s is reported as a blocked failover", cause)
@@ -68,7 +68,7 @@ func TestARecoveryThatCannotProceedBlocksTheClusterWithItsCause(t *testing.T) {
 	}
 	w := recovering(failed)
 	d := Decide(w.Snapshot)
-	says(t, d, "ProvisioningFailed: c1-1: recovery failed (TargetInGap): choose another target")
+	Want(t, d, HasEvent(api.EventProvisioningFailed, "c1-1", string(failed.Cause), failed.LastError))
 	w.then(d).i(1).Report.Provision = &protocol.Provision{Step: protocol.StepRestoring}
-	says(t, Decide(w.Snapshot), "Provisioning: c1-1 is restoring")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseProvisioning, api.ReasonProvisioning, "c1-1 is restoring"))
 }

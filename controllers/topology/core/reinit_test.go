@@ -64,12 +64,9 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 
 	d := Decide(w.reinit("c1-3").Snapshot)
 	does(t, d, "delete Pod c1-3", "delete volume claim c1-3", "delete volume claim c1-3-binlog")
-	says(t, d, "Reinitialising: re-cloning c1-3 as requested: its Pod and PVCs are deleted, including 2 transactions that the primary does not have ("+set("3:1-2").String()+")")
-	says(t, d, "Degraded: c1-3 is being re-cloned: waiting for its Pod to terminate")
+	Want(t, d, HasEvent(api.EventReinitialising, "c1-3", "2 transactions", set("3:1-2").String()))
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReinitialising, "c1-3", "waiting for its Pod"))
 	followed(t, d, api.ReasonReinitialising, "c1-3 is being re-cloned")
-	if c := condition(d, api.ConditionReady); c.Reason != api.ReasonReinitialising {
-		t.Errorf("Ready says %s", c.Reason)
-	}
 	if a := d.Actions[0]; a.Grace != lifecycle.ReinitGrace || a.PodUID != "pod-3" {
 		t.Errorf("%+v", a)
 	}
@@ -95,7 +92,7 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	does(t, d, "create volumes c1-3", "create Pod c1-3")
-	says(t, d, "DataDiscarded: the data of c1-3 was discarded; a new clone follows")
+	Want(t, d, HasEvent(api.EventDataDiscarded, "c1-3"))
 	followed(t, d, api.ReasonReinitialised, "c1-3")
 	if d.Status.Reinit != nil {
 		t.Errorf("remembered %+v", d.Status.Reinit)
@@ -118,71 +115,71 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 	const semiSync = 1
 	spoken := map[string]bool{}
 	for _, tc := range []struct {
-		rule  string
+		code  string
 		name  string
 		world func() *world
 		says  string
 	}{
-		{"there is no such instance", "c1-9", sound, "there is no such instance; the instances are c1-1, c1-2, c1-3"},
-		{"it is being removed", "c1-3", func() *world { w := sound(); w.Cluster.Spec.Instances = 2; return w }, "kubectl cnmsql destroy c1 c1-3"},
-		{"it is the primary", "c1-1", sound, "promote another instance first (kubectl cnmsql promote c1 INSTANCE)"},
-		{"it is the primary", "c1-1", deadPrimary, "it is the primary"},
-		{"the primary is unhealthy", "c1-3", func() *world {
+		{"NoSuchInstance", "c1-9", sound, "there is no such instance; the instances are c1-1, c1-2, c1-3"},
+		{"BeingRemoved", "c1-3", func() *world { w := sound(); w.Cluster.Spec.Instances = 2; return w }, "kubectl cnmsql destroy c1 c1-3"},
+		{"IsPrimary", "c1-1", sound, "promote another instance first (kubectl cnmsql promote c1 INSTANCE)"},
+		{"IsPrimary", "c1-1", deadPrimary, "it is the primary"},
+		{"PrimaryUnhealthy", "c1-3", func() *world {
 			w := sound()
 			w.i(1).Pod.Terminating, w.Cluster.Spec.EnableSwitchoverOnDrain = true, new(false)
 			return w
 		}, "the Pod of the primary c1-1 is being stopped"},
-		{"it is about to become the primary", "c1-2", moving, "retry after the promotion"},
-		{"it is about to become the primary", "c1-2", failingOver, "retry after the promotion"},
-		{"it is fenced", "c1-3", func() *world { return sound().fence(3).halt(3) }, "kubectl cnmsql fence off c1 c1-3"},
-		{"a volume claim is not this Cluster's", "c1-3", func() *world { w := sound().claims(); w.i(3).Volumes[0].Ours = false; return w }, "PVC c1-3 is not owned by this Cluster"},
-		{"it only lacks a connection to the primary", "c1-3", func() *world { return sound().unreached(3) }, "check the network path to port 3306"},
-		{"the primary is being changed", "c1-3", moving, "a primary change is in progress"},
-		{"the primary is being changed", "c1-3", failingOver, "a primary change is in progress"},
-		{"there is no primary, and none is expected", "c1-3", torn, "c1-3 may have the last copy of the data"},
-		{"there is no primary, and none is expected", "c1-3", func() *world {
+		{"IsTargetPrimary", "c1-2", moving, "retry after the promotion"},
+		{"IsTargetPrimary", "c1-2", failingOver, "retry after the promotion"},
+		{"Fenced", "c1-3", func() *world { return sound().fence(3).halt(3) }, "kubectl cnmsql fence off c1 c1-3"},
+		{"ForeignVolume", "c1-3", func() *world { w := sound().claims(); w.i(3).Volumes[0].Ours = false; return w }, "PVC c1-3 is not owned by this Cluster"},
+		{"OnlyDisconnected", "c1-3", func() *world { return sound().unreached(3) }, "check the network path to port 3306"},
+		{"PrimaryChanging", "c1-3", moving, "a primary change is in progress"},
+		{"PrimaryChanging", "c1-3", failingOver, "a primary change is in progress"},
+		{"NoCloneSource", "c1-3", torn, "c1-3 may have the last copy of the data"},
+		{"NoCloneSource", "c1-3", func() *world {
 			w := wiped()
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 			return w
 		}, "none is expected"},
-		{"the primary is unhealthy", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
-		{"the primary is unhealthy", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
-		{"the primary is unhealthy", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
-		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
-		{"the primary and the image are of different series", "c1-3", func() *world {
+		{"PrimaryUnhealthy", "c1-3", func() *world { return sound().lose(1) }, "the primary c1-1 is unhealthy (failed): its Pod is gone"},
+		{"PrimaryUnhealthy", "c1-3", func() *world { w := sound(); w.i(1).Report = nil; return w }, "the primary c1-1 is unhealthy (unreachable)"},
+		{"PrimaryUnhealthy", "c1-3", func() *world { return sound().room(0, 1) }, "the primary c1-1 is unhealthy (cannot write)"},
+		{"CannotRecreate", "c1-3", func() *world { w := sound(); w.SpecProblem = "spec.imageName: bad"; return w }, "the spec is invalid: spec.imageName: bad"},
+		{"OtherSeries", "c1-3", func() *world {
 			w := sound()
 			w.Cluster.Spec.ImageName, w.Cluster.Status.ServerVersion = "mysql:9.7", "8.4.3"
 			w.i(1).Report.Server.Version = "8.4.3"
 			return w
 		}, "cannot be cloned from the primary c1-1, which runs 8.4.3"},
-		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "waiting for credentials"},
-		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
-		{"it could not be recreated", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
-		{"another Pod or PVC is being deleted", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
-		{"the group needs it for a majority", "c1-3", func() *world { return grouped(3).offline(2).view(1, 1, 3).fence(2) }, "which is no majority"},
-		{"another replica is catching up", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
-		{"it is replicating, and another replica is not yet", "c1-3", func() *world {
+		{"CannotRecreate", "c1-3", func() *world { w := sound(); w.NotReadyYet = "credentials"; return w }, "waiting for credentials"},
+		{"CannotRecreate", "c1-3", func() *world { w := sound(); w.UnfitCertificates = "Secret x: tls.crt ended"; return w }, "other instances reject: Secret x"},
+		{"CannotRecreate", "c1-3", func() *world { w := sound(); w.i(3).CertificateReady = false; return w }, "waiting for its certificate"},
+		{"OtherDisruption", "c1-3", func() *world { w := sound(); w.Cluster.Status.Reinit = going("c1-2"); return w }, "another Pod or PVC is being deleted"},
+		{"NeededForMajority", "c1-3", func() *world { return grouped(3).offline(2).view(1, 1, 3).fence(2) }, "which is no majority"},
+		{"ReplicaCatchingUp", "c1-3", func() *world { return sound().held(2, "1:1-40", "1:41-60") }, "c1-2 has not caught up with the primary yet"},
+		{"ReplicaAway", "c1-3", func() *world {
 			w := sound().held(2, "1:1-100, 2:1", "")
 			w.Cluster.Status.Reinit = going("c1-2")
 			w.i(2).Pod.Terminating = true
 			w.i(2).Volumes[0].Terminating = true
 			return w
 		}, "c1-2 is not replicating from the primary yet"},
-		{"it is replicating, and another replica is not yet", "c1-3", func() *world { return sound().lose(2) }, "c1-2 is not replicating from the primary yet"},
-		{"it is replicating, and another replica is not yet", "c1-3", func() *world {
+		{"ReplicaAway", "c1-3", func() *world { return sound().lose(2) }, "c1-2 is not replicating from the primary yet"},
+		{"ReplicaAway", "c1-3", func() *world {
 			w := sound()
 			w.i(2).Report.MySQL, w.i(2).Report.Provision = nil, &protocol.Provision{Step: protocol.StepCloning}
 			return w
 		}, "c1-2 is not replicating from the primary yet"},
-		{"commits need its acknowledgements", "c1-3", func() *world {
+		{"NeededForAcks", "c1-3", func() *world {
 			return sound().acknowledged(semiSync, api.DurabilityPreferred).held(2, "1:1-100, 2:1", "")
 		}, "commits wait for 1 acknowledgement, and only 0 other replicas are available"},
 	} {
-		t.Run(tc.rule+", "+tc.says, func(t *testing.T) {
+		t.Run(tc.code+", "+tc.says, func(t *testing.T) {
 			w := tc.world()
 			for n := range w.Instances {
 				if i := &w.Instances[n]; len(i.Volumes) == 1 && i.Volumes[0].UID == "" {
-					i.Volumes[0].UID, i.Volumes[0].Ours = "claim-"+i.Name, tc.rule != "a volume claim is not this Cluster's"
+					i.Volumes[0].UID, i.Volumes[0].Ours = "claim-"+i.Name, tc.code != "ForeignVolume"
 				}
 			}
 			d := Decide(w.reinit(tc.name).Snapshot)
@@ -191,18 +188,17 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 					t.Errorf("actions %q", actions(d))
 				}
 			}
-			rule := ReinitRules[slices.IndexFunc(ReinitRules, func(r ReinitRule) bool { return r.Name == tc.rule })]
+			rule := ReinitRules[slices.IndexFunc(ReinitRules, func(r ReinitRule) bool { return r.Code == tc.code })]
 			w.then(d)
 			if refused := w.asked() == ""; refused != rule.Refuses {
 				t.Errorf("refused %t, want %t", refused, rule.Refuses)
 			}
 			if rule.Refuses {
-				says(t, d, "ReinitRefused: "+tc.name+" cannot be re-cloned: ")
-				says(t, d, tc.says)
+				Want(t, d, HasEvent(api.EventReinitRefused, tc.name, tc.says))
 				followed(t, d, api.ReasonReinitRefused, tc.says)
 				return
 			}
-			says(t, d, tc.name+" is waiting to be re-cloned: ")
+			Want(t, d, HasMessage(tc.name+" is waiting to be re-cloned: "))
 			if !strings.Contains(d.Status.PhaseReason, tc.says) {
 				t.Errorf("the phase's reason does not say %q: %s", tc.says, d.Status.PhaseReason)
 			}
@@ -210,11 +206,11 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 				followed(t, d, api.ReasonReinitWaits, tc.says)
 			}
 		})
-		spoken[tc.rule] = true
+		spoken[tc.code] = true
 	}
 	for _, r := range ReinitRules {
-		if !spoken[r.Name] {
-			t.Errorf("no case is kept by the rule %q", r.Name)
+		if !spoken[r.Code] {
+			t.Errorf("no case is kept by the rule %q", r.Code)
 		}
 	}
 }
@@ -228,10 +224,10 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 	w := sound().claims().reinit("c1-3,c1-2")
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-2 "replica" false`, "delete Pod c1-2", "delete volume claim c1-2")
-	says(t, d, "c1-3 is waiting to be re-cloned: another Pod or PVC is being deleted")
+	Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: another Pod or PVC is being deleted"))
 	w.then(d)
 	does(t, Decide(w.Snapshot))
-	says(t, Decide(w.Snapshot), "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
+	Want(t, Decide(w.Snapshot), HasMessage("c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet"))
 	w.then(Decide(w.ended(2).Snapshot))
 	if w.asked() != "c1-3" {
 		t.Errorf("asked for %q", w.asked())
@@ -240,7 +236,7 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 	for range 3 {
 		d = Decide(w.Snapshot)
 		w.then(d)
-		says(t, d, "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
+		Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet"))
 		if w.Cluster.Status.Reinit != nil {
 			t.Fatal("both are away at once")
 		}
@@ -258,7 +254,7 @@ func TestReplicasThatOnlyReceiveAreMadeAnewOneAfterTheOther(t *testing.T) {
 	does(t, d, `label Pod c1-2 "replica" false`, "delete Pod c1-2", "delete volume claim c1-2")
 	w.then(d).ended(2)
 	d = Decide(w.Snapshot)
-	says(t, d, "c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet")
+	Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet"))
 	if d.Status.Discarding("c1-3") != nil {
 		t.Errorf("%q", actions(d))
 	}
@@ -336,7 +332,7 @@ func TestNothingIsMadeAnewBeforeThePodHasEnded(t *testing.T) {
 	w.i(3).Volumes, w.i(3).MissingVolumes = nil, []string{"c1-3"}
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "c1-3 is being re-cloned: waiting for its Pod to terminate")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReinitialising, "c1-3", "waiting for its Pod"))
 	if d.Status.Discarding("c1-3") == nil {
 		t.Error("the order is forgotten")
 	}
@@ -360,7 +356,7 @@ func TestDataThatAreStillThereAreKeptWhenThePrimaryFails(t *testing.T) {
 		if w.asked() != "c1-3" {
 			t.Errorf("%s: asked for %q", name, w.asked())
 		}
-		says(t, d, "c1-3 is waiting to be re-cloned: a primary change is in progress")
+		Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: a primary change is in progress"))
 	}
 	// It may be the best that there is.
 	w := sound().claims().reinit("c1-3").held(2, "1:1-90", "")
@@ -412,7 +408,7 @@ func TestAnInstanceWhoseDataGoIsNoCandidate(t *testing.T) {
 	w = sound().claims()
 	w.Cluster.Status.Reinit, w.Cluster.Status.TargetPrimary = going("c1-2"), "c1-2"
 	w.i(2).Volumes[0].Terminating = true
-	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: it is being re-cloned")
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "re-cloned"))
 }
 
 func TestAPodThatTakesItsTimeIsToldToHurry(t *testing.T) {
@@ -429,7 +425,7 @@ func TestAnInstanceThatIsRemovedMeanwhileKeepsWhatIsLeft(t *testing.T) {
 	if slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeleteVolume }) || d.Status.Reinit != nil {
 		t.Errorf("%q, remembered %+v", actions(d), d.Status.Reinit)
 	}
-	says(t, d, "ReinitRefused: c1-3 cannot be re-cloned: it is being removed")
+	Want(t, d, HasEvent(api.EventReinitRefused, "c1-3", "being removed"))
 }
 
 // The operator may end after any of its writes, and the next one knows the objects alone.

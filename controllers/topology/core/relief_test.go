@@ -79,7 +79,7 @@ func TestAPrimaryThatNoClientIsLedToIsRelieved(t *testing.T) {
 func TestThePrimaryThatOnlyTheOperatorDoesNotReachHandsOverWhenAsked(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
-	says(t, Decide(w.Snapshot), "the operator cannot reach the primary c1-1")
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventPrimaryUnreachable, "c1-1"))
 	w.Cluster.Status.TargetPrimary = "c1-3"
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Kind != api.TransitionSwitchover {
 		t.Errorf("transition %+v", tr)
@@ -135,7 +135,7 @@ func TestNobodyIsElectedWhileThePrimaryMayWriteByTheOthersWord(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; tr.Attempt != before.Attempt || d.Refresh || d.Recheck > time.Second {
 				t.Fatalf("transition %+v, refresh %t, looks again after %s", tr, d.Refresh, d.Recheck)
 			}
-			says(t, d, "no peer confirms it")
+			Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "no peer confirms it"))
 			w.vouching(true, false)
 			d = Decide(w.Snapshot)
 			if tr := d.Status.PrimaryTransition; tr == nil || tr.Kind != api.TransitionFailover || tr.To != "c1-2" || tr.Attempt == before.Attempt {
@@ -330,7 +330,7 @@ func TestAPrimaryThatNobodyReachesIsNotStoppedForWhoHasStillToReceive(t *testing
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 {
 		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
-	says(t, d, "it will be stopped once c1-2 has received its last recorded transactions")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "once c1-2 has received"))
 	if d := Decide(w.held(2, "1:1-100", "").Snapshot); d.Status.PrimaryTransition == nil {
 		t.Errorf("it has received everything: rule %q", d.Rule)
 	}

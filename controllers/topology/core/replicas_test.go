@@ -41,8 +41,8 @@ func TestAReplicaThatDoesNotReachAHealthyPrimaryIsBroken(t *testing.T) {
 				return
 			}
 			does(t, d, `label Pod c1-2 "replica" false`)
-			says(t, d, "Degraded: c1-2 has no connection to the primary c1-1: Can't connect; check the network path to port 3306")
-			says(t, d, "ReplicationBroken: c1-2 has no connection to the primary c1-1: Can't connect")
+			Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, "c1-2 has no connection to the primary c1-1: Can't connect", "port 3306"))
+			Want(t, d, HasEvent(api.EventReplicationBroken, "c1-2 has no connection to the primary c1-1: Can't connect"))
 			w.then(d)
 			w.i(2).Report.MySQL.Replication.IOError = "This was attempt 61/100, with a delay of 1 seconds between attempts. Message: Can't connect"
 			if again := Decide(w.Snapshot); !equality.Semantic.DeepEqual(again.Status, d.Status) || len(again.Events) > 0 {
@@ -70,7 +70,7 @@ func TestAReplicaThatIsNotLetInMayBeMadeAnew(t *testing.T) {
 	w := sound().claims().unreached(2)
 	w.i(2).Report.MySQL.Replication.IOErrno = 1045
 	d := Decide(w.Snapshot)
-	says(t, d, "c1-2 is denied access by the primary c1-1: Can't connect; if this persists, kubectl cnmsql reinit c1 c1-2 re-clones it")
+	Want(t, d, HasMessage("c1-2 is denied access by the primary c1-1: Can't connect; if this persists, kubectl cnmsql reinit c1 c1-2 re-clones it"))
 	w.then(d)
 	does(t, Decide(w.reinit("c1-2").Snapshot), "delete Pod c1-2", "delete volume claim c1-2")
 }
@@ -84,7 +84,7 @@ func TestARestartWaitsForAReplicaThatDoesNotReachThePrimary(t *testing.T) {
 	if !slices.Contains(d.Status.ReplicationBrokenInstances, "c1-3") || slices.Contains(actions(d), "delete Pod c1-2") {
 		t.Errorf("broken %v, actions %q", d.Status.ReplicationBrokenInstances, actions(d))
 	}
-	says(t, d, "c1-3 is not back yet")
+	Want(t, d, HasMessage("c1-3 is not back yet"))
 	w.i(3).Pod.RestartOrder = ""
 	if d := Decide(w.Snapshot); !slices.Contains(actions(d), "delete Pod c1-3") {
 		t.Errorf("its own restart waits: %q", actions(d))

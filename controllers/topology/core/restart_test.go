@@ -53,7 +53,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 	w := sound().with(api.AnnotationRestart, order)
 	d := Decide(w.Snapshot)
 	restarts(t, d, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1")
-	says(t, d, "Restarting: recreating Pod c1-2: a restart was requested")
+	Want(t, d, HasEvent(api.EventRestarting, "c1-2", "requested"))
 	w.then(d)
 	restarts(t, Decide(w.Snapshot), "", api.ReasonRestarting, "c1-2, c1-3, c1-1")
 	w.again(2).i(2).Pod.Ready = false
@@ -65,7 +65,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestartWaits, "c1-1; waiting: a primary change is in progress")
-	if m := d.Status.PrimaryTransition; d.Rule != "the primary needs a restart" || m == nil || m.To != "c1-2" || m.Kind != api.TransitionSwitchover || m.Cause != api.CauseRestart {
+	if m := d.Status.PrimaryTransition; d.Code != "PrimaryRestart" || m == nil || m.To != "c1-2" || m.Kind != api.TransitionSwitchover || m.Cause != api.CauseRestart {
 		t.Fatalf("rule %q, transition %+v", d.Rule, m)
 	}
 	w.then(d).stepDown("1:1-100").claimed().opened()
@@ -80,7 +80,7 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestarted, "")
-	says(t, d, "Restarted: all requested instances have a new Pod")
+	Want(t, d, HasEvent(api.EventRestarted))
 	w.then(d)
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestarted, "")
@@ -118,7 +118,7 @@ func TestAConfigurationThatNoServerStartsWithIsToldOnce(t *testing.T) {
 	w.i(3).Report.Server.ConfigHash, w.i(3).Report.Server.WantedConfigHash = "a", "b"
 	d := Decide(w.Snapshot)
 	const words = "mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
-	says(t, d, "InvalidSpec: "+words)
+	Want(t, d, HasEvent(api.EventInvalidSpec, words))
 	if c := condition(d, api.ConditionUpToDate); c.Reason != api.ReasonConfigurationRefused || c.Message != "outdated, and not restarted: c1-3; "+words {
 		t.Errorf("%s: %s", c.Reason, c.Message)
 	}
@@ -259,7 +259,7 @@ func TestARestartedPrimaryIsNotPreferredBeforeItsTurn(t *testing.T) {
 		t.Errorf("rule %q moves the role to %s", d.Rule, d.Status.PrimaryTransition.To)
 	}
 	w.again(3)
-	if d := Decide(w.Snapshot); d.Rule != "the primary needs a restart" || d.Status.PrimaryTransition.To != "c1-3" {
+	if d := Decide(w.Snapshot); d.Code != "PrimaryRestart" || d.Status.PrimaryTransition.To != "c1-3" {
 		t.Errorf("rule %q, transition %+v", d.Rule, d.Status.PrimaryTransition)
 	}
 }

@@ -26,28 +26,28 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 		name   string
 		change func(*world)
 		to     string
-		says   string
+		check  Check
 	}{
-		{"all hold the same", func(*world) {}, "c1-1", "promoting c1-1"},
-		{"all hold the same, one is preferred", func(w *world) { w.prefer("c1-3") }, "c1-3", ""},
+		{"all hold the same", func(*world) {}, "c1-1", All(HasCause(api.CauseStatusLost), HasEvent(api.EventFailoverStarted, "c1-1"))},
+		{"all hold the same, one is preferred", func(w *world) { w.prefer("c1-3") }, "c1-3", nil},
 		{"the last holder of the Lease holds all", func(w *world) {
 			w.held(2, "1:1-101", "")
 			w.Lease.Holder, w.Lease.Unchanged = "c1-2/x", api.PrimaryLeaseTTL
-		}, "c1-2", ""},
+		}, "c1-2", nil},
 		{"the last holder of the Lease holds all, and cannot write", func(w *world) {
 			w.held(2, "1:1-101", "").room(0, 2)
 			w.Lease.Holder, w.Lease.Unchanged = "c1-2/x", api.PrimaryLeaseTTL
-		}, "", "c1-2 cannot write: its data volume is full"},
+		}, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-2 cannot write: its data volume is full")},
 		{"another holds more than the last holder", func(w *world) {
 			w.held(2, "1:1-100, 2:1", "")
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/x", api.PrimaryLeaseTTL
-		}, "", "hold different transactions"},
-		{"one holds more, and nobody knows why", func(w *world) { w.held(3, "1:1-100, 3:1", "") }, "", "hold different transactions"},
-		{"what was received counts", func(w *world) { w.held(3, "1:1-90", "1:91-100") }, "c1-1", ""},
-		{"one does not answer", func(w *world) { w.silence(3) }, "", "c1-3 is unreachable"},
-		{"one is still writable", func(w *world) { w.i(2).Report.MySQL.ReadOnly, w.i(2).Report.MySQL.SuperReadOnly = false, false }, "", "c1-2 is still writable"},
-		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "", "waiting until the lease is released"},
-		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", "PVCs of an earlier Cluster"},
+		}, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "hold different transactions")},
+		{"one holds more, and nobody knows why", func(w *world) { w.held(3, "1:1-100, 3:1", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "hold different transactions")},
+		{"what was received counts", func(w *world) { w.held(3, "1:1-90", "1:91-100") }, "c1-1", nil},
+		{"one does not answer", func(w *world) { w.silence(3) }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-3 is unreachable")},
+		{"one is still writable", func(w *world) { w.i(2).Report.MySQL.ReadOnly, w.i(2).Report.MySQL.SuperReadOnly = false, false }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-2 is still writable")},
+		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "", HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld)},
+		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "PVCs of an earlier Cluster")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := forgotten()
@@ -57,7 +57,7 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 			if (tr == nil) != (tc.to == "") || tr != nil && (tr.To != tc.to || tr.Kind != api.TransitionFailover || tr.Generation != 1) {
 				t.Errorf("transition %+v: %s", tr, d.Status.PhaseReason)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -67,7 +67,7 @@ func TestOfALostStatusTheInstancesAreMadeAgainAndTheNextGenerationFollows(t *tes
 	w.Cluster.Status.CurrentPrimaryGeneration = 7
 	d := Decide(w.Snapshot)
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
-	says(t, d, "c1-1 is unreachable")
+	Want(t, d, HasMessage("c1-1 is unreachable"))
 	w = forgotten()
 	w.Cluster.Status.CurrentPrimaryGeneration = 7
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.Generation != 8 {
@@ -85,7 +85,7 @@ func TestAPromotionAfterALostStatusThatFailsIsDecidedAnew(t *testing.T) {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)
 	}
 	w.then(d).held(2, "1:1-101", "")
-	says(t, Decide(w.Snapshot), "hold different transactions")
+	Want(t, Decide(w.Snapshot), HasMessage("hold different transactions"))
 }
 
 func TestAVolumeThatGoesWhileTheStatusIsLostMakesNoEmptyPrimary(t *testing.T) {
@@ -117,13 +117,13 @@ func split() *world { return forgotten().held(2, "1:1-100, 2:1", "").held(3, "1:
 
 func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
 	w := split()
-	says(t, Decide(w.Snapshot), "hold different transactions; kubectl cnmsql accept-loss c1 INSTANCE")
+	Want(t, Decide(w.Snapshot), HasMessage("hold different transactions; kubectl cnmsql accept-loss c1 INSTANCE"))
 	l, problem := LossOf(w.Snapshot, "c1-2")
 	if problem != "" || !l.Lost.Equal(set("3:1")) {
 		t.Fatalf("%+v: %s", l, problem)
 	}
 	d := Decide(w.accepting("c1-2", "3:1").Snapshot)
-	says(t, d, "c1-3 has errant transactions that the primary c1-2 lacks")
+	Want(t, d, HasEvent(api.EventDiverged, "c1-3", "c1-2"))
 	// Until it has claimed, the mark is what lets c1-2 get past its own comparison.
 	for range 3 {
 		tr, marks := d.Status.PrimaryTransition, d.Status.Divergence
@@ -147,44 +147,45 @@ func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
 func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.T) {
 	const waits, followed, refused = "waits", "followed", "refused"
 	for _, tc := range []struct {
-		name       string
-		change     func(*world)
-		ends, says string
+		name   string
+		change func(*world)
+		ends   string
+		check  Check
 	}{
-		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, "LossAccepted"},
-		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, "the loss would exceed the accepted set"},
+		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, HasEvent(api.EventLossAccepted)},
+		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, HasEvent(api.EventAcceptLossRefused, "the loss would exceed the accepted set")},
 		{"a server that is down was recorded with more", func(w *world) {
 			st := &w.crash(1).Cluster.Status
 			st.InstanceNames, st.GTIDExecutedByInstance = []string{"c1-1", "c1-2", "c1-3"}, map[string]string{"c1-1": set("1:1-101").String()}
-		}, refused, "the loss would exceed the accepted set"},
+		}, refused, HasEvent(api.EventAcceptLossRefused, "the loss would exceed the accepted set")},
 		{"one goes on by the word of the others", func(w *world) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/pod-1", api.PrimaryLeaseTTL
 			w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
 			}
-		}, refused, "fence it"},
-		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, "being deleted (c1-1); a PVC is removed after its Pod"},
-		{"one is silent", func(w *world) { w.silence(1) }, refused, "c1-1 is unreachable and may still be a writable primary"},
-		{"one has no Pod", func(w *world) { w.lose(1) }, refused, "c1-1 is unreachable and may still be"},
-		{"a server hangs", func(w *world) { w.hang(1) }, refused, "c1-1 is unreachable and may still be"},
-		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, "it becomes read-only within a minute"},
-		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, "was refused: c1-2 cannot write"},
-		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, "do not belong to this Cluster"},
-		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, waits, "waiting until the lease is released"},
-		{"the facts are old", func(w *world) { w.Fresh = false }, waits, ""},
+		}, refused, HasEvent(api.EventAcceptLossRefused, "fence it")},
+		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, All(HasEvent(api.EventAcceptLossRefused), HasMessage("being deleted (c1-1); a PVC is removed after its Pod"))},
+		{"one is silent", func(w *world) { w.silence(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be a writable primary")},
+		{"one has no Pod", func(w *world) { w.lose(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be")},
+		{"a server hangs", func(w *world) { w.hang(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be")},
+		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, HasEvent(api.EventAcceptLossRefused, "it becomes read-only within a minute")},
+		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-2 cannot write")},
+		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, HasEvent(api.EventAcceptLossRefused, "do not belong to this Cluster")},
+		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, waits, HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld)},
+		{"the facts are old", func(w *world) { w.Fresh = false }, waits, nil},
 		{"all vouch for a holder that has no volume any more", func(w *world) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-4/pod-4", api.PrimaryLeaseTTL
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
 			}
-		}, waits, "no peer confirms it"},
+		}, waits, HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld, "no peer confirms it")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := split().accepting("c1-2", "3:1")
 			tc.change(w)
 			d := Decide(w.Snapshot)
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 			cleared := slices.Contains(actions(d), "clear accept-loss c1")
 			if tr := d.Status.PrimaryTransition; (tr != nil) != (tc.ends == followed) || cleared == (tc.ends == waits) {
 				t.Errorf("transition %+v, actions %q", tr, actions(d))

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +28,7 @@ func TestADuePodIsRecreatedWithoutDegradingTheCluster(t *testing.T) {
 	w := updating(2, "")
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-2")
-	says(t, d, "recreating Pod c1-2: the spec has changed")
+	Want(t, d, HasEvent(api.EventRestarting, "c1-2", "the spec has changed"))
 	if condition(d, api.ConditionReady).Status != metav1.ConditionTrue || condition(d, api.ConditionRestartFollowed).Type != "" {
 		t.Errorf("conditions %+v", d.Status.Conditions)
 	}
@@ -46,10 +46,10 @@ func TestADuePodWaitsForTheGuardsOfARestart(t *testing.T) {
 	w := updating(2, "")
 	w.i(3).Pod.Ready = false
 	d := Decide(w.Snapshot)
-	if all := strings.Join(actions(d), " "); strings.Contains(all, "delete Pod") {
-		t.Errorf("actions %s", all)
+	if hasAction(d, DeletePod) {
+		t.Errorf("actions %q", actions(d))
 	}
-	says(t, d, "the restart of c1-2 is waiting: c1-3 is not back yet")
+	Want(t, d, HasMessage("the restart of c1-2 is waiting: c1-3 is not back yet"))
 }
 
 // UP-01: the primary does not switch over to a replica that needs the same restart.
@@ -63,7 +63,7 @@ func TestARolloutSwitchesOverOnlyToAnUpdatedReplica(t *testing.T) {
 	w.i(3).Pod.Behind = true
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "no replica can take over")
+	Want(t, d, HasMessage("no replica can take over"))
 }
 
 func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
@@ -95,7 +95,7 @@ func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
 func TestAFailingPodIsRecreatedEvenIfItIsThePrimarys(t *testing.T) {
 	w := updating(1, api.UpdateByRestart).crash(1).free()
 	w.i(1).Report.Server.FailedStarts = 1
-	if all := strings.Join(actions(Decide(w.Snapshot)), " "); !strings.Contains(all, "delete Pod c1-1") {
+	if all := actions(Decide(w.Snapshot)); !slices.Contains(all, "delete Pod c1-1") {
 		t.Errorf("actions %s", all)
 	}
 }
@@ -103,7 +103,7 @@ func TestAFailingPodIsRecreatedEvenIfItIsThePrimarys(t *testing.T) {
 func TestFailbackWaitsForTheEndOfARollout(t *testing.T) {
 	w := updating(2, "")
 	w.i(2).Pod.Due, w.Cluster.Spec.FailoverPolicy.PreferredPrimary = "", []string{"c1-3"}
-	says(t, Decide(w.Snapshot), "waiting for the end of the rollout")
+	Want(t, Decide(w.Snapshot), HasMessage("waiting for the end of the rollout"))
 	if w.Cluster.Status.Rollout = nil; Decide(w.Snapshot).Code != "Failback" {
 		t.Error("no failback after the rollout")
 	}

@@ -35,7 +35,7 @@ func TestASidecarMovesThePrimaryOnlyToAPodWhoseSidecarsAreStable(t *testing.T) {
 				}
 				return
 			}
-			says(t, d, "SidecarNotReady: c1-1: its sidecar agent keeps exiting")
+			Want(t, d, HasEvent(api.ReasonSidecarNotReady, "c1-1: its sidecar agent keeps exiting"))
 			if ready := meta.FindStatusCondition(d.Status.Conditions, api.ConditionReady); ready.Reason != api.ReasonSidecarNotReady {
 				t.Errorf("Ready: %+v", ready)
 			}

@@ -33,7 +33,7 @@ func TestPrimaryThatComesBackDuringItsFailoverTakesNothingBackAndOneFailoverIsCo
 		if tr := d.Status.PrimaryTransition; tr == nil || tr.To != "c1-2" || tr.Attempt != "attempt-new" || d.Status.TargetPrimary != "c1-2" {
 			t.Fatalf("transition %+v, target %s", tr, d.Status.TargetPrimary)
 		}
-		if slices.ContainsFunc(actions(d), func(a string) bool { return strings.Contains(a, `"primary" true`) }) {
+		if slices.ContainsFunc(slices.Concat(d.First, d.Actions), func(a Action) bool { return a.Role == api.RolePrimary }) {
 			t.Errorf("a label of the primary is given: %q", actions(d))
 		}
 		w.then(d)
@@ -71,7 +71,7 @@ func TestAnUnreachableBystanderStopsNoSwitchoverAndNoCancelling(t *testing.T) {
 	w := moving().silence(3)
 	w.i(3).Pod.Ready = false
 	d := Decide(w.Snapshot)
-	if d.Status.PrimaryTransition == nil || d.Rule != "a switchover is running" {
+	if d.Status.PrimaryTransition == nil || d.Code != "SwitchoverRunning" {
 		t.Fatalf("%s: %s", d.Rule, d.Status.PhaseReason)
 	}
 	// An operator that has just started goes on from the status alone.
@@ -150,8 +150,8 @@ func TestLivePrimaryIsNeverJudgedByWhatOthersHold(t *testing.T) {
 	if !slices.Equal(d.Status.DivergedInstances, []string{"c1-3"}) || d.Status.PrimaryFailingSince != nil {
 		t.Errorf("diverged %v, failing since %v", d.Status.DivergedInstances, d.Status.PrimaryFailingSince)
 	}
-	for _, a := range actions(d) {
-		if strings.Contains(a, "c1-1") {
+	for _, a := range slices.Concat(d.First, d.Actions) {
+		if a.Instance == "c1-1" {
 			t.Errorf("the primary is touched: %q", a)
 		}
 	}
@@ -198,7 +198,7 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 		for _, c := range Explain(w.Snapshot).Decision.Writes {
 			writes = append(writes, c.Field)
 		}
-		if d.Status.PrimaryFailingSince != nil || d.Rule != "the primary is healthy" || len(d.Actions) > 1 {
+		if d.Status.PrimaryFailingSince != nil || d.Code != "PrimaryHealthy" || len(d.Actions) > 1 {
 			t.Fatalf("pass %d: rule %s, %q", n, d.Rule, actions(d))
 		}
 		if n == 1 {
@@ -210,7 +210,7 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 	if len(writes) > 0 {
 		t.Errorf("written in 38 passes in which nothing was new: %q", writes)
 	}
-	says(t, Decide(w.Snapshot), "Found 4 prepared transactions")
+	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseDegraded, api.ReasonServerDoesNotStart, "Found 4 prepared transactions"))
 }
 
 func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *testing.T) {
@@ -271,7 +271,7 @@ func TestAPrimaryWhosePodEndedWithoutAnErrorIsReplacedAndMadeAgain(t *testing.T)
 	w := sound().silence(1)
 	w.i(1).Pod.Ended, w.i(1).Pod.Running, w.i(1).Pod.Ready = "Succeeded", false, false
 	d := Decide(w.Snapshot)
-	says(t, d, "its Pod is Succeeded")
+	Want(t, d, HasEvent(api.EventPrimaryFailing, "Succeeded"))
 	if !slices.Contains(actions(d), "delete Pod c1-1") {
 		t.Errorf("actions %q", actions(d))
 	}
@@ -290,7 +290,7 @@ func TestAFormerPrimaryThatComesBackWithMoreIsNamedAndKeptOutOfServiceWithItsDat
 	r.Server, r.MySQL = protocol.Server{State: protocol.ServerRunning}, sound().stepDown("").held(1, "1:1-101", "").i(1).Report.MySQL
 	for range 3 {
 		d := Decide(w.Snapshot)
-		says(t, d, "Degraded: c1-1 has diverged from the primary ("+set("1:101").String()+")")
+		Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonDiverged, "c1-1", set("1:101").String()))
 		if !slices.Equal(d.Status.DivergedInstances, []string{"c1-1"}) || d.Status.PrimaryFailingSince != nil {
 			t.Errorf("diverged %v, failing since %v", d.Status.DivergedInstances, d.Status.PrimaryFailingSince)
 		}

@@ -49,7 +49,7 @@ func TestBlockedWritesComeFirstWithTheServersOwnCount(t *testing.T) {
 	w.i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000, Unacknowledged: true}
 	d = Decide(w.Snapshot)
 	shows(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
-	says(t, d, "Degraded: "+blocked)
+	Want(t, d, HasMessagePrefix(blocked))
 
 	// Replicas that are about to connect are no alarm.
 	shows(t, Decide(waitsForTwo().Snapshot), api.PhaseReady, api.ReasonHealthy)
@@ -60,7 +60,7 @@ func TestCommitsThatWaitForNoAcknowledgementComeFirstAndNameNoCause(t *testing.T
 	w.i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000}
 	d := Decide(w.Snapshot)
 	shows(t, d, api.PhaseDegraded, api.ReasonCommitsWait)
-	says(t, d, "Degraded: writes are blocked: commits on c1-1 do not complete, and none waits for an acknowledgement (check")
+	Want(t, d, HasMessage("writes are blocked: commits on c1-1 do not complete, and none waits for an acknowledgement (check"), HasMessagePrefix("writes are blocked"))
 }
 
 func TestAWithheldPodNamesWhatItWaitsFor(t *testing.T) {
@@ -100,7 +100,7 @@ func TestAWithheldPodNamesWhatItWaitsFor(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)
 			shows(t, d, api.PhaseDegraded, tc.reason)
-			says(t, d, tc.says)
+			Want(t, d, HasMessage(tc.says))
 			if text := d.Status.PhaseReason + WaysOn(&d.Status); strings.Contains(text, " back") || strings.Contains(text, "being created") {
 				t.Errorf("misleading: %s", text)
 			}

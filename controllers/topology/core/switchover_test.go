@@ -37,8 +37,7 @@ func TestSwitchoverIsRefusedWithTheReason(t *testing.T) {
 			if d.Status.PrimaryTransition != nil || d.Status.TargetPrimary != "c1-1" {
 				t.Errorf("transition %+v, target %s", d.Status.PrimaryTransition, d.Status.TargetPrimary)
 			}
-			says(t, d, "SwitchoverRefused: ")
-			says(t, d, want)
+			Want(t, d, HasEvent(api.EventSwitchoverRefused, want))
 			if p := w.then(d).i(1).Pod; p.Role != api.RolePrimary || !p.Routable || p.Terminating {
 				t.Error("the primary was touched")
 			}
@@ -98,7 +97,7 @@ func TestSwitchoverThatIsAskedForWaitsForAWritablePrimary(t *testing.T) {
 	w.Cluster.Status.TargetPrimary = "c1-2"
 	w.i(1).Report.MySQL.ReadOnly = true
 	d := Decide(w.Snapshot)
-	if d.Rule != "the primary is not writable yet" || d.Status.TargetPrimary != "c1-2" || d.Status.PrimaryTransition != nil {
+	if d.Code != "PrimaryOpening" || d.Status.TargetPrimary != "c1-2" || d.Status.PrimaryTransition != nil {
 		t.Errorf("rule %q, target %s", d.Rule, d.Status.TargetPrimary)
 	}
 }
@@ -112,7 +111,7 @@ func TestDrainedPrimaryHandsOverToTheBestReplica(t *testing.T) {
 	}
 	w.lose(2).lose(3)
 	d = Decide(w.Snapshot)
-	says(t, d, "no replica can take over")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonInstancesNotReady, "no replica can take over"))
 	if d.Recheck > time.Second {
 		t.Errorf("looks again after %s", d.Recheck)
 	}
@@ -234,7 +233,7 @@ func TestRunningSwitchover(t *testing.T) {
 				t.Errorf("target %s", d.Status.TargetPrimary)
 			}
 			if tc.want == withdrawn {
-				says(t, d, api.EventSwitchoverAborted+": the switchover from c1-1 to c1-2 was aborted: ")
+				Want(t, d, HasEvent(api.EventSwitchoverAborted, "from c1-1 to c1-2"))
 			}
 			if tc.actions != nil {
 				does(t, d, tc.actions...)

@@ -12,18 +12,19 @@ import (
 func TestASwitchoverTargetMustBeReady(t *testing.T) {
 	const refused, waits, starts = "refused", "waits", "starts"
 	for _, tc := range []struct {
-		name       string
-		change     func(*world)
-		want, says string
+		name   string
+		change func(*world)
+		want   string
+		check  Check
 	}{
-		{"exceeds maxReadyLag", func(w *world) { w.lag(2, time.Minute) }, refused, "c1-2 cannot become the primary: it is not Ready because its lag exceeds maxReadyLag (30s)"},
-		{"not Ready for another reason", func(w *world) { w.lag(2, time.Second) }, refused, "its Pod is not Ready"},
-		{"just started, and far behind", func(w *world) { w.lag(2, time.Hour).i(2).Report.Server.Since = now }, refused, "exceeds maxReadyLag"},
-		{"just started, and not probed yet", func(w *world) { w.lag(2, time.Second).i(2).Report.Server.Since = now }, waits, "its Pod is not Ready"},
+		{"exceeds maxReadyLag", func(w *world) { w.lag(2, time.Minute) }, refused, HasEvent(api.EventSwitchoverRefused, "c1-2", "maxReadyLag (30s)")},
+		{"not Ready for another reason", func(w *world) { w.lag(2, time.Second) }, refused, HasEvent(api.EventSwitchoverRefused, "its Pod is not Ready")},
+		{"just started, and far behind", func(w *world) { w.lag(2, time.Hour).i(2).Report.Server.Since = now }, refused, HasEvent(api.EventSwitchoverRefused, "maxReadyLag")},
+		{"just started, and not probed yet", func(w *world) { w.lag(2, time.Second).i(2).Report.Server.Since = now }, waits, nil},
 		{"the primary cannot write its heartbeat", func(w *world) {
 			w.lag(2, time.Minute).i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 60_000}
-		}, starts, "switching over"},
-		{"Ready", func(w *world) { w.lag(2, time.Second).i(2).Pod.Ready = true }, starts, "switching over"},
+		}, starts, HasEvent(api.EventSwitchoverStarted)},
+		{"Ready", func(w *world) { w.lag(2, time.Second).i(2).Pod.Ready = true }, starts, HasEvent(api.EventSwitchoverStarted)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound().readyWithin(30 * time.Second)
@@ -40,9 +41,7 @@ func TestASwitchoverTargetMustBeReady(t *testing.T) {
 			if got != tc.want || told != (got == refused) {
 				t.Errorf("it %s, want %s; events %q", got, tc.want, events(d))
 			}
-			if got != waits {
-				says(t, d, tc.says)
-			}
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -62,6 +61,6 @@ func TestAFailoverReportsItsRiskAsItsVerdictDoes(t *testing.T) {
 		if d.Risk != tc.risk || d.Status.PrimaryTransition == nil {
 			t.Errorf("risk %+v, want %+v: %s", d.Risk, tc.risk, d.Status.PhaseReason)
 		}
-		says(t, d, tc.says)
+		Want(t, d, HasVerdict(tc.says))
 	}
 }

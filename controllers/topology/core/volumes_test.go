@@ -23,8 +23,8 @@ func TestAPrimaryOnAFullVolumeIsReplacedByAReplicaWithRoom(t *testing.T) {
 	w := sound().room(0, 1).room(1<<29, 2, 3)
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "Degraded: the primary c1-1 cannot write: its data volume is full")
-	says(t, d, "VolumeNotWritable: the primary c1-1 cannot write: its data volume is full")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonVolumeNotWritable, "c1-1", "data volume is full"))
+	Want(t, d, HasEvent(api.EventVolumeNotWritable, "c1-1", "data volume is full"))
 	if c := condition(d, api.ConditionReady); c.Reason != api.ReasonVolumeNotWritable || d.Recheck != api.PrimaryLeaseTTL {
 		t.Errorf("reason %s, recheck %s", c.Reason, d.Recheck)
 	}
@@ -34,7 +34,7 @@ func TestAPrimaryOnAFullVolumeIsReplacedByAReplicaWithRoom(t *testing.T) {
 	d = Decide(w.Snapshot)
 	// Nothing can be handed over: its manager ends the server, and the lease is free.
 	does(t, d, "delete Pod c1-1")
-	if d.Rule != "the primary has failed" {
+	if d.Code != "PrimaryFailed" {
 		t.Errorf("rule %s", d.Rule)
 	}
 
@@ -59,9 +59,9 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyHasRoom(t *testing.T) {
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 	d := Decide(w.Snapshot)
 	does(t, d)
-	says(t, d, "its data volume is full, and no replica can take over")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonVolumeNotWritable, "no replica can take over"))
 	w.Cluster.Status.TargetPrimary = "c1-2"
-	says(t, Decide(w.Snapshot), "SwitchoverRefused: c1-2 cannot become the primary: its data volume is full")
+	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "data volume is full"))
 }
 
 func TestASwitchoverAwayFromAFullVolumeIsNotKeptBack(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAnElectedInstanceWhoseVolumeFillsIsReplacedIfAnotherHasRoom(t *testing.
 	does(t, Decide(w.Snapshot), "delete Pod c1-2")
 	d := Decide(w.room(0, 3).Snapshot)
 	does(t, d)
-	says(t, d, "c1-2 is being promoted in place of c1-1, but must wait: its data volume is full")
+	Want(t, d, HasCode("FailoverRunning"), HasMessage("c1-2", "data volume is full"))
 	w.room(1<<29, 3).i(2).Pod.Terminating = true
 	if tr := Decide(w.free().Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
 		t.Errorf("transition %+v", tr)
@@ -88,7 +88,7 @@ func TestAnElectedInstanceWhoseVolumeFillsIsReplacedIfAnotherHasRoom(t *testing.
 
 func TestAReplicaOnAFullVolumeIsNoCandidateAndIsTold(t *testing.T) {
 	d := Decide(sound().room(0, 2).Snapshot)
-	says(t, d, "Degraded: c1-2 cannot write: its data volume is full")
+	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonVolumeNotWritable, "c1-2", "data volume is full"))
 
 	w := deadPrimary().room(0, 2)
 	w.i(3).Report.Volumes = []protocol.Volume{{Name: protocol.VolumeBinlog, AvailableBytes: 1 << 30}}
@@ -102,7 +102,7 @@ func TestAReplicaOnAFullVolumeIsNoCandidateAndIsTold(t *testing.T) {
 	if d.Status.PrimaryTransition != nil {
 		t.Fatalf("transition %+v", d.Status.PrimaryTransition)
 	}
-	says(t, d, "c1-2 holds transactions that c1-3 does not")
+	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "c1-2 holds transactions that c1-3 does not"))
 	if slices.ContainsFunc(d.Status.LastElection.Candidates, func(c api.Candidate) bool { return c.Instance == "c1-2" && c.Eligible }) {
 		t.Error("c1-2 is eligible")
 	}
@@ -125,10 +125,10 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyWouldTakeOver(t *testing.T) {
 			w := tc.world().room(0, 1)
 			w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 			d := Decide(w.Snapshot)
-			if slices.Contains(actions(d), "delete Pod c1-1") || d.Rule != "the primary cannot write to its volume" {
+			if slices.Contains(actions(d), "delete Pod c1-1") || d.Code != "PrimaryStorageFailed" {
 				t.Errorf("%s: %q", d.Rule, actions(d))
 			}
-			says(t, d, tc.says)
+			Want(t, d, HasMessage(tc.says))
 		})
 	}
 }
@@ -139,7 +139,7 @@ func TestASwitchoverThatAFullVolumeKeepsFromEndingBecomesAFailover(t *testing.T)
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Minute)))
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-1")
-	says(t, d, "its data volume is full, so it cannot hand over")
+	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "data volume is full"))
 }
 
 func TestALossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
@@ -148,7 +148,7 @@ func TestALossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
 	w.Cluster.Annotations = map[string]string{api.AnnotationAcceptLoss: "c1-2="}
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-1")
-	if d.Rule != "a loss was accepted" {
+	if d.Code != "LossAccepted" {
 		t.Errorf("rule %s", d.Rule)
 	}
 }

@@ -74,7 +74,7 @@ func TestABrokenReplicaStaysWhileItAloneHoldsAnAcknowledgedCommit(t *testing.T) 
 
 // Reinit refuses a fenced instance.
 func TestScaleDownAdvisesEndingTheFenceOfAReplicaThatStays(t *testing.T) {
-	says(t, Decide(toScale(2).fence(2).halt(2).Snapshot), "c1-2 is fenced (kubectl cnmsql fence off c1 c1-2)")
+	Want(t, Decide(toScale(2).fence(2).halt(2).Snapshot), HasMessage("c1-2 is fenced (kubectl cnmsql fence off c1 c1-2)"))
 }
 
 func TestARestartDoesNotWaitForWhatOnlyItCanFix(t *testing.T) {

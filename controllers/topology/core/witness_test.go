@@ -135,99 +135,101 @@ func TestTheWaitForMachinesThatBootIsNotBegunAnew(t *testing.T) {
 }
 
 func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T) {
-	const lost = "an acknowledged commit may exist only"
+	blocked := func(parts ...string) Check { return HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, parts...) }
+	lossless := All(IsMissing("c1-2", 0), HasRisk(Risk{}))
+	unacknowledged := HasRisk(Risk{Unacknowledged: true})
 	for _, tc := range []struct {
 		name   string
 		world  func() *world
 		winner string
-		says   string
+		check  Check
 	}{
-		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", "holds all known transactions"},
+		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", lossless},
 		{"one acknowledges, one is silent, required", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3) }, "",
-			lost + " on unreachable instances (c1-3); one of them must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred"},
+			blocked("unreachable instances (c1-3)", "before c1-2 is promoted", "mysql.semiSync.dataDurability to preferred")},
 		{"one acknowledges, one has been silent for long, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout)
-		}, "c1-2", lost + " there"},
-		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", "unreachable and not checked: c1-3"},
+		}, "c1-2", HasRisk(Risk{UnreadAckers: true})},
+		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", All(lossless, IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"semi-sync is off, required", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil
 			return w
-		}, "c1-2", "c1-3"},
+		}, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"nobody has seen yet how many the primary waits for", func() *world {
 			w := deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3)
 			w.Cluster.Status.SemiSync = nil
 			return w
-		}, "", lost},
+		}, "", blocked("(c1-3)")},
 		{"fewer acknowledge than are configured", func() *world {
 			w := deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3)
 			w.Cluster.Status.SemiSync.Effective = 1
 			return w
-		}, "", lost},
+		}, "", blocked("(c1-3)")},
 		{"it was switched off a moment ago, and the primary still waited", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
 			return w
-		}, "", lost},
+		}, "", blocked("(c1-3)")},
 		{"the primary committed without acknowledgements, required", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
-		}, "", "c1-2 is missing 17 of its transactions; c1-1 must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred"},
+		}, "", All(blocked("c1-1 must come back", "mysql.semiSync.dataDurability to preferred"), IsMissing("c1-2", 17))},
 		{"the same, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).lapse(3, "1:1-117")
-		}, "c1-2", "it is missing 17 of the primary's last known transactions; c1-1 committed without acknowledgements"},
+		}, "c1-2", All(unacknowledged, IsMissing("c1-2", 17))},
 		{"the same, and the winner has received all that was seen", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117").held(2, "1:1-100", "1:101-117")
-		}, "c1-2", "the commits of its last seconds may be lost"},
+		}, "c1-2", All(unacknowledged, IsMissing("c1-2", 0))},
 		{"servers that are no instances acknowledged, required", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).outsiders()
-		}, "", "c1-1 accepted acknowledgements from external replicas, and c1-2 may be missing its last commits; c1-1 must come back before c1-2 is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss"},
+		}, "", blocked("external replicas", "c1-1 must come back", "mysql.semiSync.dataDurability to preferred", "accept the loss")},
 		{"the same, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).outsiders()
-		}, "c1-2", "c1-1 accepted acknowledgements from external replicas, so the commits of its last seconds may be lost"},
+		}, "c1-2", All(unacknowledged, HasVerdict("external replicas"))},
 		{"the same, required, and the primary can be read again", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).outsiders()
 			report := sound().i(1).Report
 			report.MySQL.ReadOnly, report.MySQL.SuperReadOnly, report.Role.ResumeRefused = true, true, "its watchdog process does not run"
 			w.i(1).Report = report
 			return w
-		}, "c1-2", "holds all known transactions"},
+		}, "c1-2", IsMissing("c1-2", 0)},
 		{"an earlier primary did", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(2, "1:1-117")
-		}, "c1-2", "holds all known transactions"},
+		}, "c1-2", lossless},
 		{"semi-sync is off, and the primary went on without before", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
 			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
 			return w
-		}, "c1-2", "holds all known transactions"},
+		}, "c1-2", lossless},
 		{"what it had cannot be read", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).lapse(3, "").lapseText("garbage")
-		}, "", "status.semiSync.lapse.executed cannot be read"},
+		}, "", HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "status.semiSync.lapse.executed")},
 		{"who never had data acknowledged nothing", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-3")
 			return w
-		}, "c1-2", "holds all known transactions"},
+		}, "c1-2", lossless},
 		{"who lost its data and is made anew may have acknowledged", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
 			return w
-		}, "", lost},
+		}, "", blocked("c1-3")},
 		{"a server that hangs is not read", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 			w.i(3).Report.MySQL = nil
 			return w
-		}, "", lost},
+		}, "", blocked("c1-3")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)
 			e := d.Status.LastElection
-			if e == nil || e.Winner != tc.winner || !strings.Contains(e.Verdict, tc.says) {
-				t.Fatalf("election %+v, want %q, %q", e, tc.winner, tc.says)
+			if e == nil || e.Winner != tc.winner {
+				t.Fatalf("election %+v, want %q", e, tc.winner)
 			}
 			if tr := d.Status.PrimaryTransition; (tr == nil) != (tc.winner == "") {
 				t.Errorf("transition %+v", tr)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -295,9 +297,10 @@ func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T)
 					t.Errorf("%s is %s (%s)", kind, c.Status, c.Reason)
 				}
 			}
-			if c := condition(d, api.ConditionReady); tc.waits && c.Reason != api.ReasonWitnessesAwaited || len(events(d)) > 0 && strings.Contains(events(d)[0], api.EventFailoverBlocked) {
-				t.Errorf("Ready is %s, events %q", c.Reason, events(d))
+			if c := condition(d, api.ConditionReady); tc.waits && c.Reason != api.ReasonWitnessesAwaited {
+				t.Errorf("Ready is %s", c.Reason)
 			}
+			Want(t, d, HasNoEvent(api.EventFailoverBlocked))
 		})
 	}
 }
@@ -348,16 +351,16 @@ func TestThePrimaryThatCameBackNeedsNoWitnesses(t *testing.T) {
 		name   string
 		change func(*world)
 		winner string
-		says   string
+		check  Check
 	}{
-		{"it holds what all hold", func(*world) {}, "c1-1", "c1-1 came back and resumes as primary"},
-		{"it holds more transactions", func(w *world) { w.held(1, "1:1-120", "") }, "c1-1", "c1-1 came back and resumes as primary"},
-		{"another is preferred", func(w *world) { w.prefer("c1-3") }, "c1-1", "c1-1 came back and resumes as primary"},
-		{"it lost what it had", func(w *world) { w.held(1, "1:1-99", "").held(3, "1:1-99", "") }, "", "unreachable instances (c1-2"},
-		{"another holds more of its own", func(w *world) { w.held(3, "1:1-101", "") }, "", "unreachable instances (c1-2"},
-		{"its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, "c1-3", "but it holds all transactions of c1-1, which committed"},
-		{"the same, and it holds more", func(w *world) { w.i(1).Pod.Terminating = true; w.held(1, "1:1-101", "") }, "", "c1-1 holds transactions that c1-3 does not"},
-		{"it has failed", func(w *world) { w.crash(1) }, "", "unreachable instances (c1-2"},
+		{"it holds what all hold", func(*world) {}, "c1-1", HasEvent(api.EventPrimaryRecovered, "c1-1")},
+		{"it holds more transactions", func(w *world) { w.held(1, "1:1-120", "") }, "c1-1", HasEvent(api.EventPrimaryRecovered, "c1-1")},
+		{"another is preferred", func(w *world) { w.prefer("c1-3") }, "c1-1", HasEvent(api.EventPrimaryRecovered, "c1-1")},
+		{"it lost what it had", func(w *world) { w.held(1, "1:1-99", "").held(3, "1:1-99", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "(c1-2")},
+		{"another holds more of its own", func(w *world) { w.held(3, "1:1-101", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "(c1-2")},
+		{"its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, "c1-3", HasVerdict("holds all transactions of c1-1")},
+		{"the same, and it holds more", func(w *world) { w.i(1).Pod.Terminating = true; w.held(1, "1:1-101", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "c1-1 holds transactions that c1-3 does not")},
+		{"it has failed", func(w *world) { w.crash(1) }, "", HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "(c1-2")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := lost()
@@ -370,7 +373,7 @@ func TestThePrimaryThatCameBackNeedsNoWitnesses(t *testing.T) {
 			if tc.winner == "c1-1" && (d.Status.PrimaryTransition != nil || d.Status.TargetPrimary != tc.winner) {
 				t.Errorf("transition %+v, target %s", d.Status.PrimaryTransition, d.Status.TargetPrimary)
 			}
-			says(t, d, tc.says)
+			Want(t, d, tc.check)
 		})
 	}
 }
@@ -400,7 +403,7 @@ func TestAFailoverHeldBackForAWitnessIsToldOnceAndGoesOnWhenItAnswers(t *testing
 	w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 	third := w.i(3).Report
 	d := Decide(w.silence(3).Snapshot)
-	says(t, d, "FailoverBlocked: the primary c1-1 has failed")
+	Want(t, d, HasEvent(api.EventFailoverBlocked, "c1-1"))
 	if c := condition(d, api.ConditionFailoverBlocked); c.Reason != api.ReasonWitnessesMissing || c.Status != "True" {
 		t.Errorf("condition %+v", c)
 	}

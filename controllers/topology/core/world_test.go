@@ -317,14 +317,6 @@ func does(t *testing.T, d Decision, want ...string) {
 	}
 }
 
-func says(t *testing.T, d Decision, want string) {
-	t.Helper()
-	all := d.Rule + "\n" + string(d.Status.Phase) + ": " + d.Status.PhaseReason + "\n" + strings.Join(events(d), "\n")
-	if !strings.Contains(all, want) {
-		t.Errorf("nothing says %q:\n%s", want, all)
-	}
-}
-
 // condition is one of a decision's conditions.
 func condition(d Decision, kind string) metav1.Condition {
 	if c := meta.FindStatusCondition(d.Status.Conditions, kind); c != nil {
