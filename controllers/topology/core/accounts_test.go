@@ -44,7 +44,7 @@ func TestDamagedAccountsAreReportedOnceWithARemedy(t *testing.T) {
 	}
 }
 
-func TestAManagerThatRepairsItsAccountsNeedsNoAdviceAboutTheSecret(t *testing.T) {
+func TestAccountRepairGivesNoAdviceAboutTheSecret(t *testing.T) {
 	i := sound().i(2)
 	i.Report.Server, i.Report.Accounts = protocol.Server{State: protocol.ServerStarting, LoginRefused: true}, &protocol.Accounts{}
 	if message, _ := health.Problem(i); !strings.HasSuffix(message, "is repairing the internal accounts from the Secrets") {

@@ -34,8 +34,8 @@ func TestAckWarning(t *testing.T) {
 	three := func(need int32, d api.DataDurability) *world {
 		return sound().acknowledged(need, d).ackers("c1-2", "c1-3")
 	}
-	hurried := pair()
-	hurried.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 10_000
+	withTimeout := pair()
+	withTimeout.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 10_000
 	for _, tc := range []struct {
 		name, removed string
 		world         *world
@@ -44,13 +44,13 @@ func TestAckWarning(t *testing.T) {
 		{"the only replica", "c1-2", pair(), "commits will block while c1-2 is out of service: they need 1 acknowledgement, and only 0 would be available. " +
 			"To keep writing, first add a replica (raise spec.instances) or set spec.mysql.semiSync.enabled to false"},
 		{"the primary, whose only replica is promoted", "c1-1", pair(), "commits will block while c1-1"},
-		{"with a timeout", "c1-2", hurried, "commits will block for up to 10s, and then continue unacknowledged, while"},
+		{"with a timeout", "c1-2", withTimeout, "commits will block for up to 10s, and then continue unacknowledged, while"},
 		{"the other was just fenced", "c1-2", three(1, api.DurabilityPreferred).with(api.AnnotationFencing, "c1-3"), "commits will block"},
 		{"one of two that are required", "c1-2", three(2, api.DurabilityRequired), "only 1 would be available. To keep writing, first add a replica (raise spec.instances) or lower spec.minSyncReplicas"},
 		{"one of two that are preferred", "c1-2", three(2, api.DurabilityPreferred), ""},
 		{"another acknowledges", "c1-2", three(1, api.DurabilityRequired), ""},
 		{"the primary of three", "c1-1", three(1, api.DurabilityRequired), ""},
-		{"it acknowledges nothing anyway", "c1-2", pair().ackers(), ""},
+		{"it is not an acker", "c1-2", pair().ackers(), ""},
 		{"without semi-sync", "c1-2", sound(), ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -61,15 +61,15 @@ func TestAckWarning(t *testing.T) {
 	}
 }
 
-func TestAdviceAndEventsWarnBeforeTheLastAckerGoes(t *testing.T) {
+func TestMessagesWarnBeforeTheLastAckerIsRemoved(t *testing.T) {
 	const warning = "; commits will block while c1-2 is out of service"
 	Want(t, Decide(pair().duplicateKey(2).Snapshot), HasMessage("kubectl cnmsql reinit c1 c1-2 re-clones it"+warning))
 	Want(t, Decide(pair().claims().duplicateKey(2).reinit("c1-2").Snapshot), HasEvent(api.EventReinitialising, "the clone source is c1-1"+warning))
 	Want(t, Decide(pair().with(api.AnnotationRestart, order).Snapshot), HasEvent(api.EventRestarting, "a restart was requested"+warning))
 }
 
-// The remedy that the warning gives.
-func TestAReplicaCanBeAddedBesideABrokenOrDivergedOne(t *testing.T) {
+// Adding a replica is the remedy that the warning about the last acker gives.
+func TestReplicaCanBeAddedBesideABrokenOrDivergedOne(t *testing.T) {
 	diverged, unreached := pair().held(2, "1:1-100, 2:1", ""), pair().unreached(2)
 	for name, tc := range map[string]struct {
 		world *world

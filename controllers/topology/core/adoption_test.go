@@ -38,7 +38,7 @@ func (w *world) unfinishedClone(n int) {
 	r.MySQL, r.Server.State, r.Provision = nil, protocol.ServerDown, &protocol.Provision{Step: protocol.StepAwaitingAdoption}
 }
 
-func TestAnAdoptionIsCommittedAndStartsTheMembers(t *testing.T) {
+func TestAdoptionIsCommittedAndStartsTheMembers(t *testing.T) {
 	w := recreated()
 	d := Decide(w.Snapshot)
 	if s := d.Status; s.AdoptedFrom != "old" || s.Adoption.Primary != "c1-2" || s.LatestGeneratedNode != 5 || s.PrimaryTransition != nil {
@@ -59,7 +59,7 @@ func TestUnmarkedVolumesAreReadBeforeAnAdoptionIsCommitted(t *testing.T) {
 	does(t, d, "create Pod c1-1", "create Pod c1-2")
 }
 
-func TestWithoutAnAdoptionNothingIsStartedOrCreated(t *testing.T) {
+func TestNothingIsCreatedWithoutAnAdoption(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"cannot be adopted: they are mixed":  func(w *world) { w.Adoption = &snapshot.Adoption{Problem: "they are mixed"} },
 		"set spec.volumeRetention to retain": func(w *world) { w.Adoption, w.Cluster.Spec.VolumeRetention = nil, "" },
@@ -79,7 +79,7 @@ func TestWithoutAnAdoptionNothingIsStartedOrCreated(t *testing.T) {
 	}
 }
 
-func TestTheElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
+func TestElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
 	at := func(positions ...string) func(*world) {
 		return func(w *world) {
 			for n, text := range positions {
@@ -126,7 +126,7 @@ func TestTheElectionAfterAnAdoptionLosesNoAcknowledgedWrite(t *testing.T) {
 	}
 }
 
-func TestAnAdoptionWithoutAnyDataNamesThePVCsToDelete(t *testing.T) {
+func TestAdoptionWithoutAnyDataNamesThePVCsToDelete(t *testing.T) {
 	for mode, w := range map[string]*world{"async": sound(), "group": grouped(3).world} {
 		t.Run(mode, func(t *testing.T) {
 			adopted(w).Cluster.Status.Adoption.Primary = ""
@@ -142,7 +142,7 @@ func TestAnAdoptionWithoutAnyDataNamesThePVCsToDelete(t *testing.T) {
 	}
 }
 
-func TestAnInstanceStaysStoppedForAnOfflineExpansion(t *testing.T) {
+func TestInstanceStaysStoppedForAnOfflineExpansion(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		change  func(*world)

@@ -41,7 +41,7 @@ func promotes(t *testing.T, d Decision, want string) {
 	}
 }
 
-func TestAHolderOfDisownedTransactionsIsDivergedWithOrWithoutAPrimary(t *testing.T) {
+func TestHolderOfDisownedTransactionsIsDiverged(t *testing.T) {
 	for name, w := range map[string]*world{"live": forked(), "unreachable": forked().silence(1)} {
 		t.Run(name, func(t *testing.T) {
 			w.i(2).Age = 0 // Read after the primary, so a comparison alone would only suspect it.
@@ -58,7 +58,7 @@ func TestAHolderOfDisownedTransactionsIsDivergedWithOrWithoutAPrimary(t *testing
 }
 
 // A disowned transaction never returns through a promotion.
-func TestAHolderOfDisownedTransactionsIsNeverPromoted(t *testing.T) {
+func TestHolderOfDisownedTransactionsIsNeverPromoted(t *testing.T) {
 	// Numbered by the primary's own server, so that only the archive shows it to be a dead branch.
 	forked := func() *world { return sound().held(2, "1:1-100:500", "").archived("1:1-100", "1:500") }
 	t.Run("failover", func(t *testing.T) { promotes(t, Decide(forked().crash(1).free().Snapshot), "c1-3") })
@@ -89,7 +89,7 @@ func TestAHolderOfDisownedTransactionsIsNeverPromoted(t *testing.T) {
 	})
 }
 
-func TestAStaleDisownedSetMarksNothingThatThePrimaryHas(t *testing.T) {
+func TestStaleDisownedSetMarksNothingThatThePrimaryHas(t *testing.T) {
 	stale := func() *world { return sound().held(2, "1:1-100, 4:1-3", "").archived("1:1-100", "4:1-3") }
 	promoted := stale().silence(1)
 	promoted.Cluster.Status.PromotionGTIDExecuted = set("1:1-50, 4:1-3").String()
@@ -105,7 +105,7 @@ func TestAStaleDisownedSetMarksNothingThatThePrimaryHas(t *testing.T) {
 	}
 }
 
-func TestAnAcceptedLossPromotesAHolderOfDisownedTransactions(t *testing.T) {
+func TestAcceptedLossPromotesAHolderOfDisownedTransactions(t *testing.T) {
 	w := forked().crash(1).free().accepting("c1-2", "")
 	for range 2 { // The second pass must not mark the target again.
 		d := Decide(w.Snapshot)
@@ -117,7 +117,7 @@ func TestAnAcceptedLossPromotesAHolderOfDisownedTransactions(t *testing.T) {
 	diverges(t, Decide(w.Snapshot))
 }
 
-func TestAnElectionPrefersAnInstanceWhosePurgedLogsAreArchived(t *testing.T) {
+func TestElectionPrefersAnInstanceWhosePurgedLogsAreArchived(t *testing.T) {
 	heartbeats, err := gtid.Parse(flavor.HeartbeatSource + ":1-9")
 	if err != nil {
 		t.Fatal(err)
@@ -127,8 +127,8 @@ func TestAnElectionPrefersAnInstanceWhosePurgedLogsAreArchived(t *testing.T) {
 		change func(*world)
 		winner string
 	}{
-		{"among equals", func(*world) {}, "c1-3"},
-		{"before less to apply", func(w *world) { w.held(3, "1:1-95", "1:96-100") }, "c1-3"},
+		{"it breaks a tie", func(*world) {}, "c1-3"},
+		{"before the smaller backlog", func(w *world) { w.held(3, "1:1-95", "1:96-100") }, "c1-3"},
 		{"heartbeat writes do not count", func(w *world) { w.i(3).Report.MySQL.Purged = heartbeats }, "c1-3"},
 		{"not over one that holds more", func(w *world) { w.held(2, "1:1-101", "") }, "c1-2"},
 		{"not over the user's preference", func(w *world) { w.Cluster.Spec.FailoverPolicy.PreferredPrimary = []string{"c1-2"} }, "c1-2"},

@@ -28,15 +28,15 @@ func (w *world) cutAt(n int, executed string) *world {
 
 const purgedError = "Got fatal error 1236 from source when reading data from binary log: 'Cannot replicate because the source purged required binary logs.'"
 
-func TestAReplicaThatThePrimarysBinaryLogsNoLongerReachIsSaidToBeSo(t *testing.T) {
+func TestReplicaThatNeedsPurgedBinlogsIsBroken(t *testing.T) {
 	const tooFar = "c1-3 is too far behind: the binary logs of c1-1 no longer have "
 	remedy := "; kubectl cnmsql reinit c1 c1-3 re-clones it"
 	for name, tc := range map[string]struct {
 		world *world
-		says  string
+		text  string
 	}{
-		"by what it holds": {sound().purged("1:1-95").cutAt(3, "1:1-90"), tooFar + "5 transactions that it needs" + remedy},
-		"by what the primary says, where only stamps are missing": {func() *world {
+		"shown by its GTID set": {sound().purged("1:1-95").cutAt(3, "1:1-90"), tooFar + "5 transactions that it needs" + remedy},
+		"shown by error 1236, when only heartbeat writes are missing": {func() *world {
 			w := sound().cutAt(3, "1:1-100")
 			r := w.i(3).Report.MySQL.Replication
 			r.IOErrno, r.IOError = 13114, purgedError
@@ -50,30 +50,30 @@ func TestAReplicaThatThePrimarysBinaryLogsNoLongerReachIsSaidToBeSo(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
-			Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, tc.says))
-			Want(t, d, HasEvent(api.EventReplicationBroken, tc.says))
+			Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, tc.text))
+			Want(t, d, HasEvent(api.EventReplicationBroken, tc.text))
 			if got := d.Status.ReplicationBrokenInstances; len(got) != 1 || got[0] != "c1-3" {
 				t.Errorf("broken %v", got)
 			}
 			for _, a := range d.Actions {
 				if a.Kind != LabelPod {
-					t.Errorf("restarted in vain: %q", actions(d))
+					t.Errorf("a restart cannot help: %q", actions(d))
 				}
 			}
 			if again := Decide(tc.world.then(d).Snapshot); len(again.Events) > 0 {
-				t.Errorf("told again: %q", events(again))
+				t.Errorf("repeated events: %q", events(again))
 			}
 		})
 	}
 }
 
-func TestAReplicaThatCanStillCatchUpIsNotTooFarBehind(t *testing.T) {
+func TestReplicaThatCanStillCatchUpIsNotTooFarBehind(t *testing.T) {
 	for name, w := range map[string]*world{
-		"it holds all that was purged":           sound().purged("1:1-90").cutAt(3, "1:1-90"),
-		"it is connected, and read a moment ago": sound().purged("1:1-95").held(3, "1:1-80", "1:81-90"),
-		"what it lacks it has received":          sound().purged("1:1-95").cutAt(3, "1:1-80").held(3, "1:1-80", "1:81-95"),
-		"nobody is there to compare with":        deadPrimary().cutAt(3, "1:1-90"),
-		"the primary is being changed":           moving().purged("1:1-95").cutAt(3, "1:1-90"),
+		"it holds all that was purged":             sound().purged("1:1-90").cutAt(3, "1:1-90"),
+		"it is connected, and read a moment ago":   sound().purged("1:1-95").held(3, "1:1-80", "1:81-90"),
+		"it has received what it has not executed": sound().purged("1:1-95").cutAt(3, "1:1-80").held(3, "1:1-80", "1:81-95"),
+		"there is no primary to compare with":      deadPrimary().cutAt(3, "1:1-90"),
+		"the primary is being changed":             moving().purged("1:1-95").cutAt(3, "1:1-90"),
 	} {
 		if d := Decide(w.Snapshot); len(d.Status.ReplicationBrokenInstances) > 0 {
 			t.Errorf("%s: broken %v", name, d.Status.ReplicationBrokenInstances)
@@ -81,8 +81,8 @@ func TestAReplicaThatCanStillCatchUpIsNotTooFarBehind(t *testing.T) {
 	}
 }
 
-// When the primary dies it may be the best that there is.
-func TestAReplicaThatWasTooFarBehindIsJudgedByWhatItHoldsInAnElection(t *testing.T) {
+// When the primary fails, such a replica may be the best candidate.
+func TestReplicaThatNeedsPurgedBinlogsCanBeElected(t *testing.T) {
 	w := sound().purged("1:1-95").cutAt(3, "1:1-90")
 	w.then(Decide(w.Snapshot))
 	w.lose(2).crash(1).free()
@@ -91,14 +91,14 @@ func TestAReplicaThatWasTooFarBehindIsJudgedByWhatItHoldsInAnElection(t *testing
 	}
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(5))}
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr != nil {
-		t.Errorf("beyond the bound: %+v", tr)
+		t.Errorf("beyond maxTransactionsBehind: %+v", tr)
 	}
 }
 
-// A replica whose replication is tried again from time to time, and breaks at the same place each time, is told of once, and
-// nobody is led to it in between.
-func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
-	told := func(d Decision) (n int) {
+// Replication is retried periodically, and fails at the same transaction each time. The replica is reported once, and
+// is not routed during a retry.
+func TestBrokenReplicaIsReportedOnceAcrossRetries(t *testing.T) {
+	reported := func(d Decision) (n int) {
 		for _, e := range d.Events {
 			if e.Reason == api.EventReplicationBroken {
 				n++
@@ -108,10 +108,10 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	}
 	w := sound()
 	r := w.i(2).Report.MySQL.Replication
-	const words = "Could not execute Write_rows event on table shop.t; Duplicate entry '3' for key 't.PRIMARY', Error_code: 1062; handler error HA_ERR_FOUND_DUPP_KEY"
-	stops := func() { r.SQLRunning, r.SQLErrno, r.SQLError, r.Retried = false, 1062, words, nil }
+	const message = "Could not execute Write_rows event on table shop.t; Duplicate entry '3' for key 't.PRIMARY', Error_code: 1062; handler error HA_ERR_FOUND_DUPP_KEY"
+	stops := func() { r.SQLRunning, r.SQLErrno, r.SQLError, r.Retried = false, 1062, message, nil }
 	tried := func() {
-		r.SQLRunning, r.SQLErrno, r.SQLError, r.Retried = true, 0, "", &protocol.ReplicationFault{Applier: true, Errno: 1062, Text: words}
+		r.SQLRunning, r.SQLErrno, r.SQLError, r.Retried = true, 0, "", &protocol.ReplicationFault{Applier: true, Errno: 1062, Text: message}
 	}
 	stops()
 	d := Decide(w.Snapshot)
@@ -119,14 +119,14 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReplicationBroken, "c1-2", "error 1062 on table shop.t; if this persists, kubectl"))
 	first := condition(d, api.ConditionReady)
 	for range 3 {
-		for name, change := range map[string]func(){"tried again": tried, "stopped again": stops} {
+		for name, change := range map[string]func(){"retried": tried, "stopped again": stops} {
 			change()
-			if d = Decide(w.then(d).Snapshot); told(d) > 0 || !slices.Contains(d.Status.ReplicationBrokenInstances, "c1-2") || condition(d, api.ConditionReady).Message != first.Message {
-				t.Errorf("%s: told %d times, broken %v, %s", name, told(d), d.Status.ReplicationBrokenInstances, condition(d, api.ConditionReady).Message)
+			if d = Decide(w.then(d).Snapshot); reported(d) > 0 || !slices.Contains(d.Status.ReplicationBrokenInstances, "c1-2") || condition(d, api.ConditionReady).Message != first.Message {
+				t.Errorf("%s: reported %d times, broken %v, %s", name, reported(d), d.Status.ReplicationBrokenInstances, condition(d, api.ConditionReady).Message)
 			}
 			for _, a := range d.Actions {
 				if a.Kind == LabelPod && a.Instance == "c1-2" && a.Routable {
-					t.Errorf("%s: clients are led to it", name)
+					t.Errorf("%s: it is routed", name)
 				}
 			}
 		}
@@ -137,16 +137,16 @@ func TestABrokenReplicaIsToldOfOnceHoweverOftenItIsTriedAgain(t *testing.T) {
 	}
 	report := w.i(2).Report
 	w.i(2).Report, w.i(2).Asked = nil, false
-	if d = Decide(w.then(d).Snapshot); told(d) > 0 || !slices.Contains(d.Status.ReplicationBrokenInstances, "c1-2") || d.Status.ReplicationErrorByInstance["c1-2"] != words {
-		t.Errorf("an operator that has just started: told %d times, broken %v", told(d), d.Status.ReplicationBrokenInstances)
+	if d = Decide(w.then(d).Snapshot); reported(d) > 0 || !slices.Contains(d.Status.ReplicationBrokenInstances, "c1-2") || d.Status.ReplicationErrorByInstance["c1-2"] != message {
+		t.Errorf("an operator that has just started: reported %d times, broken %v", reported(d), d.Status.ReplicationBrokenInstances)
 	}
 	w.i(2).Report, w.i(2).Asked = report, true
 	r.Retried = nil
 	if d = Decide(w.then(d).Snapshot); len(d.Status.ReplicationBrokenInstances)+len(d.Status.ReplicationErrorByInstance) > 0 {
-		t.Errorf("whole again: broken %v", d.Status.ReplicationBrokenInstances)
+		t.Errorf("after the repair: broken %v", d.Status.ReplicationBrokenInstances)
 	}
 	stops()
-	if d = Decide(w.then(d).Snapshot); told(d) != 1 {
-		t.Errorf("broken anew: told %d times", told(d))
+	if d = Decide(w.then(d).Snapshot); reported(d) != 1 {
+		t.Errorf("broken again: reported %d times", reported(d))
 	}
 }

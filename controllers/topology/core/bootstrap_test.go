@@ -18,7 +18,7 @@ func TestFirstInstance(t *testing.T) {
 	does(t, d, "create Pod c1-1")
 }
 
-func TestNothingIsMadeBeforeWhatItNeeds(t *testing.T) {
+func TestBootstrapWaitsForItsPrerequisites(t *testing.T) {
 	w := fresh()
 	w.NotReadyYet = "credentials"
 	d := Decide(w.Snapshot)
@@ -40,12 +40,12 @@ func TestNothingIsMadeBeforeWhatItNeeds(t *testing.T) {
 func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*world)
-		says   string
+		text   string
 	}{
 		"volumes exist": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1"}}}}
 		}, "PVCs of an earlier Cluster"},
-		"only some of them go": {func(w *world) {
+		"only some of them are being deleted": {func(w *world) {
 			w.Instances = []Instance{{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1", Terminating: true}, {Name: "c1-1-binlog"}}}}
 		}, "PVCs of an earlier Cluster"},
 		"the lease is held":     {func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "is held by c1-1/pod-1"},
@@ -57,22 +57,22 @@ func TestNoEmptyPrimaryWhereThereWasData(t *testing.T) {
 			tc.change(w)
 			d := Decide(w.Snapshot)
 			does(t, d)
-			Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused), HasEvent(api.EventBootstrapRefused, tc.says))
+			Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused), HasEvent(api.EventBootstrapRefused, tc.text))
 			if d.Status.PrimaryTransition != nil {
 				t.Errorf("transition %+v", d.Status.PrimaryTransition)
 			}
 			if again := events(Decide(w.then(d).Snapshot)); len(again) > 0 {
-				t.Errorf("told again: %q", again)
+				t.Errorf("repeated events: %q", again)
 			}
 		})
 	}
 }
 
 // A Cluster is restored without its status and its volumes, or applied again from an export.
-func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
+func TestNoEmptyPrimaryWhileTheAnnotationsRecordAFailover(t *testing.T) {
 	for name, annotations := range map[string]map[string]string{
-		"a whole record": {api.AnnotationLastFailover: "2020-01-02T03:04:05Z", api.AnnotationLastFailoverTarget: "c1-2", api.AnnotationLastFailoverGeneration: "4"},
-		"a part of one":  {api.AnnotationLastFailoverTarget: "c1-2"},
+		"a complete record": {api.AnnotationLastFailover: "2020-01-02T03:04:05Z", api.AnnotationLastFailoverTarget: "c1-2", api.AnnotationLastFailoverGeneration: "4"},
+		"a partial record":  {api.AnnotationLastFailoverTarget: "c1-2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := fresh()
@@ -95,8 +95,8 @@ func TestNoEmptyPrimaryWhileTheAnnotationsTellOfAFailover(t *testing.T) {
 	}
 }
 
-// Who deletes a Cluster and applies it again at once has nothing to do.
-func TestVolumeClaimsOfAnEarlierClusterThatAreOnTheirWayOutAreWaitedFor(t *testing.T) {
+// A user who deletes a Cluster and applies it again at once does not have to intervene.
+func TestBootstrapWaitsForTerminatingPVCsOfAnEarlierCluster(t *testing.T) {
 	w := fresh()
 	w.Instances = []Instance{
 		{Name: "c1-1", Ordinal: 1, Volumes: []Volume{{Name: "c1-1", Terminating: true}}},

@@ -21,7 +21,7 @@ func (w *world) braked(least, window time.Duration) *world {
 	return w
 }
 
-// healthyFor makes the primary's healthy stretch have begun so long ago; negative: it was never healthy.
+// healthyFor makes the primary's healthy period start d ago. A negative d means that it was never healthy.
 func (w *world) healthyFor(d time.Duration) *world {
 	w.Cluster.Status.PrimaryHealthySince = nil
 	if d >= 0 {
@@ -33,7 +33,7 @@ func (w *world) healthyFor(d time.Duration) *world {
 
 const never = time.Duration(-1)
 
-func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
+func TestCooldownBlocksAFailoverForExactlyItsDuration(t *testing.T) {
 	const m = time.Minute
 	for _, tc := range []struct {
 		name  string
@@ -42,7 +42,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 	}{
 		{"not configured", deadPrimary().remember(m, 3), 0},
 		{"no failover yet", deadPrimary().braked(10*m, 0), 0},
-		{"a window alone brakes nothing", func() *world {
+		{"a stability window alone has no effect", func() *world {
 			w := deadPrimary().braked(0, 2*m).remember(m, 3)
 			w.Cluster.Spec.FailoverPolicy.MinTimeBetweenFailovers = nil
 			return w
@@ -52,20 +52,20 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 		{"its last second", deadPrimary().braked(10*m, 0).remember(10*m-time.Second, 3), time.Second},
 		{"its time has passed", deadPrimary().braked(10*m, 0).remember(10*m, 3), 0},
 		{"the clock was set back: nothing has passed", deadPrimary().braked(10*m, 0).remember(-4*m, 3), 10 * m},
-		{"a record too far ahead does not hold it back", deadPrimary().braked(10*m, 0).remember(-6*time.Hour, 3).annotated(-6*time.Hour, 3), 0},
+		{"a record far in the future does not block", deadPrimary().braked(10*m, 0).remember(-6*time.Hour, 3).annotated(-6*time.Hour, 3), 0},
 		{"never seen healthy: from the promotion", deadPrimary().braked(10*m, 2*m).remember(9*m, 3).healthyFor(never), m},
 		{"never seen healthy, long ago", deadPrimary().braked(10*m, 2*m).remember(11*m, 3).healthyFor(never), 0},
-		{"healthy, not yet settled when it failed", deadPrimary().braked(10*m, 2*m).remember(11*m, 3).healthyFor(m), 11 * m},
-		{"it came up again and again", deadPrimary().braked(10*m, 2*m).remember(50*m, 3).healthyFor(30 * time.Second), 11*m + 30*time.Second},
-		{"settled a moment ago", deadPrimary().braked(10*m, 2*m).remember(20*m, 3).healthyFor(3 * m), 9 * m},
-		{"settled long ago", deadPrimary().braked(10*m, 2*m).remember(time.Hour, 3).healthyFor(50 * m), 0},
-		{"settled long ago, and it came up again a moment ago", func() *world {
+		{"healthy, but not yet stable when it failed", deadPrimary().braked(10*m, 2*m).remember(11*m, 3).healthyFor(m), 11 * m},
+		{"it restarted repeatedly", deadPrimary().braked(10*m, 2*m).remember(50*m, 3).healthyFor(30 * time.Second), 11*m + 30*time.Second},
+		{"stable since a moment ago", deadPrimary().braked(10*m, 2*m).remember(20*m, 3).healthyFor(3 * m), 9 * m},
+		{"stable since long ago", deadPrimary().braked(10*m, 2*m).remember(time.Hour, 3).healthyFor(50 * m), 0},
+		{"stable since long ago, and restarted a moment ago", func() *world {
 			w := deadPrimary().braked(10*m, 2*m).remember(time.Hour, 3).healthyFor(m)
 			at := metav1.NewTime(now.Add(-50 * m))
 			w.Cluster.Status.LastFailoverSettled = &at
 			return w
 		}(), 0},
-		{"a healthy stretch from before the failover is another primary's", deadPrimary().braked(10*m, 2*m).remember(9*m, 3).healthyFor(time.Hour), m},
+		{"a healthy period from before the failover belongs to another primary", deadPrimary().braked(10*m, 2*m).remember(9*m, 3).healthyFor(time.Hour), m},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
@@ -76,7 +76,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 				return
 			}
 			if want := min(tc.left, record.Interval); d.Recheck != want {
-				t.Errorf("looks again after %s, want %s", d.Recheck, want)
+				t.Errorf("recheck after %s, want %s", d.Recheck, want)
 			}
 			if c := condition(d, api.ConditionFailoverBlocked); d.Status.Phase != api.PhaseBlocked || c.Reason != api.ReasonFailoverBraked || c.Status != "True" {
 				t.Errorf("phase %s, condition %+v", d.Status.Phase, c)
@@ -92,7 +92,7 @@ func TestTheBrakeHoldsAFailoverBackForExactlyItsTime(t *testing.T) {
 	}
 }
 
-func TestAtTheEndOfTheBrakeTheFailoverFollowsWithoutAnyOtherEvent(t *testing.T) {
+func TestFailoverStartsWhenTheCooldownEndsWithoutAnotherEvent(t *testing.T) {
 	w := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3)
 	for range 100 {
 		d := Decide(w.Snapshot)
@@ -107,7 +107,7 @@ func TestAtTheEndOfTheBrakeTheFailoverFollowsWithoutAnyOtherEvent(t *testing.T) 
 	}
 }
 
-func TestABrakedFailoverIsToldOnceWithTheMessageThatIsKept(t *testing.T) {
+func TestCooldownIsReportedOnceWithTheStableLogMessage(t *testing.T) {
 	w := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3).annotated(time.Minute, 3)
 	d := Decide(w.Snapshot)
 	Want(t, d, HasEvent(api.EventFailoverBlocked, "c1-1"))
@@ -117,23 +117,23 @@ func TestABrakedFailoverIsToldOnceWithTheMessageThatIsKept(t *testing.T) {
 	}
 	w.then(d)
 	if again := Decide(w.Snapshot); len(again.Events)+len(again.Logs) > 0 {
-		t.Errorf("told again: %q %+v", events(again), again.Logs)
+		t.Errorf("repeated events: %q %+v", events(again), again.Logs)
 	}
 }
 
-func TestTheBrakeHoldsNothingElseBack(t *testing.T) {
-	braked := func(w *world) *world {
+func TestCooldownBlocksNothingElse(t *testing.T) {
+	inCooldown := func(w *world) *world {
 		return w.braked(10*time.Minute, 0).remember(time.Minute, 3).annotated(time.Minute, 3)
 	}
-	t.Run("a switchover that is asked for", func(t *testing.T) {
-		w := braked(sound())
+	t.Run("a requested switchover", func(t *testing.T) {
+		w := inCooldown(sound())
 		w.Cluster.Status.TargetPrimary = "c1-2"
 		if Decide(w.Snapshot).Status.PrimaryTransition == nil {
-			t.Error("held back")
+			t.Error("blocked")
 		}
 	})
-	t.Run("nor is the dead primary waited for when another is asked for", func(t *testing.T) {
-		w := braked(deadPrimary())
+	t.Run("a request for another primary after a failure", func(t *testing.T) {
+		w := inCooldown(deadPrimary())
 		w.Cluster.Spec.FailoverDelay, w.Cluster.Status.TargetPrimary = 300, "c1-3"
 		tr := Decide(w.Snapshot).Status.PrimaryTransition
 		if tr == nil || tr.To != "c1-3" || tr.Cause != api.CauseAsked || primary.StartsCooldown(tr) {
@@ -141,33 +141,33 @@ func TestTheBrakeHoldsNothingElseBack(t *testing.T) {
 		}
 		w.Cluster.Status.TargetPrimary = "c1-9"
 		if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr != nil {
-			t.Errorf("somebody who is not there is asked for: %+v", tr)
+			t.Errorf("the requested instance does not exist: %+v", tr)
 		}
 	})
 	t.Run("a Pod that is being stopped", func(t *testing.T) {
-		w := braked(sound())
+		w := inCooldown(sound())
 		w.i(1).Pod.Terminating = true
 		if Decide(w.Snapshot).Status.PrimaryTransition == nil {
-			t.Error("held back")
+			t.Error("blocked")
 		}
 	})
 	t.Run("another election of the same failover", func(t *testing.T) {
-		w := braked(failingOver()).crash(2)
+		w := inCooldown(failingOver()).crash(2)
 		if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr.To != "c1-3" {
 			t.Errorf("transition %+v", tr)
 		}
 	})
 	t.Run("the failed primary's Pod", func(t *testing.T) {
-		does(t, Decide(braked(sound().lose(1).free()).Snapshot), "create Pod c1-1")
+		does(t, Decide(inCooldown(sound().lose(1).free()).Snapshot), "create Pod c1-1")
 	})
 	t.Run("a primary that hangs is stopped", func(t *testing.T) {
-		w := braked(sound())
+		w := inCooldown(sound())
 		w.i(1).Report.MySQL = nil
 		since(w, api.PrimaryLeaseTTL)
 		does(t, Decide(w.Snapshot), `label Pod c1-1 "" false`, "delete Pod c1-1")
 	})
 	t.Run("a primary that comes back", func(t *testing.T) {
-		w := braked(deadPrimary())
+		w := inCooldown(deadPrimary())
 		w.then(Decide(w.Snapshot))
 		w.Instances = w.Instances[1:]
 		w.add(1)
@@ -179,7 +179,7 @@ func TestTheBrakeHoldsNothingElseBack(t *testing.T) {
 	})
 }
 
-func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
+func TestCooldownBlocksAutomaticSwitchovers(t *testing.T) {
 	w := sound().prefer("c1-2").braked(10*time.Minute, 0).remember(10*time.Minute-7*time.Second, 3).annotated(10*time.Minute-7*time.Second, 3)
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition != nil || d.Recheck != 7*time.Second || d.Status.Phase != api.PhaseReady {
@@ -188,12 +188,12 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 	Want(t, d, HasMessage("failback to the preferred instance c1-2", "cooldown: blocked until"))
 	w.Now = now.Add(7 * time.Second)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
-		t.Error("it does not follow")
+		t.Error("no failback after the cooldown")
 	}
 
-	for _, heard := range []bool{true, false} {
+	for _, reachable := range []bool{true, false} {
 		w = unrouted(api.PrimaryLeaseTTL).braked(10*time.Minute, 0).remember(time.Minute, 3).annotated(time.Minute, 3)
-		if !heard {
+		if !reachable {
 			w.i(1).Report = nil
 		}
 		d = Decide(w.Snapshot)
@@ -204,7 +204,7 @@ func TestTheBrakeHoldsTheOperatorsOwnMovesBack(t *testing.T) {
 	}
 }
 
-func TestAHistoryThatCannotBeReadBrakesUntilSomebodyCorrectsIt(t *testing.T) {
+func TestUnreadableHistoryBlocksAFailoverUntilItIsCorrected(t *testing.T) {
 	unreadable := func(w *world) *world {
 		w.remember(time.Minute, 3).annotated(time.Minute, 3).without(api.AnnotationLastFailoverTarget)
 		w.Cluster.Status.LastFailoverTarget = ""
@@ -215,17 +215,17 @@ func TestAHistoryThatCannotBeReadBrakesUntilSomebodyCorrectsIt(t *testing.T) {
 	if c := condition(d, api.ConditionFailoverBlocked); d.Status.PrimaryTransition != nil || c.Reason != api.ReasonHistoryUnreadable {
 		t.Fatalf("transition %+v, condition %+v", d.Status.PrimaryTransition, c)
 	}
-	for _, say := range []string{"has no lastFailoverTarget", "has no " + api.AnnotationLastFailoverTarget, "remove status.lastFailoverTimestamp"} {
-		Want(t, d, HasMessage(say))
+	for _, part := range []string{"has no lastFailoverTarget", "has no " + api.AnnotationLastFailoverTarget, "remove status.lastFailoverTimestamp"} {
+		Want(t, d, HasMessage(part))
 	}
 	if d.Status.LastFailoverTimestamp == nil {
 		t.Error("it was changed")
 	}
 	does(t, d, `label Pod c1-1 "" false`)
 	if again := Decide(w.then(d).Snapshot); len(again.Events) > 0 {
-		t.Errorf("told again: %q", events(again))
+		t.Errorf("repeated events: %q", events(again))
 	}
-	// As the condition says: one copy removed is not two that cannot be read.
+	// The condition advises removing a copy. The history is unreadable only if both copies are.
 	for _, key := range []string{api.AnnotationLastFailover, api.AnnotationLastFailoverGeneration} {
 		w.without(key)
 	}
@@ -233,14 +233,14 @@ func TestAHistoryThatCannotBeReadBrakesUntilSomebodyCorrectsIt(t *testing.T) {
 		t.Error("removing one copy does not help")
 	}
 	if Decide(unreadable(deadPrimary()).Snapshot).Status.PrimaryTransition == nil {
-		t.Error("without a brake it holds a failover back")
+		t.Error("it blocks a failover although no cooldown is configured")
 	}
 	if d := Decide(unreadable(sound().braked(10*time.Minute, 0)).Snapshot); len(d.Events)+len(d.Actions) > 0 || d.Status.Phase != api.PhaseReady {
 		t.Errorf("a healthy Cluster: %q %q %s", events(d), actions(d), d.Status.Phase)
 	}
 }
 
-func TestAHealthyStretchIsBrokenByAFailureOnly(t *testing.T) {
+func TestOnlyAFailureEndsAHealthyPeriod(t *testing.T) {
 	const m = time.Minute
 	healthySince := func(w *world) time.Duration {
 		d := Decide(w.Snapshot)
@@ -252,32 +252,32 @@ func TestAHealthyStretchIsBrokenByAFailureOnly(t *testing.T) {
 	}
 	w := sound().healthyFor(5 * m)
 	if got := healthySince(w); got != 5*m {
-		t.Errorf("it goes on for %s", got)
+		t.Errorf("the period has lasted %s", got)
 	}
 	report := w.i(1).Report
 	w.i(1).Report = nil
 	if healthySince(w); w.Cluster.Status.PrimaryHealthySince == nil {
-		t.Error("that the operator cannot look broke it")
+		t.Error("an unreachable primary ended the period")
 	}
 	w.i(1).Report = report
 	if got := healthySince(w); got != 5*m {
-		t.Errorf("after the operator could not look: %s", got)
+		t.Errorf("after the primary was unreachable: %s", got)
 	}
 	mysql := report.MySQL
 	report.MySQL, report.Server.State = nil, protocol.ServerDown
 	if got := healthySince(w); got != 5*m {
-		t.Errorf("while it has failed the last stretch is told: %s", got)
+		t.Errorf("during the failure, the last period is not kept: %s", got)
 	}
 	report.MySQL, report.Server.State = mysql, protocol.ServerRunning
 	if got := healthySince(w); got != 0 {
-		t.Errorf("it came back, and the stretch began %s ago", got)
+		t.Errorf("it came back, and the period began %s ago", got)
 	}
 	if Decide(moving().healthyFor(5*m).stepDown("1:1-100").claimed().Snapshot).Status.PrimaryHealthySince != nil {
-		t.Error("the new primary has its predecessor's")
+		t.Error("the new primary inherits the healthy period")
 	}
 }
 
-func TestAStretchThatWasLongEnoughSettlesTheFailoverForGood(t *testing.T) {
+func TestLongEnoughHealthyPeriodSettlesTheFailoverPermanently(t *testing.T) {
 	const m = time.Minute
 	for name, tc := range map[string]struct {
 		healthy time.Duration
@@ -301,10 +301,10 @@ func TestAStretchThatWasLongEnoughSettlesTheFailoverForGood(t *testing.T) {
 	}
 }
 
-func TestAHealthyStretchFromTheFutureBrakesNoLonger(t *testing.T) {
+func TestHealthyPeriodInTheFutureDoesNotExtendTheCooldown(t *testing.T) {
 	w := deadPrimary().braked(10*time.Minute, 2*time.Minute).remember(time.Hour, 3)
 	w.Cluster.Status.PrimaryHealthySince = new(metav1.NewMicroTime(now.Add(5 * time.Hour)))
 	if d := Decide(w.Snapshot); d.Brake != 12*time.Minute {
-		t.Errorf("held back for %s", d.Brake)
+		t.Errorf("blocked for %s", d.Brake)
 	}
 }

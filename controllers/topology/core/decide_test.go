@@ -23,10 +23,10 @@ var situations = []struct {
 	world      func() *world
 	phase      api.Phase
 }{
-	{"all is well", "PrimaryHealthy", sound, api.PhaseReady},
+	{"the Cluster is healthy", "PrimaryHealthy", sound, api.PhaseReady},
 	{"a rollout recreates the primary's Pod", "PrimaryUpdating", primaryBeingUpdated, api.PhaseUpgrading},
 	{"a new Cluster", "NoPrimary", fresh, api.PhaseProvisioning},
-	{"the first primary is being made", "Bootstrapping", bootstrapping, api.PhaseProvisioning},
+	{"the first primary is being created", "Bootstrapping", bootstrapping, api.PhaseProvisioning},
 	{"the status was wiped", "StatusLost", wiped, api.PhaseBlocked},
 	{"the primary is fenced and its server still runs", "PrimaryFenced", func() *world { return sound().fence(1) }, api.PhaseFailingOver},
 	{"the primary's volume is full", "PrimaryStorageFailed", func() *world { return sound().room(0, 1) }, api.PhaseDegraded},
@@ -35,32 +35,32 @@ var situations = []struct {
 	{"the primary failed a moment ago", "PrimaryFailed", func() *world { return sound().lose(1) }, api.PhaseFailingOver},
 	{"a switchover is running", "SwitchoverRunning", moving, api.PhaseSwitchover},
 	{"the primary handed over", "SwitchoverRunning", func() *world { return moving().stepDown("1:1-100") }, api.PhaseSwitchover},
-	{"the target claimed the role", "PrimaryOpening", func() *world { return moving().stepDown("1:1-100").claimed() }, api.PhaseFailingOver},
+	{"the target has recorded its promotion", "PrimaryOpening", func() *world { return moving().stepDown("1:1-100").claimed() }, api.PhaseFailingOver},
 	{"the target is writable", "PrimaryHealthy", func() *world { return moving().stepDown("1:1-100").claimed().opened() }, api.PhaseReady},
 	{"a failover is running", "FailoverRunning", failingOver, api.PhaseFailingOver},
-	{"the primary is silent and heard", "PrimaryUnreachable", func() *world { w := sound(); w.i(1).Report = nil; return w }, api.PhaseDegraded},
+	{"only the replicas reach the primary", "PrimaryUnreachable", func() *world { w := sound(); w.i(1).Report = nil; return w }, api.PhaseDegraded},
 	{"the primary's machine shuts down", "PrimaryStopping", func() *world { w := sound(); w.i(1).Report.Stopping = true; return w }, api.PhaseSwitchover},
 	{"the primary's Pod is being stopped", "PrimaryStopping", func() *world { w := sound(); w.i(1).Pod.Terminating = true; return w }, api.PhaseSwitchover},
-	{"a switchover is asked for", "SwitchoverRequested", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w }, api.PhaseSwitchover},
+	{"a switchover is requested", "SwitchoverRequested", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w }, api.PhaseSwitchover},
 	{"the target of a switchover lags", "SwitchoverWaiting", func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-3"; return w.late(3, time.Minute) }, api.PhaseReady},
 	{"the primary's node is cordoned", "PrimaryCordoned", func() *world { w := sound(); w.i(1).Pod.Cordoned = true; return w }, api.PhaseSwitchover},
-	{"the primary alone is to be restarted", "PrimaryRestart", func() *world { return sound().with(api.AnnotationRestart, "c1-1@"+order) }, api.PhaseSwitchover},
-	{"a replica is to be restarted", "PrimaryHealthy", func() *world { return sound().with(api.AnnotationRestart, order) }, api.PhaseReady},
-	{"a preferred instance is fit", "Failback", func() *world { return sound().prefer("c1-3") }, api.PhaseSwitchover},
-	{"nobody may be promoted, and a loss was accepted", "LossAccepted", func() *world { return torn().with(api.AnnotationAcceptLoss, "c1-2="+set("3:1").String()) }, api.PhaseFailingOver},
-	{"nobody may be promoted", "PrimaryFailed", func() *world { return deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "") }, api.PhaseBlocked},
+	{"only the primary needs a restart", "PrimaryRestart", func() *world { return sound().with(api.AnnotationRestart, "c1-1@"+order) }, api.PhaseSwitchover},
+	{"a replica needs a restart", "PrimaryHealthy", func() *world { return sound().with(api.AnnotationRestart, order) }, api.PhaseReady},
+	{"a preferred instance is eligible", "Failback", func() *world { return sound().prefer("c1-3") }, api.PhaseSwitchover},
+	{"no instance is eligible, and a loss was accepted", "LossAccepted", func() *world { return torn().with(api.AnnotationAcceptLoss, "c1-2="+set("3:1").String()) }, api.PhaseFailingOver},
+	{"no instance is eligible", "PrimaryFailed", func() *world { return deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "") }, api.PhaseBlocked},
 	{"-rw does not route to the primary", "PrimaryUnroutable", func() *world { return unrouted(time.Minute) }, api.PhaseSwitchover},
 	{"no client reaches the primary, which cannot hand over", "PrimaryUnroutable", func() *world { return byTheirWord(time.Minute) }, api.PhaseFailingOver},
-	{"the primary has still to stop", "FailoverRunning", func() *world { w := byTheirWord(0); w.transition(api.TransitionFailover, ""); return w }, api.PhaseFailingOver},
+	{"the primary has not stopped yet", "FailoverRunning", func() *world { w := byTheirWord(0); w.transition(api.TransitionFailover, ""); return w }, api.PhaseFailingOver},
 	{"a replica is lost", "PrimaryHealthy", func() *world { return sound().lose(3) }, api.PhaseDegraded},
-	{"a replica is being made anew", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-3") }, api.PhaseDegraded},
-	{"the primary is to be made anew", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-1,c1-9") }, api.PhaseReady},
-	{"a replica is to be made anew after a switchover", "SwitchoverRunning", func() *world { return moving().claims().reinit("c1-3") }, api.PhaseSwitchover},
+	{"a replica is being re-cloned", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-3") }, api.PhaseDegraded},
+	{"a re-clone of the primary is requested", "PrimaryHealthy", func() *world { return sound().claims().reinit("c1-1,c1-9") }, api.PhaseReady},
+	{"a re-clone is requested during a switchover", "SwitchoverRunning", func() *world { return moving().claims().reinit("c1-3") }, api.PhaseSwitchover},
 	{"a replica is too far behind", "PrimaryHealthy", func() *world { return sound().purged("1:1-95").cutAt(3, "1:1-90") }, api.PhaseDegraded},
 	{"the only instance failed", "PrimaryFailed", alone, api.PhaseDegraded},
-	{"the Cluster is to be hibernated", "Hibernated", func() *world { return sound().with(api.AnnotationHibernation, "on") }, api.PhaseHibernated},
-	{"the Cluster sleeps", "Hibernated", sleeping, api.PhaseHibernated},
-	{"the Cluster is being woken", "Hibernated", rousing, api.PhaseProvisioning},
+	{"hibernation is requested", "Hibernated", func() *world { return sound().with(api.AnnotationHibernation, "on") }, api.PhaseHibernated},
+	{"the Cluster is hibernated", "Hibernated", sleeping, api.PhaseHibernated},
+	{"the Cluster is waking", "Hibernated", rousing, api.PhaseProvisioning},
 }
 
 func fresh() *world {
@@ -96,8 +96,8 @@ func alone() *world {
 	return w
 }
 
-func TestSituationsAreSpokenOfByTheirRules(t *testing.T) {
-	spoken := map[string]bool{}
+func TestEachSituationIsDecidedByItsRule(t *testing.T) {
+	covered := map[string]bool{}
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {
 			d := Decide(s.world().Snapshot)
@@ -105,16 +105,16 @@ func TestSituationsAreSpokenOfByTheirRules(t *testing.T) {
 				t.Errorf("rule %q, phase %s (%s); want %q, %s", d.Code, d.Status.Phase, d.Status.PhaseReason, s.code, s.phase)
 			}
 		})
-		spoken[s.code] = true
+		covered[s.code] = true
 	}
 	for _, r := range PrimaryRules {
-		if !spoken[r.Code] {
-			t.Errorf("no situation is spoken of by the rule %q", r.Code)
+		if !covered[r.Code] {
+			t.Errorf("no situation covers the rule %q", r.Code)
 		}
 	}
 }
 
-func TestDecidingTwiceIsDecidingOnce(t *testing.T) {
+func TestDecideIsDeterministicAndConverges(t *testing.T) {
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {
 			before := s.world()
@@ -125,30 +125,30 @@ func TestDecidingTwiceIsDecidingOnce(t *testing.T) {
 			if !reflect.DeepEqual(before.Cluster, s.world().Cluster) {
 				t.Error("the snapshot was changed")
 			}
-			// The operator dies after the commit: the next one does the same, and no event is told twice.
+			// The operator dies after the commit: the next one decides the same status.
 			restarted := s.world()
 			d.Status.DeepCopyInto(&restarted.Cluster.Status)
 			next := Decide(restarted.Snapshot)
 			if !equality.Semantic.DeepEqual(next.Status, d.Status) {
-				t.Errorf("the status moves on by itself:\n%s", cmp.Diff(d.Status, next.Status))
+				t.Errorf("the status changes without a cause:\n%s", cmp.Diff(d.Status, next.Status))
 			}
-			// All was done: nothing is left to do.
+			// Once all actions are done, nothing is left to do.
 			done := s.world().then(d)
 			for range 4 {
 				d = Decide(done.Snapshot)
 				done.then(d)
 			}
 			if got := Decide(done.Snapshot); len(got.Actions) > 0 || !equality.Semantic.DeepEqual(got.Status, done.Cluster.Status) {
-				t.Errorf("actions go on: %q\n%s", actions(got), cmp.Diff(done.Cluster.Status, got.Status))
+				t.Errorf("it keeps acting: %q\n%s", actions(got), cmp.Diff(done.Cluster.Status, got.Status))
 			}
 		})
 	}
 }
 
-func TestEverySituationIsLookedAtAgain(t *testing.T) {
+func TestEverySituationIsRechecked(t *testing.T) {
 	for _, s := range situations {
 		if d := Decide(s.world().Snapshot); d.Recheck <= 0 || d.Recheck > record.Interval {
-			t.Errorf("%s: looked at again after %s", s.name, d.Recheck)
+			t.Errorf("%s: recheck after %s", s.name, d.Recheck)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func TestSteadyStateChangesNothing(t *testing.T) {
 	if !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) || len(d.Actions)+len(d.Events) > 0 {
 		t.Errorf("actions %q, events %q, status:\n%s", actions(d), events(d), cmp.Diff(w.Cluster.Status, d.Status))
 	}
-	// Writes go on, and the status does not follow each of them.
+	// Writes continue, but the status is not updated for each of them.
 	w.held(1, "1:1-2000", "").held(2, "1:1-1990", "1:1-2000").held(3, "1:1-1980", "1:1-2000")
 	if d := Decide(w.Snapshot); !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) {
 		t.Errorf("a write changes the status:\n%s", cmp.Diff(w.Cluster.Status, d.Status))
@@ -170,7 +170,7 @@ func TestSteadyStateChangesNothing(t *testing.T) {
 	}
 }
 
-func TestOperatorThatHasJustStartedSaysNothingNew(t *testing.T) {
+func TestRestartedOperatorChangesNothing(t *testing.T) {
 	w := sound()
 	for n := range w.Instances {
 		w.Instances[n].Report, w.Instances[n].Asked = nil, false
@@ -180,7 +180,7 @@ func TestOperatorThatHasJustStartedSaysNothingNew(t *testing.T) {
 		t.Errorf("actions %q, events %q, status:\n%s", actions(d), events(d), cmp.Diff(w.Cluster.Status, d.Status))
 	}
 	if d.Recheck > time.Second {
-		t.Errorf("looks again after %s", d.Recheck)
+		t.Errorf("recheck after %s", d.Recheck)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestDeletedClusterIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestInvalidSpecificationIsToldOnceAndDoesNotKeepAPrimaryFromBeingReplaced(t *testing.T) {
+func TestInvalidSpecIsReportedOnceAndDoesNotBlockAFailover(t *testing.T) {
 	w := deadPrimary()
 	w.SpecProblem = "spec.instances: too many"
 	d := Decide(w.Snapshot)
@@ -205,11 +205,11 @@ func TestInvalidSpecificationIsToldOnceAndDoesNotKeepAPrimaryFromBeingReplaced(t
 	Want(t, d, HasEvent(api.EventInvalidSpec, w.SpecProblem))
 	w.then(d)
 	if again := Decide(w.Snapshot); slices.ContainsFunc(again.Events, func(e Event) bool { return e.Reason == api.EventInvalidSpec }) {
-		t.Error("it is told twice")
+		t.Error("the event is repeated")
 	}
 }
 
-func TestTroubleIsShownWithItsReason(t *testing.T) {
+func TestInstanceProblemSetsTheDegradedReason(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*Instance)
 		reason string
@@ -238,7 +238,7 @@ func TestTroubleIsShownWithItsReason(t *testing.T) {
 	}
 }
 
-// An operator on a machine whose date is ahead wrote the status, and was replaced by one whose date is right.
+// An operator whose clock was ahead wrote the status, and was replaced by one whose clock is right.
 func TestTimesInTheFutureCountFromNow(t *testing.T) {
 	const ahead = 5 * time.Hour
 	future := func() metav1.MicroTime { return metav1.NewMicroTime(now.Add(ahead)) }
@@ -270,7 +270,7 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		w.i(2).Report.Role.Attempt = new("")
 		return w
 	}
-	aside := func() *world {
+	notRouted := func() *world {
 		w := unrouted(0)
 		w.Cluster.Status.PrimaryUnroutedSince = new(future())
 		return w
@@ -281,9 +281,9 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 		after time.Duration
 		check Check
 	}{
-		{"a primary that no client reaches", aside, api.PrimaryLeaseTTL, HasCause(api.CauseUnreachable)},
-		{"a primary that has failed", failed, 30 * time.Second, HasEvent(api.EventFailoverStarted, "c1-2")},
-		{"a primary that does not open", hanging, api.PrimaryLeaseTTL + 30*time.Second, All(HasCode("PrimaryFailed"), HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "45 s"))},
+		{"an unrouted primary", notRouted, api.PrimaryLeaseTTL, HasCause(api.CauseUnreachable)},
+		{"a failed primary", failed, 30 * time.Second, HasEvent(api.EventFailoverStarted, "c1-2")},
+		{"a primary that does not become writable", hanging, api.PrimaryLeaseTTL + 30*time.Second, All(HasCode("PrimaryFailed"), HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "45 s"))},
 		{"a switchover", switching, time.Minute, HasEvent(api.EventSwitchoverAborted, "maxSwitchoverDelay (60 s)")},
 		{"a failover", promoting, election.NoticeTimeout, HasEvent(api.EventFailoverStarted, "cannot reach the API server")},
 	} {
@@ -305,8 +305,8 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 	}
 }
 
-// Elections go by what was recorded last: it is not to be hours old because a date was ahead.
-func TestWhatWasRecordedInTheFutureIsRecordedAgain(t *testing.T) {
+// Elections use the last recorded GTID sets. Those must not be hours old because a clock was ahead.
+func TestGTIDSetsRecordedInTheFutureAreRecordedAgain(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.GTIDExecutedUpdatedAt = &metav1.Time{Time: now.Add(5 * time.Hour)}
 	w.Cluster.Status.Failback = &api.FailbackStatus{EndedAt: metav1.NewTime(now.Add(5 * time.Hour))}
@@ -320,6 +320,6 @@ func TestWhatWasRecordedInTheFutureIsRecordedAgain(t *testing.T) {
 	}
 	w.Now = now.Add(time.Minute)
 	if got := Decide(w.Snapshot).Status.GTIDExecutedByInstance["c1-1"]; got != set("1:1-200").String() {
-		t.Errorf("a minute later it is known to have %s", got)
+		t.Errorf("a minute later the record is %s", got)
 	}
 }

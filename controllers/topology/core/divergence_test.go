@@ -9,8 +9,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func TestWhoHoldsWhatThePrimaryDoesNotIsMarkedWhetherItReplicatesOrNot(t *testing.T) {
-	// c1-2 has the role since a moment; c1-1 had it before.
+func TestErrantTransactionsMarkAnInstanceWhetherOrNotItReplicates(t *testing.T) {
+	// c1-2 has just replaced c1-1 as the primary.
 	former := func() *world {
 		w := moving().stepDown("1:1-100").claimed().opened().held(2, "1:1-100, 2:1-50, 3:1-7", "").held(3, "1:1-100, 2:1-50, 3:1-7", "")
 		w.i(1).Report.MySQL.Replication = nil
@@ -22,14 +22,14 @@ func TestWhoHoldsWhatThePrimaryDoesNotIsMarkedWhetherItReplicatesOrNot(t *testin
 		marked []string
 	}{
 		{"a former primary with nothing of its own", func(w *world) { w.held(1, "1:1-100", "") }, nil},
-		{"a former primary that committed on, and does not replicate", func(w *world) { w.held(1, "1:1-103", "") }, []string{"c1-1"}},
-		{"what the primary holds of earlier primaries is nobody's fault", func(w *world) { w.held(1, "1:1-90, 3:1-7", "") }, nil},
+		{"a former primary that kept committing, and does not replicate", func(w *world) { w.held(1, "1:1-103", "") }, []string{"c1-1"}},
+		{"transactions of earlier primaries that the primary holds are not errant", func(w *world) { w.held(1, "1:1-90, 3:1-7", "") }, nil},
 		{"a replica that was read after the primary", func(w *world) { w.held(3, "1:1-100, 2:1-60, 3:1-7", "") }, nil},
 		{"a replica of the wrong source with its own writes", func(w *world) {
 			w.held(3, "1:1-100, 2:1-50, 3:1-8", "").i(3).Report.MySQL.Replication.SourceHost = "c1-1.shop.svc"
 		}, []string{"c1-3"}},
 		{"what was received and not applied counts", func(w *world) { w.held(3, "1:1-100, 2:1-50, 3:1-7", "1:101") }, []string{"c1-3"}},
-		{"a replica that lacks much", func(w *world) { w.held(3, "1:1-80", "") }, nil},
+		{"a replica that is far behind", func(w *world) { w.held(3, "1:1-80", "") }, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := former()
@@ -40,7 +40,7 @@ func TestWhoHoldsWhatThePrimaryDoesNotIsMarkedWhetherItReplicatesOrNot(t *testin
 				t.Fatalf("marked %v, want %v", d.Status.DivergedInstances, tc.marked)
 			}
 			w.then(d)
-			// While nobody can disprove it, the mark stays.
+			// The mark stays while no primary can disprove it.
 			w.silence(2)
 			if got := Decide(w.Snapshot).Status.DivergedInstances; !slices.Equal(got, tc.marked) {
 				t.Errorf("without a primary: %v", got)
@@ -49,8 +49,8 @@ func TestWhoHoldsWhatThePrimaryDoesNotIsMarkedWhetherItReplicatesOrNot(t *testin
 	}
 }
 
-// Who replays a binary log through the primary keeps the numbers of the server that wrote it.
-func TestWhatThePrimarySentIsNobodysOwnWhoeverNumberedIt(t *testing.T) {
+// A binary log that is replayed through the primary keeps the GTIDs of the server that wrote it.
+func TestTransactionsFromThePrimaryAreNotErrantWhateverTheirUUID(t *testing.T) {
 	replayed := func() *world {
 		return sound().held(1, "1:1-100, 4:1-20", "").held(2, "1:1-100, 4:1-25", "1:90-100, 4:1-30").held(3, "1:1-100, 4:1-30", "1:90-100, 4:1-30")
 	}
@@ -58,12 +58,12 @@ func TestWhatThePrimarySentIsNobodysOwnWhoeverNumberedIt(t *testing.T) {
 	if got := Decide(w.Snapshot).Status.DivergedInstances; len(got) > 0 {
 		t.Errorf("marked %v while the primary lives", got)
 	}
-	w.crash(1).free() // nothing of it is recorded of the primary
+	w.crash(1).free() // the primary's record has none of them
 	d := Decide(w.Snapshot)
 	if tr := d.Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || len(d.Status.DivergedInstances) > 0 {
 		t.Errorf("transition %+v, marked %v: %s", tr, d.Status.DivergedInstances, d.Status.PhaseReason)
 	}
-	// One that does not know any more what it received is vouched for by the other.
+	// One replica has lost its received set. The other's shows that the primary sent these transactions.
 	w = replayed().held(3, "1:1-100, 4:1-30", "").crash(1).free()
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil || len(d.Status.DivergedInstances) > 0 {
 		t.Errorf("marked %v: %s", d.Status.DivergedInstances, d.Status.PhaseReason)
@@ -77,13 +77,13 @@ func TestWhatThePrimarySentIsNobodysOwnWhoeverNumberedIt(t *testing.T) {
 }
 
 // c1-3 has lost its received set.
-func TestOneThatWasReadAfterThePrimaryIsJudgedByThePrimarysNextReport(t *testing.T) {
+func TestReplicaReadAfterThePrimaryIsComparedWithItsNextReport(t *testing.T) {
 	for _, own := range []bool{false, true} {
 		w := sound().held(3, "1:1-100, 4:1-5", "")
 		w.i(3).Age = 0
 		d := Decide(w.Snapshot)
 		if len(d.Status.DivergedInstances) > 0 || d.Recheck > time.Second || !strings.Contains(d.Status.GTIDExecutedByInstance["c1-3"], uuids[3]) {
-			t.Fatalf("marked %v, looked at again after %s, recorded %v", d.Status.DivergedInstances, d.Recheck, d.Status.GTIDExecutedByInstance)
+			t.Fatalf("marked %v, recheck after %s, recorded %v", d.Status.DivergedInstances, d.Recheck, d.Status.GTIDExecutedByInstance)
 		}
 		w.then(d).Cluster.Status.TargetPrimary = "c1-3"
 		Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-3 cannot become the primary: it may have diverged"))
@@ -98,7 +98,7 @@ func TestOneThatWasReadAfterThePrimaryIsJudgedByThePrimarysNextReport(t *testing
 	}
 }
 
-func TestAMarkedInstanceIsNotElectedWhenThePrimaryIsGone(t *testing.T) {
+func TestDivergedInstanceIsNotElected(t *testing.T) {
 	w := sound().held(2, "1:1-100, 2:1-3", "")
 	w.then(Decide(w.Snapshot))
 	w.crash(1).free()
@@ -114,8 +114,8 @@ func TestAMarkedInstanceIsNotElectedWhenThePrimaryIsGone(t *testing.T) {
 	}
 }
 
-// c1-1 was promoted without what c1-3 had received from it, as a person wanted.
-func TestWhatAPersonHasGivenUpStaysMarkedUntilThePrimaryHasIt(t *testing.T) {
+// The user had c1-1 promoted without what c1-3 had received from it.
+func TestAcceptedLossStaysMarkedUntilThePrimaryHasIt(t *testing.T) {
 	w := sound().held(3, "1:1-100, 4:1-3", "1:90-100, 4:1-3")
 	w.Cluster.Status.Divergence = []api.Divergence{{Instance: "c1-3", GTIDSet: set("4:1-3").String(), Count: 3}}
 	w.Cluster.Status.DivergedInstances = []string{"c1-3"}
@@ -131,10 +131,11 @@ func TestWhatAPersonHasGivenUpStaysMarkedUntilThePrimaryHasIt(t *testing.T) {
 	}
 }
 
-// The primary lives, and no client reaches it. Whoever takes the role by a switchover is compared with nobody.
-func TestTheRoleOfAPrimaryThatDoesNotAnswerMovesToNobodyWhoHoldsMoreThanIsKnownOfIt(t *testing.T) {
+// The primary runs, but is not routed. The target of a switchover does not compare its GTID set with any other
+// instance's.
+func TestUnreachablePrimaryDoesNotSwitchOverToAReplicaWithUnknownTransactions(t *testing.T) {
 	w := unrouted(time.Minute).held(2, "1:1-100, 2:1", "1:90-100")
-	w.i(1).Report = nil // c1-2 and c1-3 hear it
+	w.i(1).Report = nil // c1-2 and c1-3 reach it
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Kind != api.TransitionSwitchover {
 		t.Errorf("transition %+v", tr)
 	}

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
-func TestTheRoleLeavesACordonedNode(t *testing.T) {
+func TestPrimarySwitchesOverFromACordonedNode(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
@@ -17,11 +17,11 @@ func TestTheRoleLeavesACordonedNode(t *testing.T) {
 	}{
 		{"a replica on another node", func(*world) {}, "c1-2", HasCode("PrimaryCordoned")},
 		{"only one is on another node", func(w *world) { w.i(2).Pod.Cordoned = true }, "c1-3", nil},
-		{"the preferred of equals", func(w *world) { w.prefer("c1-3") }, "c1-3", nil},
+		{"the preferred instance breaks a tie", func(w *world) { w.prefer("c1-3") }, "c1-3", nil},
 		{"the primary is the preferred one", func(w *world) { w.prefer("c1-1") }, "c1-2", nil},
 		{"all nodes are cordoned", func(w *world) { w.i(2).Pod.Cordoned, w.i(3).Pod.Cordoned = true, true }, "", HasMessage("no replica on another node can take over")},
 		{"it is switched off", func(w *world) { w.Cluster.Spec.EnableSwitchoverOnDrain = new(false) }, "", nil},
-		{"nobody else is fit", func(w *world) { w.lose(2).lose(3) }, "", nil},
+		{"no replica is eligible", func(w *world) { w.lose(2).lose(3) }, "", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := sound()
@@ -37,7 +37,7 @@ func TestTheRoleLeavesACordonedNode(t *testing.T) {
 	}
 }
 
-func TestTheRoleDoesNotReturnToACordonedNode(t *testing.T) {
+func TestNoFailbackToACordonedNode(t *testing.T) {
 	w := sound().prefer("c1-2")
 	w.i(2).Pod.Cordoned = true
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr != nil {
@@ -45,7 +45,7 @@ func TestTheRoleDoesNotReturnToACordonedNode(t *testing.T) {
 	}
 }
 
-func TestAMoveFromACordonedNodeThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
+func TestAbortedSwitchoverFromACordonedNodeIsRetriedAfterAPause(t *testing.T) {
 	w := sound()
 	w.i(1).Pod.Cordoned, w.i(3).Pod.Cordoned = true, true
 	w.then(Decide(w.Snapshot))
@@ -58,11 +58,11 @@ func TestAMoveFromACordonedNodeThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.
 	Want(t, d, HasMessage("aborted: it cannot"))
 	w.Now = now.Add(primary.FirstFailbackPause)
 	if Decide(w.Snapshot).Status.PrimaryTransition == nil {
-		t.Error("never again")
+		t.Error("it is never retried")
 	}
 }
 
-func TestAStoppingPrimaryKeepsTheRoleIfSoConfigured(t *testing.T) {
+func TestStoppingPrimaryKeepsTheRoleIfSoConfigured(t *testing.T) {
 	w := sound()
 	w.i(1).Pod.Terminating = true
 	w.Cluster.Spec.EnableSwitchoverOnDrain = new(false)
@@ -71,7 +71,7 @@ func TestAStoppingPrimaryKeepsTheRoleIfSoConfigured(t *testing.T) {
 	}
 }
 
-func TestAStoppingPrimaryRatherTakesAReplicaThatStays(t *testing.T) {
+func TestStoppingPrimaryPrefersAReplicaOnAnUncordonedNode(t *testing.T) {
 	w := sound().held(3, "1:1-99", "")
 	w.i(1).Pod.Terminating, w.i(2).Pod.Cordoned = true, true
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
@@ -83,14 +83,14 @@ func TestAStoppingPrimaryRatherTakesAReplicaThatStays(t *testing.T) {
 	}
 }
 
-// A window that somebody forgot to close is seen as long as it is open, and is no trouble.
-func TestNodesBeingMaintainedAreTold(t *testing.T) {
+// A maintenance window stays visible while it is open, in case the user forgets it. It does not degrade the Cluster.
+func TestNodeMaintenanceIsReported(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{InProgress: true}
-	told := Decide(w.Snapshot).Status
+	reported := Decide(w.Snapshot).Status
 	w.Cluster.Spec.NodeMaintenanceWindow.InProgress = false
 	not := Decide(w.Snapshot).Status
-	if told.Phase != api.PhaseReady || !strings.Contains(told.PhaseReason, "node maintenance is in progress") || not.PhaseReason != "" {
-		t.Errorf("in the window: %s (%s); after it: %s", told.Phase, told.PhaseReason, not.PhaseReason)
+	if reported.Phase != api.PhaseReady || !strings.Contains(reported.PhaseReason, "node maintenance is in progress") || not.PhaseReason != "" {
+		t.Errorf("in the window: %s (%s); after it: %s", reported.Phase, reported.PhaseReason, not.PhaseReason)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// dumped is a snapshot after it was written down and read again.
+// dumped is a snapshot after it was dumped and parsed.
 func dumped(t *testing.T, s Snapshot) Snapshot {
 	t.Helper()
 	raw, err := s.Dump()
@@ -26,13 +26,13 @@ func dumped(t *testing.T, s Snapshot) Snapshot {
 	return again
 }
 
-func TestSnapshotThatWasWrittenDownLeadsToTheSameDecision(t *testing.T) {
+func TestDumpedSnapshotGivesTheSameDecision(t *testing.T) {
 	handoff := set("1:1-100")
 	worlds := map[string]*world{
-		"left behind":    sound().crash(1).held(2, "1:1-90", "1:80-100").held(3, "1:1-80", ""),
-		"handed over":    func() *world { w := sound(); w.Lease.Holder, w.Lease.Handoff = "", &handoff; return w }(),
-		"lost with it":   deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Minute),
-		"fresh, patient": func() *world { w := sound().crash(1); w.Fresh, w.Patience = true, 3*time.Second; return w }(),
+		"replicas behind":                     sound().crash(1).held(2, "1:1-90", "1:80-100").held(3, "1:1-80", ""),
+		"handed over":                         func() *world { w := sound(); w.Lease.Holder, w.Lease.Handoff = "", &handoff; return w }(),
+		"an acker is unreachable":             deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Minute),
+		"fresh reports and a pending timeout": func() *world { w := sound().crash(1); w.Fresh, w.Patience = true, 3*time.Second; return w }(),
 	}
 	for _, s := range situations {
 		worlds[s.name] = s.world()
@@ -47,7 +47,7 @@ func TestSnapshotThatWasWrittenDownLeadsToTheSameDecision(t *testing.T) {
 	}
 }
 
-func TestNoSecretAndNoDataOfUsersIsWrittenDown(t *testing.T) {
+func TestDumpHasNoSecretsOrUserData(t *testing.T) {
 	w := sound()
 	c := w.Cluster
 	c.Annotations = map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "hunter2", api.AnnotationLastFailoverTarget: "c1-3"}
@@ -76,20 +76,20 @@ func TestNoSecretAndNoDataOfUsersIsWrittenDown(t *testing.T) {
 	}
 }
 
-func TestSnapshotThatCannotBeReadSaysWhy(t *testing.T) {
+func TestParseReportsWhyASnapshotIsInvalid(t *testing.T) {
 	whole, err := sound().Dump()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for says, raw := range map[string]string{
+	for text, raw := range map[string]string{
 		"unknown field":            strings.Replace(string(whole), `"receiver"`, "", 1)[:len(whole)-1] + `,"nonsense":1}`,
 		`"ponies"`:                 strings.Replace(string(whole), `"ordinal":1`, `"ordinal":1,"ponies":2`, 1),
 		"not a snapshot":           "{}",
 		"is listed twice":          strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c1-1"`, 1),
 		"is not an instance of c1": strings.Replace(string(whole), `"name":"c1-2"`, `"name":"c2-2"`, 1),
 	} {
-		if _, err := ParseSnapshot([]byte(raw)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("error %v, want one that says %q", err, says)
+		if _, err := ParseSnapshot([]byte(raw)); err == nil || !strings.Contains(err.Error(), text) {
+			t.Errorf("error %v, want one with %q", err, text)
 		}
 	}
 }

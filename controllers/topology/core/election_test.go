@@ -21,16 +21,16 @@ func TestElection(t *testing.T) {
 		winner string
 		check  Check
 	}{
-		{"equals: the lowest ordinal", func(*world) {}, "c1-2", IsMissing("c1-2", 0)},
-		{"who holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", IsMissing("c1-3", 0)},
+		{"a tie goes to the lowest ordinal", func(*world) {}, "c1-2", IsMissing("c1-2", 0)},
+		{"the replica that holds more wins", func(w *world) { w.held(3, "1:1-101", "") }, "c1-3", IsMissing("c1-3", 0)},
 		{"what was received counts as held", func(w *world) { w.held(2, "1:1-100", "").held(3, "1:1-90", "1:91-102") }, "c1-3", nil},
-		{"between equals who has less to apply", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", nil},
-		{"the largest set is found wherever it stands", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", nil},
+		{"a tie goes to the smaller backlog", func(w *world) { w.held(2, "1:1-90", "1:91-102").held(3, "1:1-102", "") }, "c1-3", nil},
+		{"the largest set wins at any ordinal", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-100", "") }, "c1-3", nil},
 		{"neither holds all", func(w *world) { w.held(2, "1:1-99", "").held(3, "1:1-98:100", "") }, "", HasVerdict("each hold transactions that the other does not")},
 		{"the loss is counted", func(w *world) { w.held(2, "1:1-96", "").held(3, "1:1-95", "") }, "c1-2", IsMissing("c1-2", 4)},
 		{"more than the record is no error", func(w *world) { w.held(2, "1:1-500", "") }, "c1-2", nil},
-		{"who does not answer is named", func(w *world) { w.silence(3) }, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
-		{"an acknowledged commit may be with who does not answer", func(w *world) {
+		{"an unreachable replica is named", func(w *world) { w.silence(3) }, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
+		{"an unreachable replica may have an acknowledged commit", func(w *world) {
 			w.away(3, snapshot.ReturnTimeout)
 			w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 		}, "c1-2", HasRisk(Risk{UnreadAckers: true})},
@@ -50,12 +50,12 @@ func TestElection(t *testing.T) {
 		{"no data yet", func(w *world) { w.i(2).Report.Provision = &protocol.Provision{Step: "cloning"} }, "c1-3", nil},
 		{"a Pod that is being stopped", func(w *world) { w.i(2).Pod.Terminating = true }, "c1-3", nil},
 		{"a server that is not read", func(w *world) { w.i(2).Report.MySQL = nil }, "c1-3", All(IsUnread("c1-2"), HasVerdict("c1-2"))},
-		{"who was removed", func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-3"} }, "c1-3", nil},
-		{"who was made after the primary was last heard", func(w *world) {
+		{"a removed instance", func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-3"} }, "c1-3", nil},
+		{"an instance created after the last contact with the primary", func(w *world) {
 			w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"}
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/lost", api.PrimaryLeaseTTL
 		}, "c1-3", IsMissing("c1-3", 0)},
-		{"unless the lease was given back", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", IsMissing("c1-2", 0)},
+		{"unless the lease was released", func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-3"} }, "c1-2", IsMissing("c1-2", 0)},
 		{"all replicas are unreachable", func(w *world) { w.silence(2).silence(3) }, "", All(IsUnread("c1-2"), IsUnread("c1-3"))},
 		{"the record cannot be read", func(w *world) { w.Cluster.Status.PromotionGTIDExecuted = "nonsense" }, "", HasVerdict("promotionGTIDExecuted")},
 		{"the primary's own transactions are not known", func(w *world) { w.Cluster.Status.CurrentPrimaryServerUUID = "" }, "", HasVerdict("currentPrimaryServerUUID")},
@@ -86,8 +86,8 @@ func TestErrantCandidateIsMarkedSoThatTheWinnerDoesNotWaitForIt(t *testing.T) {
 	}
 }
 
-// c1-3 alone acknowledged the last commits. Somebody flushed its tables, and c1-2 is still catching up.
-func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
+// Only c1-3 acknowledged the last commits. A FLUSH TABLES on it made it diverge, and c1-2 is still catching up.
+func TestCommitsThatOnlyADivergedReplicaHoldsBlockTheFailover(t *testing.T) {
 	for _, marked := range []bool{false, true} {
 		for _, durability := range []api.DataDurability{api.DurabilityPreferred, api.DurabilityRequired} {
 			w := sound().acknowledged(1, durability).held(3, "1:1-105, 3:1", "1:90-105")
@@ -101,7 +101,7 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 			}
 			Want(t, d, HasVerdict("c1-3 holds transactions that c1-2 does not ("+set("1:101-105").String()+") and cannot be promoted"))
 			Want(t, d, HasVerdict("kubectl cnmsql accept-loss c1 c1-3"))
-			// Its own are no reason to wait.
+			// Its errant transactions are no reason to wait.
 			if got := d.Status.Divergence; len(got) != 1 || got[0].GTIDSet != set("3:1-2").String() {
 				t.Errorf("divergence %+v", got)
 			}
@@ -119,7 +119,7 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
 				t.Fatalf("without them: %+v", tr)
 			}
-			// It could not finish. What was given up stays so.
+			// The promotion could not finish. The accepted loss still applies.
 			w.then(d).i(2).Report.Role.PromotionRefused = "its Pod was being stopped"
 			w.i(2).Report.Role.PromotionRefusedAttempt = d.Status.PrimaryTransition.Attempt
 			w.Now = w.Now.Add(primary.ReelectionDelay)
@@ -130,7 +130,7 @@ func TestWhatADivergedInstanceHoldsOfThePrimaryIsNotLeftBehind(t *testing.T) {
 	}
 }
 
-func TestAFormerPrimaryWithATailOfItsOwnHoldsNoLaterFailoverBack(t *testing.T) {
+func TestDivergedFormerPrimaryDoesNotBlockALaterFailover(t *testing.T) {
 	w := moving().stepDown("1:1-100").claimed().opened().held(2, "1:1-100, 2:1-50", "").held(3, "1:1-100, 2:1-50", "")
 	w.follows(3, 2)
 	w.held(1, "1:1-103", "")
@@ -148,7 +148,7 @@ func TestAFormerPrimaryWithATailOfItsOwnHoldsNoLaterFailoverBack(t *testing.T) {
 	}
 }
 
-func TestFailedPrimaryThatStillAnswersAndHoldsMoreIsNotLeftBehind(t *testing.T) {
+func TestReadableFailedPrimaryThatHoldsMoreBlocksTheFailover(t *testing.T) {
 	w := sound().held(1, "1:1-110", "").free()
 	w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = true, true
 	since(w, time.Minute)
@@ -161,7 +161,7 @@ func TestFailedPrimaryThatStillAnswersAndHoldsMoreIsNotLeftBehind(t *testing.T) 
 	}
 }
 
-func TestFailoverWaitsForWhatItMust(t *testing.T) {
+func TestFailoverWaitsForTheDelayTheLeaseAndFreshReports(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		world   func() *world
@@ -177,8 +177,8 @@ func TestFailoverWaitsForWhatItMust(t *testing.T) {
 			return w
 		}, HasPhase(api.PhaseFailingOver, api.ReasonPrimaryFailed, "failoverDelay (30 s)"), 10 * time.Second, false},
 		{"the lease", func() *world { return sound().lose(1) }, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld), 13 * time.Second, false},
-		{"a lease that is not there", func() *world { w := sound().lose(1); w.Lease = Lease{}; return w }, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld), api.PrimaryLeaseTTL, false},
-		{"fresh facts", func() *world { w := deadPrimary(); w.Fresh = false; return w }, nil, 0, true},
+		{"a missing Lease", func() *world { w := sound().lose(1); w.Lease = Lease{}; return w }, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld), api.PrimaryLeaseTTL, false},
+		{"fresh reports", func() *world { w := deadPrimary(); w.Fresh = false; return w }, nil, 0, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)
@@ -190,7 +190,7 @@ func TestFailoverWaitsForWhatItMust(t *testing.T) {
 	}
 }
 
-func TestBlockedFailoverStillMakesThePrimarysPodAgain(t *testing.T) {
+func TestBlockedFailoverStillRecreatesThePrimarysPod(t *testing.T) {
 	w := sound().lose(1).silence(2).silence(3).free()
 	d := Decide(w.Snapshot)
 	if d.Status.Phase != api.PhaseBlocked {
@@ -199,11 +199,11 @@ func TestBlockedFailoverStillMakesThePrimarysPodAgain(t *testing.T) {
 	does(t, d, "create Pod c1-1")
 	Want(t, d, HasEvent(api.EventFailoverBlocked))
 	if again := Decide(w.then(d).Snapshot); len(events(again)) > 0 {
-		t.Errorf("told again: %q", events(again))
+		t.Errorf("repeated events: %q", events(again))
 	}
 }
 
-func TestFormerPrimaryThatDoesNotAnswerIsDeletedAndItsLabelTakenFirst(t *testing.T) {
+func TestUnreachableFormerPrimaryIsUnlabeledAndThenDeleted(t *testing.T) {
 	w := sound().silence(1).free()
 	w.i(1).Pod.Ready = false
 	d := Decide(w.Snapshot)
@@ -221,7 +221,7 @@ func TestRunningFailover(t *testing.T) {
 		to     string
 		check  Check
 	}{
-		{"the target is at it", func(*world) {}, "c1-2", promoting},
+		{"the target is being promoted", func(*world) {}, "c1-2", promoting},
 		{"the target's server died before it took the lease", func(w *world) { w.crash(2) }, "c1-3", HasEvent(api.EventFailoverStarted, "could not take over")},
 		{"the target refuses this attempt", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "c1-3 holds more", "attempt-1"
@@ -260,8 +260,8 @@ func TestRunningFailover(t *testing.T) {
 	}
 }
 
-// However many refuse, each has its turn.
-func TestWhoeverRefusesTheRoleComesLast(t *testing.T) {
+// However many candidates refuse the promotion, each is tried in turn.
+func TestCandidateThatRefusesIsRankedLast(t *testing.T) {
 	w := failingOver()
 	w.Cluster.Status.InstanceNames = append(w.Cluster.Status.InstanceNames, "c1-4")
 	w.add(4)
@@ -279,7 +279,7 @@ func TestWhoeverRefusesTheRoleComesLast(t *testing.T) {
 	}
 }
 
-func TestOldPrimaryThatHoldsMoreThanAnyReplacementResumes(t *testing.T) {
+func TestOldPrimaryThatHoldsMoreThanAnyReplicaResumes(t *testing.T) {
 	w := sound().held(1, "1:1-120", "").free()
 	w.transition(api.TransitionFailover, "c1-2")
 	w.Lease.Holder = ""
@@ -292,7 +292,7 @@ func TestOldPrimaryThatHoldsMoreThanAnyReplacementResumes(t *testing.T) {
 	Want(t, d, HasEvent(api.EventPrimaryRecovered, "c1-1"))
 }
 
-func TestOnlyInstanceWhoseDataIsGoneIsNotMadeAnew(t *testing.T) {
+func TestOnlyInstanceIsNotRecreatedWithoutItsData(t *testing.T) {
 	w := alone().lose(1)
 	w.i(1).Volumes, w.i(1).MissingVolumes = nil, []string{"c1-1"}
 	d := Decide(w.Snapshot)
@@ -300,9 +300,9 @@ func TestOnlyInstanceWhoseDataIsGoneIsNotMadeAnew(t *testing.T) {
 	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-1"))
 }
 
-// A Pod that was deleted by force may go on for a while beside its successor, which then waits for the volume. Nobody is told
-// to restore a backup.
-func TestOnlyInstanceWhoseVolumeIsStillLockedIsWaitedFor(t *testing.T) {
+// A force-deleted Pod may keep running for a while, and its successor waits for the volume. The user must not be
+// advised to restore a backup.
+func TestOnlyInstanceIsAwaitedWhileItsVolumeIsLocked(t *testing.T) {
 	w := alone()
 	r := w.i(1).Report
 	r.MySQL, r.Server.State, r.Provision = nil, protocol.ServerProvisioning, &protocol.Provision{Step: protocol.StepLocking}
@@ -330,43 +330,43 @@ func TestMassRestartWaitsForThePrimaryOrElects(t *testing.T) {
 	}
 }
 
-func TestWhomThePrimaryKnowsIsKept(t *testing.T) {
+func TestPrimarysKnownPeersAreRecorded(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-2"}
 	for peers, want := range map[string]string{"": "c1-1 c1-2", "c1-2": "c1-1 c1-2", "c1-2 c1-3": "c1-1 c1-2 c1-3", "c1-2 c1-9": "c1-1 c1-2"} {
 		w.i(1).Report.Lease.Peers = strings.Fields(peers)
 		if got := strings.Join(Decide(w.Snapshot).Status.PrimaryKnows, " "); got != want {
-			t.Errorf("it asks %q: %q, want %q", peers, got, want)
+			t.Errorf("peers %q: %q, want %q", peers, got, want)
 		}
 	}
 }
 
-func TestWhoMayNotTakeTheRoleDoesNotGetItHoweverItWouldComeThere(t *testing.T) {
+func TestIneligibleInstanceIsNeverPromoted(t *testing.T) {
 	for way, situation := range map[string]func() *world{
-		"it is asked for":        func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-2"; return w },
-		"the primary has failed": func() *world { return deadPrimary().prefer("c1-2") },
-		"a loss was accepted":    func() *world { return torn().accepting("c1-2", "3:1") },
-		"the status was lost":    func() *world { return forgotten().prefer("c1-2") },
+		"a switchover is requested": func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-2"; return w },
+		"the primary has failed":    func() *world { return deadPrimary().prefer("c1-2") },
+		"a loss was accepted":       func() *world { return torn().accepting("c1-2", "3:1") },
+		"the status was lost":       func() *world { return forgotten().prefer("c1-2") },
 	} {
-		for bar, change := range map[string]func(*world){
+		for obstacle, change := range map[string]func(*world){
 			"":                       func(*world) {},
 			"it is fenced":           func(w *world) { w.fence(2) },
-			"its data are discarded": func(w *world) { w.Cluster.Status.Reinit = going("c1-2") },
+			"it is being re-cloned":  func(w *world) { w.Cluster.Status.Reinit = going("c1-2") },
 			"its volume is full":     func(w *world) { w.room(0, 2) },
-			"its Pod ends":           func(w *world) { w.i(2).Pod.Terminating = true },
+			"its Pod is terminating": func(w *world) { w.i(2).Pod.Terminating = true },
 		} {
 			w := situation()
 			change(w)
 			tr := Decide(w.Snapshot).Status.PrimaryTransition
-			if gets := tr != nil && tr.To == "c1-2"; gets != (bar == "") {
-				t.Errorf("%s, %s: transition %+v", way, bar, tr)
+			if gets := tr != nil && tr.To == "c1-2"; gets != (obstacle == "") {
+				t.Errorf("%s, %s: transition %+v", way, obstacle, tr)
 			}
 		}
 	}
 }
 
-// The chosen replica does not take the role, and the former primary, which is back, does not open again: neither is asked twice.
-func TestWhoRefusesToResumeIsNotSentForWhenTheWinnerRefuses(t *testing.T) {
+// The winner refuses the promotion, and the former primary is back but refuses to resume. Neither is chosen again.
+func TestFormerPrimaryThatRefusesToResumeIsNotElected(t *testing.T) {
 	w := failingOver()
 	w.add(1)
 	w.Instances, w.Fresh = w.Instances[1:], true

@@ -19,7 +19,7 @@ func since(w *world, ago time.Duration) {
 	w.Cluster.Status.PrimaryFailingSince = &at
 }
 
-func TestEvidence(t *testing.T) {
+func TestPrimaryState(t *testing.T) {
 	seen := map[string]bool{}
 	readOnly := func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = true, true }
 	for _, tc := range []struct {
@@ -28,7 +28,7 @@ func TestEvidence(t *testing.T) {
 		want   health.State
 	}{
 		{"writable in this generation", func(*world) {}, health.Healthy},
-		{"writable although its manager is about to end", func(w *world) { w.i(1).Report.Stopping = true }, health.Healthy},
+		{"writable although its manager is stopping", func(w *world) { w.i(1).Report.Stopping = true }, health.Healthy},
 		{"writable although its Pod is being stopped", func(w *world) { w.i(1).Pod.Terminating = true }, health.Healthy},
 		{"writable although its Pod is not Ready", func(w *world) { w.i(1).Pod.Ready = false }, health.Healthy},
 		{"writable in an earlier generation", func(w *world) { w.i(1).Report.Role.Generation = 2 }, health.Opening},
@@ -38,7 +38,7 @@ func TestEvidence(t *testing.T) {
 		{"read-only, its Pod is being stopped", func(w *world) { readOnly(w); w.i(1).Pod.Terminating = true }, health.Failed},
 		{"it refuses to resume", func(w *world) { readOnly(w); w.i(1).Report.Role.ResumeRefused = "it lost a transaction" }, health.Failed},
 		{"its server hangs", func(w *world) { w.i(1).Report.MySQL = nil }, health.Opening},
-		{"its server is down, and replicas heard it a moment ago", func(w *world) {
+		{"its server is down, and replicas reached it a moment ago", func(w *world) {
 			w.i(1).Report.MySQL, w.i(1).Report.Server.State = nil, protocol.ServerDown
 		}, health.Failed},
 		{"its server is starting", func(w *world) { w.i(1).Report.MySQL, w.i(1).Report.Server.State = nil, protocol.ServerStarting }, health.Failed},
@@ -52,30 +52,30 @@ func TestEvidence(t *testing.T) {
 		}, health.Failed},
 		{"its Pod is gone", func(w *world) { w.lose(1) }, health.Failed},
 		{"its Pod has failed", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ended = "Failed (Evicted)" }, health.Failed},
-		{"its Pod was made anew and waits for a node", func(w *world) { w.lose(1); w.i(1).Pod = &Pod{UID: "new"} }, health.Failed},
+		{"its Pod was recreated and waits for a node", func(w *world) { w.lose(1); w.i(1).Pod = &Pod{UID: "new"} }, health.Failed},
 		{"fenced, and its server still runs", func(w *world) { w.fence(1) }, health.Fencing},
 		{"fenced, and its server has stopped", func(w *world) { w.fence(1).halt(1) }, health.Failed},
 		{"writable on a full volume", func(w *world) { w.room(0, 1) }, health.StorageFailed},
-		{"it was not asked yet", func(w *world) { w.silence(1); w.i(1).Asked = false }, health.Unreachable},
-		{"silent, Pod Ready, lease renewed", func(w *world) { w.silence(1) }, health.Unreachable},
-		{"silent, Pod Ready, lease expired", func(w *world) { w.silence(1); w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Failed},
-		{"silent, Pod Ready, lease expired, heard by a replica", func(w *world) { w.i(1).Report = nil; w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Unreachable},
-		{"silent, Pod Ready, no lease", func(w *world) { w.silence(1); w.Lease = Lease{} }, health.Unreachable},
-		{"silent, Pod not Ready", func(w *world) { w.silence(1); w.i(1).Pod.Ready = false }, health.Failed},
-		{"silent, Pod not Ready, heard by a replica", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ready = false }, health.Unreachable},
-		{"silent, Pod not Ready, a replica's receiver runs and hears nothing", func(w *world) {
+		{"it was not queried yet", func(w *world) { w.silence(1); w.i(1).Asked = false }, health.Unreachable},
+		{"unreachable, Pod Ready, lease renewed", func(w *world) { w.silence(1) }, health.Unreachable},
+		{"unreachable, Pod Ready, lease expired", func(w *world) { w.silence(1); w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Failed},
+		{"unreachable, Pod Ready, lease expired, reached by a replica", func(w *world) { w.i(1).Report = nil; w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Unreachable},
+		{"unreachable, Pod Ready, no lease", func(w *world) { w.silence(1); w.Lease = Lease{} }, health.Unreachable},
+		{"unreachable, Pod not Ready", func(w *world) { w.silence(1); w.i(1).Pod.Ready = false }, health.Failed},
+		{"unreachable, Pod not Ready, reached by a replica", func(w *world) { w.i(1).Report = nil; w.i(1).Pod.Ready = false }, health.Unreachable},
+		{"unreachable, Pod not Ready, a replica's receiver runs and gets no heartbeat", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			for _, n := range []int{2, 3} {
 				w.i(n).Report.MySQL.Replication.HeartbeatAgeMillis = 6_500
 			}
 		}, health.Failed},
-		{"silent, Pod not Ready, and replicas have lost their connections a moment ago", func(w *world) {
+		{"unreachable, Pod not Ready, and replicas have lost their connections a moment ago", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			for _, n := range []int{2, 3} {
 				w.i(n).Report.MySQL.Replication.Connected, w.i(n).Report.MySQL.Replication.HeartbeatAgeMillis = false, 3000
 			}
 		}, health.Failed},
-		{"silent, Pod not Ready, and what a replica heard is old", func(w *world) {
+		{"unreachable, Pod not Ready, and the replicas' reports are old", func(w *world) {
 			w.i(1).Report, w.i(1).Pod.Ready = nil, false
 			w.i(2).Age, w.i(3).Age = 6*time.Second, 6*time.Second
 		}, health.Failed},
@@ -93,46 +93,46 @@ func TestEvidence(t *testing.T) {
 	}
 	for _, s := range PrimarySigns {
 		if !seen[s.By+s.Seen] {
-			t.Errorf("in no case %s tells: %s", s.By, s.Seen)
+			t.Errorf("no case covers the sign from %s: %s", s.By, s.Seen)
 		}
 	}
 }
 
-func TestUnreachablePrimaryIsToldOnceAndKeepsItsLabel(t *testing.T) {
+func TestUnreachablePrimaryIsReportedOnceAndKeepsItsLabel(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
 	d := Decide(w.Snapshot)
 	Want(t, d, HasEvent(api.EventPrimaryUnreachable, "c1-1"))
 	does(t, d)
 	if d = Decide(w.then(d).Snapshot); len(d.Events) > 0 {
-		t.Errorf("told again: %q", events(d))
+		t.Errorf("repeated events: %q", events(d))
 	}
 }
 
-func TestSilentPrimaryKeepsItsLabelUntilItIsKnownToBeGone(t *testing.T) {
+func TestUnreachablePrimaryKeepsItsLabelUntilItHasFailed(t *testing.T) {
 	w := sound().silence(1)
 	does(t, Decide(w.Snapshot))
 	w.i(1).Pod.Ready = false
 	does(t, Decide(w.Snapshot), `label Pod c1-1 "" false`)
 }
 
-func TestTheLeaseOfAManagerThatHasEndedIsGivenBack(t *testing.T) {
+func TestLeaseOfAnExitedManagerIsReleased(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(w *world)
 		free   bool
 	}{
-		{"its container has ended", func(*world) {}, true},
-		{"the one before it has ended, too", func(w *world) { w.i(1).Pod.EndedBoots = []string{"boot-1", "boot-0"} }, true},
-		{"only the one before it has ended", func(w *world) { w.i(1).Pod.EndedBoots = []string{"boot-0"} }, false},
-		{"none has ended", func(w *world) { w.i(1).Pod.EndedBoots = nil }, false},
-		{"who took the lease did not name itself", func(w *world) { w.Lease.Boot = "" }, false},
+		{"its container has exited", func(*world) {}, true},
+		{"the previous container has exited too", func(w *world) { w.i(1).Pod.EndedBoots = []string{"boot-1", "boot-0"} }, true},
+		{"only the previous container has exited", func(w *world) { w.i(1).Pod.EndedBoots = []string{"boot-0"} }, false},
+		{"no container has exited", func(w *world) { w.i(1).Pod.EndedBoots = nil }, false},
+		{"the holder did not record its boot ID", func(w *world) { w.Lease.Boot = "" }, false},
 		{"a former Pod holds it", func(w *world) { w.Lease.Holder = "c1-1/pod-0" }, false},
 		{"it is not renewed, since there is no other instance", func(w *world) { w.Lease.Kept = true }, false},
 		{"it has expired", func(w *world) { w.Lease.Unchanged, w.Fresh = api.PrimaryLeaseTTL, true }, true},
 		{"the next container runs", func(w *world) { w.i(1).Pod.Running = true }, false},
-		{"its manager answers", func(w *world) { w.i(1).Report = sound().i(1).Report }, false},
-		{"a replica hears it", func(w *world) { w.i(2).Report = sound().i(2).Report }, false},
+		{"its manager is reachable", func(w *world) { w.i(1).Report = sound().i(1).Report }, false},
+		{"a replica reaches it", func(w *world) { w.i(2).Report = sound().i(2).Report }, false},
 		{"it is free", func(w *world) { w.Lease.Holder = "" }, false},
 		{"its Pod was force-deleted", func(w *world) { w.i(1).Pod = nil }, false},
 		{"its Pod was force-deleted and it has surrendered", func(w *world) { w.i(1).Pod, w.Lease.Surrendered = nil, true }, true},
@@ -144,16 +144,16 @@ func TestTheLeaseOfAManagerThatHasEndedIsGivenBack(t *testing.T) {
 			tc.change(w)
 			d := Decide(w.Snapshot)
 			if free := slices.ContainsFunc(d.First, func(a Action) bool { return a.Kind == FreeLease && a.PodUID == "pod-1" && a.Boot == "boot-1" }); free != tc.free {
-				t.Errorf("given back: %t, want %t; %q", free, tc.free, actions(d))
+				t.Errorf("released: %t, want %t; %q", free, tc.free, actions(d))
 			}
 			if want := tc.free && !w.Lease.Free(); d.FirstOnly != want {
-				t.Errorf("all else waits: %t, want %t", d.FirstOnly, want)
+				t.Errorf("FirstOnly is %t, want %t", d.FirstOnly, want)
 			}
 		})
 	}
 }
 
-func TestNewPrimaryHasItsOwnTimeToOpen(t *testing.T) {
+func TestNewPrimaryGetsTheFullTimeToBecomeWritable(t *testing.T) {
 	w := failingOver()
 	since(w, time.Minute)
 	w.claimed()
@@ -168,7 +168,8 @@ func TestNewPrimaryHasItsOwnTimeToOpen(t *testing.T) {
 	if d.Status.Phase != api.PhaseFailingOver || d.Status.PhaseReason != "c1-2 is about to be writable" {
 		t.Errorf("%s: %s; want no cause yet", d.Status.Phase, d.Status.PhaseReason)
 	}
-	// While it opens, whatever is on its way to another Pod is shut out: then only one request is left for which clients wait.
+	// Until it is writable, the other Pods get the new generation, which invalidates label requests still in flight.
+	// Clients then wait for only one more request.
 	does(t, d, `label Pod c1-1 "" false`, `label Pod c1-3 "replica" true`, "record failover c1")
 	w.then(d).opened()
 	d = Decide(w.Snapshot)
@@ -181,13 +182,13 @@ func TestNewPrimaryHasItsOwnTimeToOpen(t *testing.T) {
 	does(t, d, `label Pod c1-2 "primary" true`)
 }
 
-func TestAnOpeningThatLastsSaysWhy(t *testing.T) {
+func TestSlowPromotionReportsItsCause(t *testing.T) {
 	w := failingOver()
 	since(w, time.Minute)
 	w.claimed()
 	d := Decide(w.Snapshot)
 	if d.Recheck > primary.OpeningQuietPeriod {
-		t.Errorf("looks again after %s", d.Recheck)
+		t.Errorf("recheck after %s", d.Recheck)
 	}
 	w.then(d)
 	w.i(2).Report.Role.Doing = "taking the lease"
@@ -195,7 +196,7 @@ func TestAnOpeningThatLastsSaysWhy(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseFailingOver, api.ReasonNoPrimary, "c1-2", "taking the lease"))
 }
 
-func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
+func TestSelfFencedPrimaryReportsItsCause(t *testing.T) {
 	const why = "it made itself read-only because it could not renew its lease: taking the primary lease"
 	w := sound()
 	r := w.i(1).Report
@@ -208,7 +209,7 @@ func TestAPrimaryThatHasFencedItselfSaysWhy(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasEvent(api.EventFailoverStarted, "15 s: "+why))
 }
 
-func TestConnectionLostToAChangingPrimaryIsNoBrokenReplication(t *testing.T) {
+func TestLostConnectionDuringAPrimaryChangeIsNotBrokenReplication(t *testing.T) {
 	lost := func(w *world) *world {
 		for _, n := range []int{2, 3} {
 			r := w.i(n).Report.MySQL.Replication
@@ -217,7 +218,7 @@ func TestConnectionLostToAChangingPrimaryIsNoBrokenReplication(t *testing.T) {
 		return w
 	}
 	for name, w := range map[string]*world{
-		"a switchover is running": lost(moving()), "the primary is down": lost(deadPrimary()), "it was of the former primary": lost(moving()).stepDown("1:1-100").claimed().opened(),
+		"a switchover is running": lost(moving()), "the primary is down": lost(deadPrimary()), "the source was the former primary": lost(moving()).stepDown("1:1-100").claimed().opened(),
 	} {
 		if d := Decide(w.Snapshot); len(d.Status.ReplicationBrokenInstances) > 0 {
 			t.Errorf("%s: broken %v", name, d.Status.ReplicationBrokenInstances)
@@ -228,7 +229,7 @@ func TestConnectionLostToAChangingPrimaryIsNoBrokenReplication(t *testing.T) {
 	}
 }
 
-func TestRecoveryIsToldAfterAFailureOnly(t *testing.T) {
+func TestRecoveryIsReportedOnlyAfterAFailure(t *testing.T) {
 	w := moving().stepDown("1:1-100").claimed()
 	d := Decide(w.Snapshot)
 	d = Decide(w.then(d).opened().Snapshot)
@@ -249,7 +250,7 @@ func TestRecoveryIsToldAfterAFailureOnly(t *testing.T) {
 	}
 }
 
-func TestPrimaryThatHangsAndKeepsItsLeaseIsFenced(t *testing.T) {
+func TestHungPrimaryThatKeepsItsLeaseIsStopped(t *testing.T) {
 	hung := func(waited time.Duration) *world {
 		w := sound()
 		w.i(1).Report.MySQL = nil
@@ -261,7 +262,7 @@ func TestPrimaryThatHangsAndKeepsItsLeaseIsFenced(t *testing.T) {
 		return slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeletePod && a.Instance == "c1-1" })
 	}
 	if d := Decide(hung(api.PrimaryLeaseTTL - time.Second).Snapshot); is(d) {
-		t.Error("before its time to open has passed")
+		t.Error("it was stopped before its timeout")
 	}
 	d := Decide(hung(api.PrimaryLeaseTTL).Snapshot)
 	if !is(d) || d.Status.PrimaryTransition != nil {
@@ -287,7 +288,7 @@ func TestPrimaryThatHangsAndKeepsItsLeaseIsFenced(t *testing.T) {
 			t.Errorf("%s hangs and keeps the lease: rule %q, actions %q", name, d.Rule, actions(d))
 		}
 	}
-	// What a person accepted is followed once the lease is free.
+	// The accepted loss takes effect once the lease is free.
 	if tr := Decide(instead.lose(2).free().Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Cause != api.CauseAcceptedLoss {
 		t.Errorf("transition %+v", tr)
 	}
@@ -302,7 +303,7 @@ func TestPrimaryThatHangsAndKeepsItsLeaseIsFenced(t *testing.T) {
 	}
 }
 
-func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
+func TestEachServerStartGetsTheFullTimeToBecomeWritable(t *testing.T) {
 	stopped := func(d Decision) bool {
 		return slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeletePod && a.Instance == "c1-1" })
 	}
@@ -318,7 +319,7 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// It hangs for long, and is stopped.
+			// It hangs until the timeout, and is stopped.
 			w := sound()
 			first := *w.i(1).Report
 			w.i(1).Report.MySQL = nil
@@ -329,7 +330,7 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 				t.Fatalf("it is not stopped: %q", actions(d))
 			}
 			restart(w)
-			// It comes back a minute later, takes its lease, and is about to open.
+			// It comes back a minute later, acquires its lease, and is about to become writable.
 			w.Now = w.Now.Add(time.Minute)
 			report, mysql := first, *sound().i(2).Report.MySQL
 			mysql.Replication = nil
@@ -347,7 +348,7 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 			w.then(d)
 			w.Now = w.Now.Add(api.PrimaryLeaseTTL)
 			if d = Decide(w.Snapshot); !stopped(d) {
-				t.Errorf("it is waited for for ever: %q", actions(d))
+				t.Errorf("the wait does not end: %q", actions(d))
 			}
 		})
 	}
@@ -355,12 +356,13 @@ func TestEachRunOfThePrimarysServerHasItsOwnTimeToOpen(t *testing.T) {
 	since(w, time.Minute)
 	w.Cluster.Status.PrimaryOpening = &api.PrimaryOpening{}
 	if d := Decide(w.Snapshot); d.Status.PrimaryOpening != nil {
-		t.Error("a healthy primary is still being opened")
+		t.Error("a healthy primary still has status.primaryOpening")
 	}
 }
 
-// The kubelet asks once in a while. A Cluster is not Ready with a replica whose manager says that its server is gone.
-func TestAServerThatHasJustEndedIsNotReadyWhateverTheKubeletSays(t *testing.T) {
+// The kubelet probes only periodically. A Cluster is not Ready while a replica's manager reports that its server is
+// down.
+func TestExitedServerIsNotReadyEvenIfItsPodIs(t *testing.T) {
 	w := sound()
 	w.i(3).Report.Server.State, w.i(3).Report.MySQL = protocol.ServerDown, nil
 	d := Decide(w.Snapshot)

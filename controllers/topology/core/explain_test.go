@@ -11,7 +11,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func TestExplanationNamesTheRuleByItsPlaceInTheDocument(t *testing.T) {
+func TestExplanationNumbersTheRuleAsTheManualDoes(t *testing.T) {
 	for want, w := range map[string]*world{
 		"PrimaryHealthy": sound(), "PrimaryFailed": sound().crash(1),
 		"SwitchoverRequested": func() *world { w := sound(); w.Cluster.Status.TargetPrimary = "c1-2"; return w }(),
@@ -40,7 +40,7 @@ func TestExplanationCountsWhatEachInstanceHasAndLacks(t *testing.T) {
 	}
 }
 
-func TestExplanationTellsWhoWouldBePromotedIfThePrimaryDied(t *testing.T) {
+func TestExplanationPredictsTheWinnerOfAFailover(t *testing.T) {
 	w := sound().held(2, "1:1-90", "1:80-90").held(3, "1:1-95", "1:80-100")
 	before, err := w.Dump()
 	if err != nil {
@@ -59,7 +59,7 @@ func TestExplanationTellsWhoWouldBePromotedIfThePrimaryDied(t *testing.T) {
 	}
 }
 
-func TestExplanationTellsWhatWouldBlockAFailoverAndWhatLetsItGoOn(t *testing.T) {
+func TestExplanationPredictsABlockedFailoverAndItsRemedy(t *testing.T) {
 	w := sound().held(2, "1:1-50", "").held(3, "1:1-50", "")
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(10))}
 	o := Explain(w.Snapshot).WithoutPrimary[0].Outcome
@@ -71,7 +71,7 @@ func TestExplanationTellsWhatWouldBlockAFailoverAndWhatLetsItGoOn(t *testing.T) 
 	}
 }
 
-func TestExplanationTellsWhatFollowsOnceTheBrakeLetsGo(t *testing.T) {
+func TestExplanationPredictsTheFailoverAfterTheCooldown(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MinTimeBetweenFailovers: &metav1.Duration{Duration: 10 * time.Minute}}
 	at := metav1.NewTime(now.Add(-time.Minute))
@@ -85,7 +85,7 @@ func TestExplanationTellsWhatFollowsOnceTheBrakeLetsGo(t *testing.T) {
 	}
 }
 
-func TestExplanationOfAFailedPrimaryKeepsWhatIsKnownOfItAndWaitsOutItsLease(t *testing.T) {
+func TestExplanationOfAFailedPrimaryKeepsTheEvidenceAndLetsTheLeaseExpire(t *testing.T) {
 	w := sound().crash(1)
 	w.Lease.Holder = "c1-1/pod-1"
 	e := Explain(w.Snapshot)
@@ -102,9 +102,9 @@ func TestExplanationShowsEachConditionThatChanges(t *testing.T) {
 	for _, c := range Explain(sound().crash(1).Snapshot).Decision.Writes {
 		fields = append(fields, c.Field)
 	}
-	// The lease was given back, so that everybody is asked anew before anything is written.
+	// The lease was released, so every instance is queried again before anything is written.
 	if fields != nil {
-		t.Errorf("written before everybody was asked: %v", fields)
+		t.Errorf("written before the instances were queried: %v", fields)
 	}
 	w := sound().crash(1)
 	w.Fresh = true
@@ -118,25 +118,25 @@ func TestExplanationShowsEachConditionThatChanges(t *testing.T) {
 	}
 }
 
-func TestExplanationTellsNothingOfInstancesThatWereNotAsked(t *testing.T) {
+func TestExplanationPredictsNothingUntilAllInstancesWereQueried(t *testing.T) {
 	w := sound().silence(3)
 	w.i(3).Asked = false
 	e := Explain(w.Snapshot)
 	if len(e.WithoutPrimary) > 0 || len(e.NotAsked) != 1 || e.NotAsked[0] != "c1-3" || e.Instances[2].Switchover != "not known" {
-		t.Errorf("%+v, not asked %v", e.WithoutPrimary, e.NotAsked)
+		t.Errorf("%+v, not queried %v", e.WithoutPrimary, e.NotAsked)
 	}
-	w.i(3).Pod.Running = false // nobody could ask it
+	w.i(3).Pod.Running = false // it cannot be queried
 	if e = Explain(w.Snapshot); len(e.WithoutPrimary) != 1 || len(e.NotAsked) > 0 {
-		t.Errorf("its Pod is not running: %+v, not asked %v", e.WithoutPrimary, e.NotAsked)
+		t.Errorf("its Pod is not running: %+v, not queried %v", e.WithoutPrimary, e.NotAsked)
 	}
 	w.i(3).Asked, w.i(3).Pod.Running = true, true
 	if e = Explain(w.Snapshot); len(e.WithoutPrimary) != 1 || len(e.NotAsked) > 0 {
-		t.Errorf("asked, and silent: %+v, not asked %v", e.WithoutPrimary, e.NotAsked)
+		t.Errorf("queried, but unreachable: %+v, not queried %v", e.WithoutPrimary, e.NotAsked)
 	}
 }
 
-// What is said to be waited for is waited for.
-func TestWaysOnAreOnlyToldWhereSomethingIsWaitedFor(t *testing.T) {
+// The explanation must not describe a wait that the rules do not make.
+func TestWaysOnAreGivenOnlyDuringAWait(t *testing.T) {
 	delayed := sound().crash(1)
 	delayed.Cluster.Spec.FailoverDelay = 60
 	for name, tc := range map[string]struct {
@@ -155,7 +155,7 @@ func TestWaysOnAreOnlyToldWhereSomethingIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestWhatWouldFollowIsToldWholeToWhoeverAsksForNothingElse(t *testing.T) {
+func TestFailoverPredictionIncludesTheCurrentDecision(t *testing.T) {
 	w := sound().crash(1)
 	w.Fresh = true
 	e := Explain(w.Snapshot)

@@ -34,7 +34,7 @@ func (w *world) halt(n int) *world {
 	return w
 }
 
-func TestAFencedReplicaLeavesEveryServiceAtOnce(t *testing.T) {
+func TestFencedReplicaLeavesEveryServiceAtOnce(t *testing.T) {
 	w := sound().fence(2)
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-2 "replica" false`)
@@ -43,11 +43,11 @@ func TestAFencedReplicaLeavesEveryServiceAtOnce(t *testing.T) {
 	does(t, d)
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonFenced, "c1-2"))
 	if slices.Contains(d.Status.FailedInstances, "c1-2") {
-		t.Error("what a person has stopped has not failed")
+		t.Error("a fenced instance counts as failed")
 	}
 }
 
-func TestAFencedInstanceHasStoppedOnceItsManagerSaysSo(t *testing.T) {
+func TestFencedInstanceIsStoppedOnceItsManagerReportsIt(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
@@ -62,12 +62,12 @@ func TestAFencedInstanceHasStoppedOnceItsManagerSaysSo(t *testing.T) {
 		{"it had no data yet", func(w *world) {
 			w.fence(2).i(2).Report.Provision = &protocol.Provision{Step: protocol.StepFenced}
 		}, true},
-		{"the fence has ended", func(w *world) { w.halt(2) }, false},
+		{"it was unfenced", func(w *world) { w.halt(2) }, false},
 		{"the operator has just started", func(w *world) {
 			w.fence(2).silence(2).i(2).Asked = false
 			w.Cluster.Status.StoppedInstances = []string{"c1-2"}
 		}, true},
-		{"it does not answer any more", func(w *world) {
+		{"it has become unreachable", func(w *world) {
 			w.fence(2).silence(2)
 			w.Cluster.Status.StoppedInstances = []string{"c1-2"}
 		}, false},
@@ -81,18 +81,18 @@ func TestAFencedInstanceHasStoppedOnceItsManagerSaysSo(t *testing.T) {
 	}
 }
 
-func TestAFencedInstanceThatLostItsPodGetsAnother(t *testing.T) {
+func TestFencedInstanceThatLostItsPodGetsAnother(t *testing.T) {
 	w := sound().fence(2).lose(2)
 	does(t, Decide(w.Snapshot), "create Pod c1-2")
 }
 
-func TestAFencedPrimaryIsReplacedOnceItsServerHasStoppedAndKeepsItsPod(t *testing.T) {
+func TestFencedPrimaryIsReplacedOnceItsServerHasStoppedAndKeepsItsPod(t *testing.T) {
 	w := sound().fence(1)
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-1 "" false`)
 	Want(t, d, HasCode("PrimaryFenced"), HasPhase(api.PhaseFailingOver, api.ReasonFenced, "c1-1"))
 	if d.Status.PrimaryTransition != nil || d.Recheck > api.PrimaryLeaseTTL {
-		t.Errorf("transition %+v, looks again after %s", d.Status.PrimaryTransition, d.Recheck)
+		t.Errorf("transition %+v, recheck after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
 
 	w.then(d).halt(1)
@@ -104,11 +104,11 @@ func TestAFencedPrimaryIsReplacedOnceItsServerHasStoppedAndKeepsItsPod(t *testin
 		t.Fatalf("transition %+v", tr)
 	}
 	if primary.StartsCooldown(tr) {
-		t.Error("the brake counts what a person asked for")
+		t.Error("fencing the primary started the failover cooldown")
 	}
 }
 
-func TestAFencedPrimaryIsReplacedAfterFailoverDelay(t *testing.T) {
+func TestFencedPrimaryIsReplacedAfterFailoverDelay(t *testing.T) {
 	w := sound().fence(1).halt(1)
 	w.Fresh, w.Cluster.Spec.FailoverDelay = true, 30
 	d := Decide(w.Snapshot)
@@ -118,12 +118,12 @@ func TestAFencedPrimaryIsReplacedAfterFailoverDelay(t *testing.T) {
 	w.then(d)
 	w.Now = w.Now.Add(30 * time.Second)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
-		t.Errorf("nobody is promoted: %s", d.Status.PhaseReason)
+		t.Errorf("no promotion: %s", d.Status.PhaseReason)
 	}
 }
 
-// Its manager may be kept from stopping it. Then the lease is what everybody waits for, and that is said.
-func TestAFencedPrimaryWhoseServerDoesNotStopHasFailed(t *testing.T) {
+// Its manager may be unable to stop the server. The failover then waits for the lease, and reports that.
+func TestFencedPrimaryWhoseServerDoesNotStopHasFailed(t *testing.T) {
 	w := sound().fence(1)
 	w.then(Decide(w.Snapshot))
 	w.Now = w.Now.Add(api.PrimaryLeaseTTL)
@@ -135,19 +135,19 @@ func TestAFencedPrimaryWhoseServerDoesNotStopHasFailed(t *testing.T) {
 	}
 }
 
-func TestTheBrakeDoesNotHoldBackTheFailoverOfAFencedPrimary(t *testing.T) {
-	braked := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3)
-	if d := Decide(braked.Snapshot); d.Status.PrimaryTransition != nil {
-		t.Fatal("the brake holds nothing back here")
+func TestCooldownDoesNotBlockTheFailoverOfAFencedPrimary(t *testing.T) {
+	inCooldown := deadPrimary().braked(10*time.Minute, 0).remember(time.Minute, 3)
+	if d := Decide(inCooldown.Snapshot); d.Status.PrimaryTransition != nil {
+		t.Fatal("the cooldown does not block this failover")
 	}
-	if d := Decide(braked.fence(1).halt(1).Snapshot); d.Status.PrimaryTransition == nil {
-		t.Errorf("nobody is promoted: %s", d.Status.PhaseReason)
+	if d := Decide(inCooldown.fence(1).halt(1).Snapshot); d.Status.PrimaryTransition == nil {
+		t.Errorf("no promotion: %s", d.Status.PhaseReason)
 	}
 }
 
-// One failover of a fenced primary fails; the next of it is still what a person asked for. One that began for another
-// reason stays the operator's own.
-func TestAFailoverUnderWayKeepsItsCause(t *testing.T) {
+// If the failover of a fenced primary fails, the next attempt still counts as requested. One that began for another
+// reason stays automatic.
+func TestRunningFailoverKeepsItsCause(t *testing.T) {
 	for _, was := range []api.TransitionCause{api.CauseFenced, api.CauseFailed} {
 		w := sound().fence(1).halt(1).free()
 		w.transition(api.TransitionFailover, "c1-2")
@@ -160,7 +160,7 @@ func TestAFailoverUnderWayKeepsItsCause(t *testing.T) {
 	}
 }
 
-func TestTheOnlyInstanceThatIsFencedSaysSo(t *testing.T) {
+func TestFencedOnlyInstanceDegradesTheCluster(t *testing.T) {
 	w := sound().fence(1).halt(1)
 	w.Instances = w.Instances[:1]
 	w.Cluster.Status.InstanceNames, w.Cluster.Spec.Instances = []string{"c1-1"}, 1
@@ -169,26 +169,26 @@ func TestTheOnlyInstanceThatIsFencedSaysSo(t *testing.T) {
 	does(t, d, `label Pod c1-1 "" false`)
 }
 
-// Its manager gives the lease back by itself; the Pod is what a person wants to look at.
-func TestThePodOfAFencedInstanceIsNeverDeletedToEndAWait(t *testing.T) {
+// Its manager releases the lease without help, and the user wants to inspect the Pod.
+func TestPodOfAFencedInstanceIsNeverDeletedToEndAWait(t *testing.T) {
 	hanging := sound().fence(1)
 	hanging.i(1).Report.MySQL = nil
 	hanging.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 
-	silent := sound().fence(1).silence(1).free()
-	silent.i(1).Pod.Ready = false
+	unreachable := sound().fence(1).silence(1).free()
+	unreachable.i(1).Pod.Ready = false
 
 	target := moving().fence(2)
 	target.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: time.Second}
 
-	for name, w := range map[string]*world{"a primary that hangs": hanging, "a primary that is silent": silent, "a target that holds the lease": target} {
+	for name, w := range map[string]*world{"a primary that hangs": hanging, "a primary that is unreachable": unreachable, "a target that holds the lease": target} {
 		if d := Decide(w.Snapshot); slices.ContainsFunc(actions(d), func(a string) bool { return a == "delete Pod c1-1" || a == "delete Pod c1-2" }) {
 			t.Errorf("%s: %q", name, actions(d))
 		}
 	}
 }
 
-func TestAFencedInstanceIsNoCandidate(t *testing.T) {
+func TestFencedInstanceIsIneligible(t *testing.T) {
 	w := deadPrimary().fence(2)
 	d := Decide(w.Snapshot)
 	if tr := d.Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
@@ -203,7 +203,7 @@ func TestAFencedInstanceIsNoCandidate(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "fenced"))
 }
 
-func TestASwitchoverToAnInstanceThatIsFencedMeanwhileEnds(t *testing.T) {
+func TestSwitchoverIsAbortedIfItsTargetIsFenced(t *testing.T) {
 	d := Decide(moving().fence(2).Snapshot)
 	Want(t, d, HasEvent(api.EventSwitchoverAborted, "from c1-1 to c1-2", "fenced"))
 	if d.Status.PrimaryTransition != nil {
@@ -211,8 +211,8 @@ func TestASwitchoverToAnInstanceThatIsFencedMeanwhileEnds(t *testing.T) {
 	}
 }
 
-// What was acknowledged may be with a replica that a person has stopped.
-func TestAFencedReplicaIsAWitnessThatIsMissing(t *testing.T) {
+// An acknowledged commit may exist only on a replica that the user has fenced.
+func TestFencedReplicaIsAMissingAcker(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityRequired).fence(2).halt(2)
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition != nil {
@@ -221,9 +221,9 @@ func TestAFencedReplicaIsAWitnessThatIsMissing(t *testing.T) {
 	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "c1-2 (fenced)"))
 }
 
-// The wait for a primary that is being started ends in time, whatever comes and goes beside it and whoever's clock its
-// beginning was written by.
-func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
+// The timeout applies even if other instances keep restarting, and even if a clock that was ahead recorded the start of
+// the wait.
+func TestWaitForAStartingPrimaryTimesOut(t *testing.T) {
 	begun := func() *world {
 		w := sound().acknowledged(1, api.DurabilityPreferred).held(2, "1:1-80", "").halt(1).away(3, snapshot.ReturnTimeout)
 		w.i(1).Report.Server.State = protocol.ServerStarting
@@ -233,7 +233,7 @@ func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 		Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "c1-1 is starting", "45 s"))
 		return w.then(d)
 	}
-	t.Run("another restarts again and again", func(t *testing.T) {
+	t.Run("another instance keeps restarting", func(t *testing.T) {
 		w := begun()
 		for n := range 5 {
 			w.Now = w.Now.Add(9 * time.Second)
@@ -254,31 +254,31 @@ func TestTheWaitForAPrimaryThatIsBeingStartedEnds(t *testing.T) {
 		w.then(Decide(w.Snapshot))
 		w.Now = w.Now.Add(snapshot.ReturnTimeout)
 		if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
-			t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
+			t.Errorf("45 s later no promotion: %s", d.Status.PhaseReason)
 		}
 	})
 }
 
-// Somebody deletes the Pod of a primary whose commits wait for nobody, and the replicas have long stopped receiving: the Pod is back in
+// Without semi-sync, the primary's Pod is deleted long after the replicas stopped receiving. The Pod is back in
 // seconds, with all that they lack.
-func TestAPrimaryThatAloneHasItsCommitsIsWaitedForWhenItsPodIsDeleted(t *testing.T) {
+func TestPrimaryWithUnreplicatedCommitsIsAwaitedWhenItsPodIsDeleted(t *testing.T) {
 	w := sound().held(2, "1:1-80", "").held(3, "1:1-80", "").lose(1).free()
 	w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync, w.Fresh = nil, nil, true
 	d := Decide(w.Snapshot)
 	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "did not wait for a replica's acknowledgement", "the Pod of c1-1", "45 s"), IsMissing("c1-2", 20))
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
-		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
+		t.Fatalf("transition %+v, recheck after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
 	w.then(d)
 	w.Now = w.Now.Add(snapshot.ReturnTimeout)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
-		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
+		t.Errorf("45 s later no promotion: %s", d.Status.PhaseReason)
 	}
 }
 
-// A person has fenced the primary and a replica that may alone hold an acknowledged commit. Nothing is lost as long as their
-// data are not left behind, also where availability goes first: the person has but to end a fence.
-func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testing.T) {
+// The user has fenced the primary and a replica that may be the only one with an acknowledged commit. The failover
+// blocks even with preferred durability: the user only has to unfence one of them, and nothing is lost.
+func TestFencedPrimaryIsNotReplacedWithALossWhileAnAckerIsMissing(t *testing.T) {
 	blocked := All(HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "c1-3 (fenced)", "unfence c1-1"), IsMissing("c1-2", 20))
 	behind := func(durability api.DataDurability) *world {
 		w := sound().acknowledged(1, durability).fence(1, 3).halt(3).held(2, "1:1-80", "").halt(1)
@@ -297,11 +297,11 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 	for name, change := range map[string]func(*world){
 		"it holds all known transactions": func(w *world) { w.held(2, "1:1-100", "") },
 		"it has received everything":      func(w *world) { w.held(2, "1:1-80", "1:81-100") },
-		"another handed more over before": func(w *world) {
+		"the handoff is from an earlier primary": func(w *world) {
 			older := set("1:1-100, 3:1-5")
 			w.held(2, "1:1-100", "").Lease.Handoff = &older
 		},
-		"the other replica answers": func(w *world) {
+		"the other replica is reachable": func(w *world) {
 			w.i(3).Report.Server, w.i(3).Report.MySQL = w.i(2).Report.Server, w.i(2).Report.MySQL
 		},
 		"the primary has failed by itself": func(w *world) {
@@ -312,12 +312,12 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		w := behind(api.DurabilityPreferred)
 		change(w)
 		if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil || d.Status.PrimaryTransition.To != "c1-2" {
-			t.Errorf("%s: nobody is promoted: %s", name, d.Status.PhaseReason)
+			t.Errorf("%s: no promotion: %s", name, d.Status.PhaseReason)
 		}
 	}
-	// Where commits wait for nobody, or went on without acknowledgements, the primary alone may have them, whoever else answers.
+	// If commits did not wait for acknowledgements, only the primary may have them, even if every replica is reachable.
 	for name, change := range map[string]func(*world){
-		"commits wait for nobody": func(w *world) { w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil },
+		"semi-sync is off": func(w *world) { w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil },
 		"acknowledgements lapsed": func(w *world) {
 			w.Cluster.Status.SemiSync.Lapse = &api.SemiSyncLapse{Generation: 3, Executed: set("1:1-100").String()}
 		},
@@ -332,15 +332,15 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 			t.Errorf("%s: %+v", name, d.Status.PrimaryTransition)
 		}
 	}
-	// What was recorded of it counts where it handed nothing over.
+	// Without a handoff, its recorded GTID set counts.
 	w = behind(api.DurabilityPreferred)
 	w.Lease.Handoff = nil
 	Want(t, Decide(w.Snapshot), blocked)
-	// What it handed over counts where less was recorded.
+	// The handoff counts if less was recorded.
 	w = behind(api.DurabilityPreferred)
 	w.Cluster.Status.GTIDExecutedByInstance["c1-1"] = set("1:1-80").String()
 	Want(t, Decide(w.Snapshot), blocked)
-	// The fence has ended, and its server is being started.
+	// It was unfenced, and its server is starting.
 	w = behind(api.DurabilityPreferred)
 	w.Cluster.Status.FencedInstances = []string{"c1-3"}
 	for _, state := range []protocol.ServerState{protocol.ServerFenced, protocol.ServerStarting} {
@@ -348,15 +348,15 @@ func TestNobodyWhoLacksWhatAFencedPrimaryHadReplacesItWithoutWitnesses(t *testin
 		d = Decide(w.Snapshot)
 		Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited, "c1-1 is starting", "45 s"))
 		if d.Status.PrimaryTransition != nil || d.Recheck == 0 || d.Recheck > snapshot.ReturnTimeout {
-			t.Fatalf("%s: transition %+v, looked at again after %s", state, d.Status.PrimaryTransition, d.Recheck)
+			t.Fatalf("%s: transition %+v, recheck after %s", state, d.Status.PrimaryTransition, d.Recheck)
 		}
 		w.then(d)
 		w.Now = w.Now.Add(20 * time.Second)
 	}
 	w.Now = w.Now.Add(5 * time.Second)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
-		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
+		t.Errorf("45 s later no promotion: %s", d.Status.PhaseReason)
 	}
-	// Where durability goes first it is the witness that is missing, as for any primary.
+	// With required durability the missing acker blocks, as it does for any primary.
 	Want(t, Decide(behind(api.DurabilityRequired).Snapshot), HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "must come back before c1-2"))
 }

@@ -13,7 +13,7 @@ func (w *groupWorld) restart(instances ...string) *groupWorld {
 	return w
 }
 
-func TestAGroupScalesOneMemberAtATime(t *testing.T) {
+func TestGroupScalesOneMemberAtATime(t *testing.T) {
 	w := grouped(3)
 	for _, step := range []struct {
 		instances int32
@@ -31,7 +31,7 @@ func TestAGroupScalesOneMemberAtATime(t *testing.T) {
 	}
 }
 
-func TestAScaleDownOutlastsTheViewChangeThatItCauses(t *testing.T) {
+func TestScaleDownSurvivesTheViewChangeThatItCauses(t *testing.T) {
 	w := grouped(3)
 	w.Cluster.Spec.Instances = 2
 	w.step()
@@ -46,7 +46,7 @@ func TestAScaleDownOutlastsTheViewChangeThatItCauses(t *testing.T) {
 	}
 }
 
-func TestAScaleDownPrefersAnInstanceOutsideTheGroup(t *testing.T) {
+func TestScaleDownPrefersAnInstanceOutsideTheGroup(t *testing.T) {
 	for fenced, want := range map[bool]string{false: "c1-2", true: "c1-5"} {
 		w := grouped(5).offline(2).view(1, 1, 3, 4, 5)
 		if w.Cluster.Spec.Instances = 4; fenced {
@@ -58,7 +58,7 @@ func TestAScaleDownPrefersAnInstanceOutsideTheGroup(t *testing.T) {
 	}
 }
 
-func TestAGroupRestartsOneMemberAtATime(t *testing.T) {
+func TestGroupRestartsOneMemberAtATime(t *testing.T) {
 	const secondaries = "leave c1-2, join c1-2, leave c1-3, join c1-3, "
 	grouped(3).restart().runsThrough(t, secondaries+"switchover c1-2, leave c1-1, join c1-1", api.PhaseReady)
 
@@ -67,7 +67,7 @@ func TestAGroupRestartsOneMemberAtATime(t *testing.T) {
 	grouped(3).versions("8.0.40", "8.4.2", "8.0.40").restart("c1-1").runsThrough(t, "switchover c1-3, leave c1-1, join c1-1", api.PhaseReady)
 }
 
-func TestAMemberLeavesItsGroupBeforeItsDataIsDiscarded(t *testing.T) {
+func TestMemberLeavesItsGroupBeforeItsDataIsDiscarded(t *testing.T) {
 	w := grouped(2)
 	w.reinit("c1-2")
 	d := w.step()
@@ -82,7 +82,7 @@ func TestAMemberLeavesItsGroupBeforeItsDataIsDiscarded(t *testing.T) {
 	}
 }
 
-func TestAMemberIsTakenAwayOnlyIfTheGroupCanSpareIt(t *testing.T) {
+func TestMemberIsDisruptedOnlyIfTheGroupKeepsAMajority(t *testing.T) {
 	fenced := func(w *groupWorld) *groupWorld { w.fence(3); return w.offline(3).view(1, 1, 2).after(time.Second) }
 	recovering := func(w *groupWorld) *groupWorld { return w.seen(3, api.MemberRecovering, 1, 2, 3).after(time.Second) }
 	waits := func(why string, given func(*groupWorld)) groupCase {
@@ -99,22 +99,22 @@ func TestAMemberIsTakenAwayOnlyIfTheGroupCanSpareIt(t *testing.T) {
 		"a scale-up while one recovers": waits("once all members of the group are ONLINE", func(w *groupWorld) {
 			w.seen(2, api.MemberRecovering, 1, 2, 3).after(0).Cluster.Spec.Instances = 4
 		}),
-		"a restart of an outsider comes first": {
+		"an instance outside the group restarts first": {
 			given: func(w *groupWorld) { w.offline(3).view(1, 1, 2).after(0).restart() },
 			code:  "PrimaryHealthy", phase: api.PhaseDegraded, does: []string{"delete Pod c1-3"},
 		},
-		"a restart of an outsider needs no primary": {
+		"restarting an instance outside the group needs no primary": {
 			given: func(w *groupWorld) { w.offline(3).view(1, 1, 2).crash(1); w.after(0).restart("c1-3") },
 			code:  "NoAgreedView", phase: api.PhaseFailingOver, does: []string{"delete Pod c1-3"},
 		},
-		"a re-clone of an outsider needs no majority": {
+		"re-cloning an instance outside the group needs no majority": {
 			given: func(w *groupWorld) { w.offline(2).offline(3).view(1, 1).after(0).reinit("c1-3") },
 			code:  "PrimaryHealthy", phase: api.PhaseDegraded, does: []string{"delete Pod c1-3", "delete volume claim c1-3"},
 		},
 	})
 }
 
-func TestAGroupHibernates(t *testing.T) {
+func TestGroupHibernates(t *testing.T) {
 	w := grouped(3)
 	w.with(api.AnnotationHibernation, "on")
 	w.runsThrough(t, "leave c1-1, leave c1-2, leave c1-3", api.PhaseHibernated)
@@ -132,7 +132,7 @@ func TestAGroupHibernates(t *testing.T) {
 	}
 }
 
-func TestARolloutShowsAsUpgradingWhileItsMemberRejoins(t *testing.T) {
+func TestRolloutShowsAsUpgradingWhileItsMemberRejoins(t *testing.T) {
 	w := grouped(3).offline(2).view(1, 1, 3)
 	w.Cluster.Status.Rollout = &api.RolloutStatus{State: api.RolloutProgressing, Step: &api.RolloutStep{Instance: "c1-2"}}
 	if d := w.step(); d.Status.Phase != api.PhaseUpgrading {

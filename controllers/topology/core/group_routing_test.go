@@ -27,7 +27,7 @@ func TestGroupRuleCodesAreStable(t *testing.T) {
 	}
 }
 
-func TestAConvergedGroupCausesNoWrites(t *testing.T) {
+func TestConvergedGroupCausesNoWrites(t *testing.T) {
 	for _, instances := range []int{1, 2, 3, 5} {
 		w := grouped(instances)
 		w.Now = w.Now.Add(time.Hour)
@@ -39,7 +39,7 @@ func TestAConvergedGroupCausesNoWrites(t *testing.T) {
 	}
 }
 
-func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
+func TestLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 	unlabeled := []string{`label Pod c1-1 "" false`}
 	decideGroupCases(t, map[string]groupCase{
 		"its server has crashed": {
@@ -54,7 +54,7 @@ func TestTheLabelOfAGroupsPrimaryFollowsEvidence(t *testing.T) {
 			given: func(w *groupWorld) { w.seen(2, api.MemberUnreachable, 1).seen(3, api.MemberUnreachable, 1) },
 			code:  "NoAgreedView", phase: api.PhaseFailingOver, does: unlabeled,
 		},
-		"it is silent, and the majority has lost it": {
+		"it is unreachable, and the majority has lost it": {
 			given: func(w *groupWorld) { w.seen(1, api.MemberUnreachable, 2, 3).silence(1) },
 			code:  "NoAgreedView", phase: api.PhaseFailingOver, does: unlabeled,
 		},
@@ -175,7 +175,7 @@ func TestOnlyOnlineSecondariesServeReads(t *testing.T) {
 	})
 }
 
-func TestAMemberWhoseApplierFailedIsBrokenUntilItIsOnline(t *testing.T) {
+func TestMemberWhoseApplierFailedIsBrokenUntilItIsOnline(t *testing.T) {
 	w := grouped(3).offline(3).view(1, 1, 2)
 	g := w.i(3).Report.Group()
 	g.State, g.ApplierErrno, g.ApplierError = api.MemberError, 1062, "Duplicate entry 'secret' for key"

@@ -16,7 +16,7 @@ func (w *groupWorld) promote(name string) *groupWorld {
 	return w
 }
 
-func TestARequestedSwitchoverInAGroupIsValidated(t *testing.T) {
+func TestRequestedSwitchoverInAGroupIsValidated(t *testing.T) {
 	refused := func(why string, given func(*groupWorld)) groupCase {
 		return groupCase{
 			given: func(w *groupWorld) { given(w); w.after(time.Minute).promote("c1-2") },
@@ -48,7 +48,7 @@ func TestARequestedSwitchoverInAGroupIsValidated(t *testing.T) {
 	})
 }
 
-func TestASwitchoverInAGroupEnds(t *testing.T) {
+func TestSwitchoverInAGroupEnds(t *testing.T) {
 	running := func(then func(*groupWorld)) func(*groupWorld) {
 		return func(w *groupWorld) { then(w.promote("c1-2").after(time.Second)) }
 	}
@@ -86,7 +86,7 @@ func TestASwitchoverInAGroupEnds(t *testing.T) {
 	})
 }
 
-func TestAGroupsPrimaryIsMovedWithoutARequest(t *testing.T) {
+func TestGroupSwitchesOverWithoutARequest(t *testing.T) {
 	refuse := func(w *groupWorld) *groupWorld {
 		w.step()
 		w.i(1).Report.Membership.FailedHandover = "attempt-new"

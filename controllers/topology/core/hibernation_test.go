@@ -52,8 +52,8 @@ func (w *world) up(ordinals ...int) *world {
 	return w
 }
 
-// hibernates is what a decision says of it. Nobody gets the role by it.
-func hibernates(t *testing.T, d Decision, reason string, phase api.Phase) {
+// wantHibernation checks the Hibernated condition and the phase, and that c1-2 stays the primary.
+func wantHibernation(t *testing.T, d Decision, reason string, phase api.Phase) {
 	t.Helper()
 	if c := condition(d, api.ConditionHibernated); c.Reason != reason || d.Status.Phase != phase {
 		t.Errorf("phase %s, condition %s: %s; want %s, %s", d.Status.Phase, c.Reason, c.Message, phase, reason)
@@ -63,22 +63,22 @@ func hibernates(t *testing.T, d Decision, reason string, phase api.Phase) {
 	}
 }
 
-func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T) {
+func TestHibernationStopsThePrimaryFirstAndWakesWithIt(t *testing.T) {
 	w := ofSecond().with(api.AnnotationHibernation, "on")
 	d := Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
+	wantHibernation(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	does(t, d, "delete Pod c1-2")
 	Want(t, d, HasEvent(api.EventHibernating, "c1-2"))
 	w.then(d)
 	d = Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
+	wantHibernation(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	does(t, d)
 
 	w.then(d).lose(2)
 	w.Lease.Holder, w.Fresh = "", true
 	for _, name := range []string{"c1-1", "c1-3"} {
 		d = Decide(w.Snapshot)
-		hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
+		wantHibernation(t, d, api.ReasonHibernating, api.PhaseHibernated)
 		if !slices.Contains(actions(d), "delete Pod "+name) {
 			t.Errorf("actions %q", actions(d))
 		}
@@ -86,17 +86,17 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	}
 	w.lose(1).lose(3)
 	d = Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
+	wantHibernation(t, d, api.ReasonHibernated, api.PhaseHibernated)
 	Want(t, d, HasMessage("kubectl annotate mysql c1 mysql.cnmsql.co/hibernation-"))
 	w.then(d)
 	w.Now = now.Add(24 * time.Hour)
 	if d = Decide(w.Snapshot); !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) || len(d.Actions)+len(d.Events) > 0 {
-		t.Errorf("it does not come to rest: %q, %q\n%s", actions(d), events(d), cmp.Diff(w.Cluster.Status, d.Status))
+		t.Errorf("it does not converge: %q, %q\n%s", actions(d), events(d), cmp.Diff(w.Cluster.Status, d.Status))
 	}
 
 	w.with(api.AnnotationHibernation, "off")
 	d = Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonWaking, api.PhaseProvisioning)
+	wantHibernation(t, d, api.ReasonWaking, api.PhaseProvisioning)
 	does(t, d, "create Pod c1-1", "create Pod c1-2", "create Pod c1-3")
 	Want(t, d, HasEvent(api.EventWaking, "c1-2"))
 	w.then(d)
@@ -104,10 +104,10 @@ func TestAHibernatedClusterStopsThePrimaryFirstAndWakesWithTheSame(t *testing.T)
 	back := ofSecond()
 	w.Instances[0], w.Instances[2] = back.Instances[0], back.Instances[2]
 	w.cutOff("c1-2")
-	hibernates(t, Decide(w.Snapshot), api.ReasonWaking, api.PhaseProvisioning) // replicas that are back first wait
+	wantHibernation(t, Decide(w.Snapshot), api.ReasonWaking, api.PhaseProvisioning) // replicas that are back first wait
 	w.Instances, w.Lease = back.Instances, back.Lease
 	d = Decide(w.Snapshot)
-	hibernates(t, d, "", api.PhaseReady)
+	wantHibernation(t, d, "", api.PhaseReady)
 }
 
 func TestWhatAHibernationWaitsFor(t *testing.T) {
@@ -116,42 +116,42 @@ func TestWhatAHibernationWaitsFor(t *testing.T) {
 		name         string
 		world        *world
 		code, reason string
-		says         string
+		text         string
 	}{
 		{"nothing", on(sound()), "Hibernated", api.ReasonHibernating, "stopping, primary first: c1-1, c1-2, c1-3"},
 		{"a switchover", on(moving()), "SwitchoverRunning", api.ReasonHibernationWaits, "waiting: a primary change is in progress"},
 		{"a failover", on(deadPrimary()), "PrimaryFailed", api.ReasonHibernationWaits, "waiting: the primary c1-1 is unhealthy (failed): its server is down"},
 		{"the first primary", on(bootstrapping()), "Bootstrapping", api.ReasonHibernationWaits, "waiting: there is no primary yet"},
-		{"a word that nobody understands", sound().with(api.AnnotationHibernation, "yes"), "PrimaryHealthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
-		{"the same, while it sleeps", sleeping().with(api.AnnotationHibernation, "yes"), "Hibernated", api.ReasonHibernated, "all instances are stopped"},
+		{"an invalid value", sound().with(api.AnnotationHibernation, "yes"), "PrimaryHealthy", api.ReasonInvalid, `the annotation mysql.cnmsql.co/hibernation is "yes", but must be on or off`},
+		{"an invalid value while hibernated", sleeping().with(api.AnnotationHibernation, "yes"), "Hibernated", api.ReasonHibernated, "all instances are stopped"},
 		{"off", sound().with(api.AnnotationHibernation, "off"), "PrimaryHealthy", "", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world.Snapshot)
-			if c := condition(d, api.ConditionHibernated); d.Code != tc.code || c.Reason != tc.reason || !strings.Contains(c.Message, tc.says) {
+			if c := condition(d, api.ConditionHibernated); d.Code != tc.code || c.Reason != tc.reason || !strings.Contains(c.Message, tc.text) {
 				t.Errorf("rule %q, condition %s: %s", d.Code, c.Reason, c.Message)
 			}
 		})
 	}
 }
 
-// Whatever is asked for while it sleeps is neither done nor kept for when it is woken.
-func TestNobodyIsPromotedWhileAClusterSleeps(t *testing.T) {
+// A request made during hibernation is refused, not deferred until the Cluster wakes.
+func TestNoPromotionDuringHibernation(t *testing.T) {
 	w := sleeping().accepting("c1-1", "")
 	w.Cluster.Status.TargetPrimary, w.Fresh = "c1-3", true
 	d := Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonHibernated, api.PhaseHibernated)
+	wantHibernation(t, d, api.ReasonHibernated, api.PhaseHibernated)
 	does(t, d, "clear accept-loss c1")
 	Want(t, d, HasEvent(api.EventSwitchoverRefused, "c1-3", "hibernated"))
 	Want(t, d, HasEvent(api.EventAcceptLossRefused, "hibernated"))
 
-	// The primary's machine is lost in the middle, and another operator looks.
+	// The primary's node is lost while the Cluster is stopping, and another operator takes over.
 	w = ofSecond().with(api.AnnotationHibernation, "on")
 	w.then(Decide(w.Snapshot)).lose(2).free()
-	hibernates(t, Decide(w.Snapshot), api.ReasonHibernating, api.PhaseHibernated)
+	wantHibernation(t, Decide(w.Snapshot), api.ReasonHibernating, api.PhaseHibernated)
 }
 
-func TestAWokenPrimaryIsWaitedForUnlessItCannotResume(t *testing.T) {
+func TestPrimaryIsAwaitedAfterWakingUnlessItCannotResume(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(w *world)
@@ -161,10 +161,10 @@ func TestAWokenPrimaryIsWaitedForUnlessItCannotResume(t *testing.T) {
 		{"its server starts", func(w *world) {
 			w.i(2).Report = &protocol.Report{Instance: "c1-2", Server: protocol.Server{State: protocol.ServerStarting}}
 		}, true},
-		{"for as long as nodes may take", func(w *world) { w.Now = w.Now.Add(lifecycle.WakeTimeout) }, false},
-		{"the date was set back", func(w *world) { w.Now = w.Now.Add(-time.Hour) }, true},
-		{"a person wants another", func(w *world) { w.up(1).Cluster.Status.TargetPrimary = "c1-1" }, false},
-		{"who is not up yet", func(w *world) { w.up(3).Cluster.Status.TargetPrimary = "c1-1" }, true},
+		{"the wake timeout has passed", func(w *world) { w.Now = w.Now.Add(lifecycle.WakeTimeout) }, false},
+		{"the clock was set back", func(w *world) { w.Now = w.Now.Add(-time.Hour) }, true},
+		{"the user requests another", func(w *world) { w.up(1).Cluster.Status.TargetPrimary = "c1-1" }, false},
+		{"that is not up yet", func(w *world) { w.up(3).Cluster.Status.TargetPrimary = "c1-1" }, true},
 		{"and the primary is back", func(w *world) { w.up(2).Cluster.Status.TargetPrimary = "c1-1" }, false},
 		{"it is fenced", func(w *world) { w.up(1, 3).fence(2) }, false},
 		{"and the data of one of the others are gone", func(w *world) { w.up(1).fence(2).i(3).MissingVolumes = []string{"c1-3"} }, false},
@@ -191,11 +191,11 @@ func TestAWokenPrimaryIsWaitedForUnlessItCannotResume(t *testing.T) {
 	}
 }
 
-// It goes back to sleep as it is.
-func TestAClusterThatIsBeingWokenIsHibernatedAtOnce(t *testing.T) {
+// It does not wait for the primary to start first.
+func TestWakingClusterIsHibernatedAtOnce(t *testing.T) {
 	w := rousing().with(api.AnnotationHibernation, "on")
 	d := Decide(w.Snapshot)
-	hibernates(t, d, api.ReasonHibernating, api.PhaseHibernated)
+	wantHibernation(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	if !slices.Contains(actions(d), "delete Pod c1-2") {
 		t.Errorf("actions %q", actions(d))
 	}

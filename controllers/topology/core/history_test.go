@@ -35,7 +35,7 @@ func (w *world) with(annotation, value string) *world {
 	return w
 }
 
-func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T) {
+func TestLaterValidCopyOfTheFailoverRecordWins(t *testing.T) {
 	type kept struct {
 		ago        time.Duration
 		generation int64
@@ -54,22 +54,22 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 		{"the annotations of a later generation", sound().remember(time.Minute, 2).annotated(time.Hour, 3), kept{time.Hour, 3}, ""},
 		{"the status of a later generation", sound().remember(time.Hour, 3).annotated(time.Minute, 2), kept{time.Hour, 3}, ""},
 		{"the annotations of a later instant", sound().remember(time.Hour, 3).annotated(time.Minute, 3), kept{time.Minute, 3}, ""},
-		{"the annotations of before the status was lost", sound().remember(time.Minute, 2).annotated(time.Hour, 7), kept{time.Minute, 2}, ""},
-		{"a status from when no generation was kept", sound().remember(time.Hour, 0), kept{time.Hour, 0}, ""},
-		{"the annotations are no time", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailover, "yesterday"), kept{time.Hour, 3}, "dropped the record of the last failover in the annotations"},
-		{"the annotations are half", sound().remember(time.Hour, 3).annotated(time.Minute, 9).without(api.AnnotationLastFailoverTarget), kept{time.Hour, 3}, "has no " + api.AnnotationLastFailoverTarget},
+		{"the annotations predate the loss of the status", sound().remember(time.Minute, 2).annotated(time.Hour, 7), kept{time.Minute, 2}, ""},
+		{"a status from a version that recorded no generation", sound().remember(time.Hour, 0), kept{time.Hour, 0}, ""},
+		{"the annotations have an invalid time", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailover, "yesterday"), kept{time.Hour, 3}, "dropped the record of the last failover in the annotations"},
+		{"the annotations are incomplete", sound().remember(time.Hour, 3).annotated(time.Minute, 9).without(api.AnnotationLastFailoverTarget), kept{time.Hour, 3}, "has no " + api.AnnotationLastFailoverTarget},
 		{"the annotations lack the generation", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailoverGeneration), none, "has no " + api.AnnotationLastFailoverGeneration},
 		{"the annotations lack the time", sound().annotated(time.Minute, 9).without(api.AnnotationLastFailover), none, "has no " + api.AnnotationLastFailover},
-		{"the generation is no number", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverGeneration, "nine"), kept{time.Hour, 3}, "has an invalid number"},
+		{"the generation is not a number", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverGeneration, "nine"), kept{time.Hour, 3}, "has an invalid number"},
 		{"the target is of another Cluster", sound().remember(time.Hour, 3).annotated(time.Minute, 9).with(api.AnnotationLastFailoverTarget, "c2-1"), kept{time.Hour, 3}, `names no instance of this Cluster: "c2-1"`},
-		{"the status is half", func() *world {
+		{"the status is incomplete", func() *world {
 			w := sound().remember(time.Minute, 9).annotated(time.Hour, 3)
 			w.Cluster.Status.LastFailoverTarget = ""
 			return w
 		}(), kept{time.Hour, 3}, "has no lastFailoverTarget"},
 		{"the status is far ahead", sound().remember(-6*time.Hour, 9).annotated(time.Hour, 3), kept{time.Hour, 3}, "in the status: it is 6h0m0s in the future"},
 		{"the status alone, far ahead", sound().remember(-6*time.Hour, 3), none, "in the future"},
-		{"both are far ahead, as a clock that was wrong leaves them", sound().remember(-6*time.Hour, 3).annotated(-6*time.Hour, 3), none, "in the future"},
+		{"both are far ahead, after a wrong clock", sound().remember(-6*time.Hour, 3).annotated(-6*time.Hour, 3), none, "in the future"},
 		{"a little ahead", sound().remember(-4*time.Minute, 3), kept{-4 * time.Minute, 3}, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 			tc.world.then(d)
 			again := Decide(tc.world.Snapshot)
 			if len(again.Events)+len(again.Actions) > 0 || !cmp.Equal(again.Status, tc.world.Cluster.Status) {
-				t.Errorf("it goes on: %q %q\n%s", events(again), actions(again), cmp.Diff(tc.world.Cluster.Status, again.Status))
+				t.Errorf("it does not converge: %q %q\n%s", events(again), actions(again), cmp.Diff(tc.world.Cluster.Status, again.Status))
 			}
 			_, there := tc.world.Cluster.Annotations[api.AnnotationLastFailover]
 			if there != (tc.keeps != none) {
@@ -99,7 +99,7 @@ func TestOfTwoCopiesOfTheHistoryTheLaterCountsAndEachIsJudgedAlone(t *testing.T)
 	}
 }
 
-func TestWhateverTheCopiesSayTheyAreOneAfterTwoPasses(t *testing.T) {
+func TestCopiesOfTheFailoverRecordConvergeInTwoPasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := sound().braked(10*time.Minute, 0)
 		ago := rapid.Int64Range(-7200, 7200)
@@ -118,12 +118,12 @@ func TestWhateverTheCopiesSayTheyAreOneAfterTwoPasses(t *testing.T) {
 		w.then(Decide(w.Snapshot))
 		d := Decide(w.Snapshot)
 		if len(d.Events)+len(d.Actions) > 0 || !cmp.Equal(d.Status, w.Cluster.Status) {
-			t.Errorf("it goes on: %q %q\n%s", events(d), actions(d), cmp.Diff(w.Cluster.Status, d.Status))
+			t.Errorf("it does not converge: %q %q\n%s", events(d), actions(d), cmp.Diff(w.Cluster.Status, d.Status))
 		}
 	})
 }
 
-func TestAPromotionIsRecordedTwiceWhenItsGenerationHasMoved(t *testing.T) {
+func TestFailoverIsRecordedInBothCopiesOnceTheGenerationChanges(t *testing.T) {
 	w := failingOver()
 	if d := Decide(w.Snapshot); d.Status.LastFailoverTimestamp != nil {
 		t.Error("recorded before the promotion is confirmed")
@@ -143,7 +143,7 @@ func TestAPromotionIsRecordedTwiceWhenItsGenerationHasMoved(t *testing.T) {
 	}
 }
 
-func TestAPromotionTellsItsCauseAndHowLongItTook(t *testing.T) {
+func TestPromotionReportsItsCauseAndDuration(t *testing.T) {
 	w := failingOver()
 	w.Cluster.Status.PrimaryTransition.Cause = api.CauseFailed
 	since(w, 5*time.Second)
@@ -155,11 +155,11 @@ func TestAPromotionTellsItsCauseAndHowLongItTook(t *testing.T) {
 		t.Errorf("promoted %+v", d.Promoted)
 	}
 	if again := Decide(w.then(d).Snapshot); again.Promoted != nil {
-		t.Errorf("told twice: %+v", again.Promoted)
+		t.Errorf("reported twice: %+v", again.Promoted)
 	}
 }
 
-func TestAFailoverThatEndedWithoutAnOperatorIsRecordedAsOfThen(t *testing.T) {
+func TestFailoverCompletedWithoutAnOperatorKeepsItsOwnTime(t *testing.T) {
 	for _, c := range []struct{ claimed, want time.Duration }{
 		{-time.Hour, -time.Hour}, {time.Minute, 0}, {-3 * time.Hour, -2 * time.Hour}, // by a clock that is ahead, or behind
 	} {
@@ -178,7 +178,7 @@ func TestAFailoverThatEndedWithoutAnOperatorIsRecordedAsOfThen(t *testing.T) {
 }
 
 // The Pod of a primary that hangs, or that was on a lost node, is deleted before another is promoted.
-func TestAFailoverIsRecordedAlthoughThePrimarysPodIsBeingStopped(t *testing.T) {
+func TestFailoverIsRecordedAlthoughThePrimarysPodIsBeingStopped(t *testing.T) {
 	w := deadPrimary()
 	w.i(1).Pod.Terminating = true
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || !primary.StartsCooldown(tr) {
@@ -186,7 +186,7 @@ func TestAFailoverIsRecordedAlthoughThePrimarysPodIsBeingStopped(t *testing.T) {
 	}
 }
 
-func TestOnlyTheOperatorsOwnAnswersToAFailureAreRecorded(t *testing.T) {
+func TestOnlyAutomaticResponsesToAFailureAreRecorded(t *testing.T) {
 	for cause, recorded := range map[api.TransitionCause]bool{
 		api.CauseAsked: false, api.CauseStopping: false, api.CausePreferred: false, api.CauseUnreachable: true, "": false,
 	} {

@@ -28,16 +28,16 @@ func (w *world) readyWithin(d time.Duration) *world {
 	return w
 }
 
-func TestAReplicaThatTheBoundHoldsBackIsNamed(t *testing.T) {
+func TestReplicaBeyondMaxReadyLagIsNamed(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		world func() *world
 		names bool
 	}{
-		{"beyond the bound", func() *world { return sound().readyWithin(30*time.Second).lag(2, time.Hour) }, true},
-		{"nobody knows how far", func() *world { return sound().readyWithin(30*time.Second).lag(2, -1) }, true},
-		{"within the bound, and not Ready for another reason", func() *world { return sound().readyWithin(30*time.Second).lag(2, time.Second) }, false},
-		{"no bound", func() *world { return sound().lag(2, time.Hour) }, false},
+		{"beyond the limit", func() *world { return sound().readyWithin(30*time.Second).lag(2, time.Hour) }, true},
+		{"the lag is unknown", func() *world { return sound().readyWithin(30*time.Second).lag(2, -1) }, true},
+		{"within the limit, and not Ready for another reason", func() *world { return sound().readyWithin(30*time.Second).lag(2, time.Second) }, false},
+		{"no limit", func() *world { return sound().lag(2, time.Hour) }, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := tc.world()
@@ -51,18 +51,18 @@ func TestAReplicaThatTheBoundHoldsBackIsNamed(t *testing.T) {
 			}
 		})
 	}
-	// Whoever reads that looks at the replica, and the reason is elsewhere.
+	// The message would send the user to the replica, but the cause is on the primary.
 	w := sound().readyWithin(30*time.Second).lag(2, time.Hour)
 	w.i(1).Report.Heartbeat, w.i(2).Pod.Ready = &protocol.Heartbeat{WaitingMillis: 5000}, false
 	w.i(1).Report.MySQL.SemiSync.Waiting = 1
 	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseDegraded, api.ReasonSemiSyncStalled, "maxReadyLag: c1-2, because heartbeat writes stop"))
-	// The kubelet has not looked yet.
+	// The kubelet has not probed yet.
 	if d := Decide(sound().readyWithin(30*time.Second).lag(2, time.Hour).Snapshot); d.Status.Phase != api.PhaseReady {
 		t.Errorf("%s: %s", d.Status.Phase, d.Status.PhaseReason)
 	}
 }
 
-func TestTheLagIsRecordedNowAndThen(t *testing.T) {
+func TestLagIsRecordedPeriodically(t *testing.T) {
 	w := sound().lag(2, 2*time.Second).lag(3, 90*time.Second)
 	d := Decide(w.Snapshot)
 	if got := d.Status.ReplicationLagByInstance; len(got) != 2 || got["c1-2"] != 0 || got["c1-3"] != 90_000 {
@@ -84,7 +84,7 @@ func TestTheLagIsRecordedNowAndThen(t *testing.T) {
 	w.Now = w.Now.Add(record.Interval)
 	d = Decide(w.Snapshot)
 	if got := d.Status.ReplicationLagByInstance; len(got) != 1 {
-		t.Errorf("of one nothing is known: %v", got)
+		t.Errorf("one lag is unknown: %v", got)
 	}
 	w.then(d)
 	w.Now = w.Now.Add(time.Hour)
@@ -93,7 +93,7 @@ func TestTheLagIsRecordedNowAndThen(t *testing.T) {
 	}
 }
 
-func TestTheFirstLagOfAReplicaIsRecordedAtOnce(t *testing.T) {
+func TestFirstLagOfAReplicaIsRecordedAtOnce(t *testing.T) {
 	w := sound().lag(2, time.Second).lag(3, -1)
 	w.then(Decide(w.Snapshot))
 	w.lag(3, 90*time.Second)
@@ -103,7 +103,7 @@ func TestTheFirstLagOfAReplicaIsRecordedAtOnce(t *testing.T) {
 	}
 }
 
-func TestTheLagThatHoldsAReplicaBackIsRecordedHoweverLittleItIs(t *testing.T) {
+func TestLagBeyondMaxReadyLagIsRecordedHoweverSmall(t *testing.T) {
 	w := sound().readyWithin(3*time.Second).lag(2, 4*time.Second).lag(3, 4*time.Second)
 	w.i(2).Pod.Ready, w.i(2).Age = false, 0
 	if got := Decide(w.Snapshot).Status.ReplicationLagByInstance; got["c1-2"] != 4000 || got["c1-3"] != 0 {
@@ -111,21 +111,21 @@ func TestTheLagThatHoldsAReplicaBackIsRecordedHoweverLittleItIs(t *testing.T) {
 	}
 }
 
-func TestHowFarBehindAWinnerMayHaveBeenIsBounded(t *testing.T) {
+func TestMaxReplicationLagLimitsTheWinner(t *testing.T) {
 	const ago = 20 * time.Second // since the primary failed
 	for _, tc := range []struct {
 		name   string
 		world  func(w *world) *world
 		winner string
-		says   string
+		text   string
 	}{
 		{"the Cluster is not degraded", func(w *world) *world { return w.held(2, "1:1-100", "").held(3, "1:1-100", "") }, "c1-2", ""},
-		{"within the bound when the primary failed", func(w *world) *world { return w.lag(2, ago+30*time.Second).lag(3, time.Hour) }, "c1-2", ""},
+		{"within the limit when the primary failed", func(w *world) *world { return w.lag(2, ago+30*time.Second).lag(3, time.Hour) }, "c1-2", ""},
 		{
 			"beyond it", func(w *world) *world { return w.lag(2, ago+45*time.Second).lag(3, time.Hour) }, "",
 			"c1-2 is missing transactions and was 45s behind the primary at the failure, more than maxReplicationLag (30s)",
 		},
-		{"nobody knows", func(w *world) *world { return w.lag(2, -1) }, "", "no heartbeat to check its lag against maxReplicationLag (30s)"},
+		{"the lag is unknown", func(w *world) *world { return w.lag(2, -1) }, "", "no heartbeat to check its lag against maxReplicationLag (30s)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := deadPrimary().held(2, "1:1-90", "").held(3, "1:1-80", "")
@@ -140,14 +140,14 @@ func TestHowFarBehindAWinnerMayHaveBeenIsBounded(t *testing.T) {
 			if tr := d.Status.PrimaryTransition; tr != nil {
 				winner = tr.To
 			}
-			if winner != tc.winner || !strings.Contains(d.Status.LastElection.Verdict, tc.says) {
+			if winner != tc.winner || !strings.Contains(d.Status.LastElection.Verdict, tc.text) {
 				t.Errorf("winner %q: %+v", winner, d.Status.LastElection)
 			}
 		})
 	}
 }
 
-func TestAnExplanationLetsTheLagGrowAsWell(t *testing.T) {
+func TestPredictionLetsTheLagGrow(t *testing.T) {
 	w := sound().held(2, "1:1-90", "").held(3, "1:1-90", "").lag(2, 20*time.Second).lag(3, 20*time.Second)
 	w.Cluster.Spec.FailoverPolicy.MaxReplicationLag = &metav1.Duration{Duration: 10 * time.Second}
 	e := Explain(w.Snapshot)
@@ -160,7 +160,7 @@ func TestAnExplanationLetsTheLagGrowAsWell(t *testing.T) {
 	}
 }
 
-func TestTheBoundOfReadsDoesNotBoundAFailover(t *testing.T) {
+func TestMaxReadyLagDoesNotLimitAFailover(t *testing.T) {
 	w := deadPrimary().readyWithin(30*time.Second).lag(2, time.Hour).lag(3, -1)
 	w.i(2).Pod.Ready, w.i(3).Pod.Ready = false, false
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
@@ -168,8 +168,8 @@ func TestTheBoundOfReadsDoesNotBoundAFailover(t *testing.T) {
 	}
 }
 
-func TestAnElectionTellsHowFarBehindEachWasAndIsNotWrittenAnewForLess(t *testing.T) {
-	w := deadPrimary().held(2, "1:1-90, 2:1", "").held(3, "1:1-80, 3:1", "").lag(2, 40*time.Second).lag(3, -1) // nobody can be promoted
+func TestElectionRecordsEachLagAndIgnoresSmallChanges(t *testing.T) {
+	w := deadPrimary().held(2, "1:1-90, 2:1", "").held(3, "1:1-80, 3:1", "").lag(2, 40*time.Second).lag(3, -1) // no instance is eligible
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(w.Now.Add(-10 * time.Second)))
 	d := Decide(w.Snapshot)
 	got := d.Status.LastElection.Candidates

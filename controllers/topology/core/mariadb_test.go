@@ -80,14 +80,14 @@ func marksOf(d Decision) []string {
 	return all
 }
 
-func marksAre(t *testing.T, d Decision, want ...string) {
+func wantMarks(t *testing.T, d Decision, want ...string) {
 	t.Helper()
 	if got := marksOf(d); !slices.Equal(got, want) {
 		t.Errorf("marks %q, want %q", got, want)
 	}
 }
 
-func TestTheTimelineRecordsTheClaimAndKeepsWhatIsNeeded(t *testing.T) {
+func TestTimelineRecordsThePromotionAndKeepsNeededEntries(t *testing.T) {
 	claim := api.TimelineEntry{Generation: 3, Instance: "c1-1", ServerID: 1, Handoff: "0-2-50"}
 	archive := func(oldest string) *world {
 		w := mariadb()
@@ -121,7 +121,7 @@ func TestTheTimelineRecordsTheClaimAndKeepsWhatIsNeeded(t *testing.T) {
 	}
 }
 
-func TestTheTimelineIsTruncatedWithAWarning(t *testing.T) {
+func TestTimelineIsTruncatedWithAWarning(t *testing.T) {
 	w := mariadb().at(3, "0-3-5").silence(3)
 	st := &w.Cluster.Status
 	for n := range int64(gtid.MaxTimelineEntries - 1) {
@@ -135,45 +135,45 @@ func TestTheTimelineIsTruncatedWithAWarning(t *testing.T) {
 	}
 }
 
-func TestAForkedFormerPrimaryIsMarkedAndNeverElected(t *testing.T) {
-	marksAre(t, mariadb().detached(2, "0-2-53").resolved(t), "c1-2 0-2-51..53 3")
+func TestForkedFormerPrimaryIsMarkedAndNeverElected(t *testing.T) {
+	wantMarks(t, mariadb().detached(2, "0-2-53").resolved(t), "c1-2 0-2-51..53 3")
 
 	// By sequence number it is ahead of every other instance.
 	d := mariadb().detached(2, "0-2-150").crash(1).free().resolved(t)
-	marksAre(t, d, "c1-2 0-2-51..150 100")
+	wantMarks(t, d, "c1-2 0-2-51..150 100")
 	if d.Status.TargetPrimary != "c1-3" {
 		t.Errorf("elected %s: %s", d.Status.TargetPrimary, d.Status.PhaseReason)
 	}
 }
 
-func TestASourceDoesNotVouchForWhatItsDiscardedDataSent(t *testing.T) {
+func TestTransactionsFromASourcesDiscardedDataAreErrant(t *testing.T) {
 	w := mariadb().at(3, "0-1-12")
 	w.Cluster.Status.MariaDBTimeline = []api.TimelineEntry{
 		{Generation: 1, Instance: "c1-1", ServerID: 1}, {Generation: 2, Instance: "c1-2", ServerID: 2, Handoff: "0-1-10"},
 	}
-	marksAre(t, w.resolved(t), "c1-3 0-1-11..12 2")
+	wantMarks(t, w.resolved(t), "c1-3 0-1-11..12 2")
 }
 
 func TestError1236MarksAForkBeforeTheTimelineUntilProofClearsIt(t *testing.T) {
 	w := mariadb().at(3, "0-7-8")
-	marksAre(t, w.resolved(t))
+	wantMarks(t, w.resolved(t))
 	r := w.i(3).Report.MySQL.Replication
 	r.IORunning, r.Connected, r.IOErrno, r.IOCause = false, false, 1236, protocol.ReceiverPurged
-	marksAre(t, w.resolved(t))
+	wantMarks(t, w.resolved(t))
 	r.IOCause = protocol.ReceiverForked
 	d := w.resolved(t)
-	marksAre(t, d, "c1-3 0-7-8..8 1")
+	wantMarks(t, d, "c1-3 0-7-8..8 1")
 
 	// A restart forgets the error. Other data from before the timeline is no proof either.
-	marksAre(t, w.then(d).detached(3, "0-7-8").resolved(t), "c1-3 0-7-8..8 1")
-	marksAre(t, w.at(3, "0-7-5").resolved(t), "c1-3 0-7-8..8 1")
-	marksAre(t, w.at(3, "0-1-90").resolved(t))
+	wantMarks(t, w.then(d).detached(3, "0-7-8").resolved(t), "c1-3 0-7-8..8 1")
+	wantMarks(t, w.at(3, "0-7-5").resolved(t), "c1-3 0-7-8..8 1")
+	wantMarks(t, w.at(3, "0-1-90").resolved(t))
 }
 
-func TestAMarkOutlivesTheReuseOfItsGTID(t *testing.T) {
+func TestMarkOutlivesTheReuseOfItsGTID(t *testing.T) {
 	w := mariadb().detached(3, "0-1-90")
 	w.Cluster.Status.Divergence = []api.Divergence{{Instance: "c1-3", GTIDSet: "0-1-90..90", Count: 1}}
-	marksAre(t, w.resolved(t), "c1-3 0-1-90..90 1")
+	wantMarks(t, w.resolved(t), "c1-3 0-1-90..90 1")
 }
 
 func TestOnlyAFailoverWithEveryAckerIsLossless(t *testing.T) {
@@ -228,7 +228,7 @@ func TestMaxTransactionsBehindCountsMariaDBTransactions(t *testing.T) {
 	Want(t, d, HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate), IsMissing("c1-2", 3), IsMissing("c1-3", 50))
 }
 
-func TestALostStatusDoesNotCompareMariaDBPositionsByNumber(t *testing.T) {
+func TestLostStatusDoesNotCompareMariaDBPositionsByNumber(t *testing.T) {
 	for fork, want := range map[string]string{"0-1-100": "c1-1", "0-2-60": ""} {
 		w := mariadb().detached(2, fork).free()
 		w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = true, true
@@ -242,7 +242,7 @@ func TestALostStatusDoesNotCompareMariaDBPositionsByNumber(t *testing.T) {
 	}
 }
 
-func TestALostStatusBlocksIfThePrimaryIsGoneAndARelayLogWasLost(t *testing.T) {
+func TestLostStatusBlocksIfThePrimaryIsGoneAndARelayLogWasLost(t *testing.T) {
 	for lost, want := range map[bool]string{false: "c1-2", true: ""} {
 		w := mariadb().lose(1).free()
 		w.Instances = w.Instances[1:]
@@ -256,7 +256,7 @@ func TestALostStatusBlocksIfThePrimaryIsGoneAndARelayLogWasLost(t *testing.T) {
 	}
 }
 
-func TestAnAccountThatBypassesReadOnlyDegradesTheCluster(t *testing.T) {
+func TestAccountThatBypassesReadOnlyDegradesTheCluster(t *testing.T) {
 	w := mariadb()
 	w.i(1).Report.MySQL.ReadOnlyBypassedBy = []string{"dba@%", "app@%"}
 	w.i(2).Report.MySQL.ReadOnlyBypassedBy = []string{"dba@%"}

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestTheNextInstanceIsMadeWhenTheOneBeforeIsReady(t *testing.T) {
+func TestNextInstanceIsCreatedOnceThePreviousIsReady(t *testing.T) {
 	for name, change := range map[string]func(*Instance){
 		"it is not Ready": func(i *Instance) { i.Pod.Ready = false },
 		"it has no Pod":   func(i *Instance) { i.Pod = nil },
@@ -27,7 +27,7 @@ func TestTheNextInstanceIsMadeWhenTheOneBeforeIsReady(t *testing.T) {
 			Want(t, d, HasMessage("1 more to be created, once c1-3 is Ready"))
 			w = sound()
 			w.Cluster.Spec.Instances = 4
-			change(w.i(2)) // an earlier one that was well when the last was made
+			change(w.i(2)) // an earlier instance, which was Ready when the last was created
 			if got := Decide(w.Snapshot).Status.InstanceNames; len(got) != 4 {
 				t.Errorf("instances %v", got)
 			}
@@ -51,7 +51,7 @@ func TestScaleUpIsOneAtATimeAndNumbersAreNotReused(t *testing.T) {
 	}
 }
 
-// Numbers that were given before are not given again, whether their instances are there or left gaps.
+// An ordinal is never reused, even if its instance is gone.
 func TestGapsBetweenInstancesAreNotFilled(t *testing.T) {
 	w := sound()
 	w.Instances = w.Instances[:1]
@@ -106,7 +106,7 @@ func TestLostVolume(t *testing.T) {
 	does(t, Decide(w.Snapshot), `label Pod c1-3 "replica" true`, `label Pod c1-2 "primary" true`, "create volumes c1-1", "create Pod c1-1", "record failover c1")
 }
 
-func TestPodThatCannotComeToAnythingIsMadeAgainOneAtATime(t *testing.T) {
+func TestPodsThatCannotRecoverAreRecreatedOneAtATime(t *testing.T) {
 	w := sound()
 	w.i(2).Pod.Ended, w.i(3).Pod.Ended = "Failed (Evicted)", "Failed (Evicted)"
 	w.i(2).Report, w.i(3).Report = nil, nil
@@ -123,9 +123,9 @@ func TestPodThatCannotComeToAnythingIsMadeAgainOneAtATime(t *testing.T) {
 	does(t, Decide(w.Snapshot), `label Pod c1-2 "replica" false`, `label Pod c1-3 "replica" false`, "delete Pod c1-2")
 }
 
-// What has changed waits for a person to order a restart, and may be wrong: a killed container is no such order. A primary
-// would also come back as somebody else, who has to wait for the end of its lease.
-func TestAKilledContainerIsStartedAgainAsItWas(t *testing.T) {
+// A changed spec may be wrong, and waits until the user requests a restart: a killed container is no such request. A
+// primary would also come back with another Pod UID, and have to wait for its own lease to expire.
+func TestKilledContainerRestartsInItsOldPod(t *testing.T) {
 	for n := 1; n <= 2; n++ {
 		w := sound()
 		pod := w.i(n).Pod
@@ -138,8 +138,8 @@ func TestAKilledContainerIsStartedAgainAsItWas(t *testing.T) {
 	}
 }
 
-// A stricter version must not keep down what ran before.
-func TestWhatIsWrongWithASpecificationKeepsOnlyNewInstancesFromBeingMade(t *testing.T) {
+// Stricter validation in a new version must not keep an existing instance down.
+func TestInvalidSpecBlocksOnlyNewInstances(t *testing.T) {
 	w := sound().lose(3)
 	w.Cluster.Spec.Instances = 4
 	w.SpecProblem = "spec.imageName: bad"
@@ -160,7 +160,7 @@ func TestWhatIsWrongWithASpecificationKeepsOnlyNewInstancesFromBeingMade(t *test
 	does(t, Decide(w.Snapshot))
 }
 
-func TestDivergence(t *testing.T) {
+func TestDivergenceMarkLastsUntilThePrimaryDisprovesIt(t *testing.T) {
 	w := sound().held(3, "1:1-100, 3:1-2", "")
 	d := Decide(w.Snapshot)
 	if got := d.Status.Divergence; len(got) != 1 || got[0].Instance != "c1-3" || got[0].Count != 2 {
@@ -171,10 +171,10 @@ func TestDivergence(t *testing.T) {
 
 	marked := func() *world { m := sound(); m.Cluster.Status = *w.Cluster.Status.DeepCopy(); return m }
 	if d := Decide(marked().silence(3).Snapshot); len(d.Status.Divergence) != 1 {
-		t.Error("the mark went with the instance's voice")
+		t.Error("the mark was cleared when the instance became unreachable")
 	}
 	if d := Decide(marked().crash(1).free().Snapshot); len(d.Status.Divergence) != 1 || d.Status.PrimaryTransition == nil {
-		t.Error("the mark went with the primary")
+		t.Error("the mark was cleared when the primary failed")
 	}
 
 	w.held(3, "1:1-100", "")
@@ -184,11 +184,11 @@ func TestDivergence(t *testing.T) {
 	// What the primary committed after it was read is no divergence.
 	w.held(2, "1:1-105", "")
 	if d := Decide(w.Snapshot); len(d.Status.Divergence) != 0 {
-		t.Errorf("divergence %+v of a replica that leads", d.Status.Divergence)
+		t.Errorf("divergence %+v of a replica that was read later", d.Status.Divergence)
 	}
 }
 
-func TestPlaces(t *testing.T) {
+func TestPodLabels(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change   func(*world)
 		instance int
@@ -214,19 +214,19 @@ func TestPlaces(t *testing.T) {
 			r := w.i(2).Report.MySQL.Replication
 			r.Connected, r.IOErrno = false, 2003
 		}, 2, api.RoleReplica, true},
-		"a replica whose Pod is being stopped": {func(w *world) { w.i(2).Pod.Terminating = true }, 2, api.RoleReplica, false},
-		"a silent replica":                     {func(w *world) { w.silence(2) }, 2, api.RoleReplica, true},
-		"a silent replica that is not Ready":   {func(w *world) { w.silence(2).i(2).Pod.Ready = false }, 2, api.RoleReplica, false},
-		"one that is not Ready and was not asked yet": {func(w *world) {
+		"a replica whose Pod is being stopped":     {func(w *world) { w.i(2).Pod.Terminating = true }, 2, api.RoleReplica, false},
+		"an unreachable replica":                   {func(w *world) { w.silence(2) }, 2, api.RoleReplica, true},
+		"an unreachable replica that is not Ready": {func(w *world) { w.silence(2).i(2).Pod.Ready = false }, 2, api.RoleReplica, false},
+		"one that is not Ready and was not queried yet": {func(w *world) {
 			w.silence(2).i(2).Pod.Ready = false
 			w.i(2).Asked = false
 		}, 2, api.RoleReplica, true},
-		"a silent replica that is not Ready where the Services lead to Ready ones alone": {func(w *world) {
+		"an unreachable replica that is not Ready, if Services route only to Ready Pods": {func(w *world) {
 			w.silence(2).i(2).Pod.Ready = false
 			w.Cluster.Spec.Replication.MaxReadyLag = &metav1.Duration{Duration: time.Minute}
 		}, 2, api.RoleReplica, true},
-		"a silent one with the primary's label": {func(w *world) { w.silence(2).i(2).Pod.Role = api.RolePrimary }, 2, "", false},
-		"one that is being cloned":              {func(w *world) { w.i(2).Report.Provision = &protocol.Provision{} }, 2, "", false},
+		"an unreachable one with the primary's label": {func(w *world) { w.silence(2).i(2).Pod.Role = api.RolePrimary }, 2, "", false},
+		"one that is being cloned":                    {func(w *world) { w.i(2).Report.Provision = &protocol.Provision{} }, 2, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := sound()
@@ -240,7 +240,7 @@ func TestPlaces(t *testing.T) {
 }
 
 // A commit without a replica to acknowledge it waits, and while it waits no replica can be cloned.
-func TestTheFirstPrimaryIsInNoServiceBeforeItsCommitsCanBeAcknowledged(t *testing.T) {
+func TestFirstPrimaryIsNotRoutedUntilItHasAnAcker(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.EstablishedAt = nil
 	w.Cluster.Spec.MinSyncReplicas = 1
@@ -255,17 +255,17 @@ func TestTheFirstPrimaryIsInNoServiceBeforeItsCommitsCanBeAcknowledged(t *testin
 	}
 	semi.Clients = 1
 	does(t, Decide(w.Snapshot), `label Pod c1-2 "replica" true`, `label Pod c1-3 "replica" true`, `label Pod c1-1 "primary" true`)
-	// Once it is there it stays.
+	// Once it is routed, it stays routed.
 	pod.Role, pod.Routable, semi.Clients = api.RolePrimary, true, 0
 	for _, a := range Decide(w.Snapshot).Actions {
 		if a.Kind == LabelPod {
-			t.Errorf("a replica went: %+v", a)
+			t.Errorf("after losing its replica: %+v", a)
 		}
 	}
 }
 
-// Not all that were asked for need ever have been there.
-func TestAPromotedPrimaryIsInServiceThoughTheClusterWasNeverComplete(t *testing.T) {
+// The Cluster may never have had all the instances of its spec.
+func TestPromotedPrimaryIsRoutedEvenIfTheClusterWasNeverComplete(t *testing.T) {
 	w := sound().acknowledged(1, api.DurabilityPreferred)
 	w.Cluster.Status.EstablishedAt = nil
 	w.Cluster.Status.InstanceNames, w.Instances = w.Cluster.Status.InstanceNames[:2], w.Instances[:2]
@@ -281,9 +281,9 @@ func TestAPromotedPrimaryIsInServiceThoughTheClusterWasNeverComplete(t *testing.
 	}
 }
 
-func TestNoTwoPodsCarryThePrimarysLabelAtAnyMoment(t *testing.T) {
+func TestNoTwoPodsEverHaveThePrimaryLabel(t *testing.T) {
 	w := sound()
-	w.i(1).Report = nil // silent all the time; its label is only taken because c1-2 has the role
+	w.i(1).Report = nil // always unreachable; it loses its label only because c1-2 is the primary
 	w.transition(api.TransitionFailover, "c1-2")
 	w.i(1).Pod.Role, w.i(1).Pod.Routable = api.RolePrimary, true
 	w.claimed().opened()
@@ -299,8 +299,8 @@ func TestNoTwoPodsCarryThePrimarysLabelAtAnyMoment(t *testing.T) {
 	}
 }
 
-// Whoever has the present generation cannot be given the label by an earlier request any more.
-func TestAPodIsNotWrittenAgainInTheSameGeneration(t *testing.T) {
+// A request from an earlier generation can no longer label a Pod that has the current one.
+func TestPodIsNotRelabeledInTheSameGeneration(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
 	w.transition(api.TransitionFailover, "c1-2")
@@ -311,14 +311,14 @@ func TestAPodIsNotWrittenAgainInTheSameGeneration(t *testing.T) {
 	does(t, Decide(w.Snapshot), `label Pod c1-1 "" false`, `label Pod c1-3 "replica" true`, `label Pod c1-2 "primary" true`, "record failover c1")
 }
 
-// A lease that is not renewed never expires: nobody could take over.
-func TestNoSecondInstanceIsMadeBeforeThePrimaryRenewsItsLease(t *testing.T) {
+// A lease that is kept without renewal never expires, so no replica could take over.
+func TestNoSecondInstanceUntilThePrimaryRenewsItsLease(t *testing.T) {
 	w := sound()
 	w.Instances, w.Cluster.Status.InstanceNames, w.Cluster.Status.LatestGeneratedNode = w.Instances[:1], []string{"c1-1"}, 1
 	w.Lease.Kept = true
 	d := Decide(w.Snapshot)
 	if !slices.Equal(d.Status.InstanceNames, []string{"c1-1"}) || d.Recheck > time.Second {
-		t.Errorf("instances %q, looked at again after %s", d.Status.InstanceNames, d.Recheck)
+		t.Errorf("instances %q, recheck after %s", d.Status.InstanceNames, d.Recheck)
 	}
 	Want(t, d, HasMessage("2 more to be created, once c1-1 renews the primary lease"))
 	w.Lease.Kept = false
@@ -327,17 +327,17 @@ func TestNoSecondInstanceIsMadeBeforeThePrimaryRenewsItsLease(t *testing.T) {
 	}
 }
 
-func TestNobodyIsPromotedOnTheSilenceOfAPrimaryThatKeepsItsLease(t *testing.T) {
+func TestNoFailoverWhileALostPrimaryKeepsItsLease(t *testing.T) {
 	w := sound().lose(1).free()
 	w.Lease.Kept = true
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 {
-		t.Errorf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
+		t.Errorf("transition %+v, recheck after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
 }
 
-// The volume goes to one Pod at a time.
-func TestTheLeaseThatAFormerPodOfTheOnlyInstanceKeptIsFree(t *testing.T) {
+// Only one Pod at a time can use the volume.
+func TestLeaseKeptByAFormerPodOfTheOnlyInstanceIsFree(t *testing.T) {
 	alone := func() *world {
 		w := forgotten()
 		w.Instances = w.Instances[:1]
@@ -351,11 +351,11 @@ func TestTheLeaseThatAFormerPodOfTheOnlyInstanceKeptIsFree(t *testing.T) {
 	w := alone()
 	w.Lease.Holder = "c1-1/pod-1"
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition != nil {
-		t.Errorf("it is the present one's: %+v", d.Status.PrimaryTransition)
+		t.Errorf("the current Pod holds the lease: %+v", d.Status.PrimaryTransition)
 	}
 }
 
-func TestNoInstanceIsMadeThatCouldNotBeClonedAndItIsSaidWhy(t *testing.T) {
+func TestInstanceThatCannotBeClonedIsNotCreated(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.Instances, w.Cluster.Spec.ImageName, w.Cluster.Status.ServerVersion = 4, "mysql:9.7", "8.4.3"
 	w.i(1).Report.Server.Version = "8.4.3"

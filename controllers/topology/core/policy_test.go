@@ -19,7 +19,7 @@ func (w *world) loseAtMost(n int64) *world {
 	return w
 }
 
-func TestLossIsBounded(t *testing.T) {
+func TestMaxTransactionsBehindLimitsTheLoss(t *testing.T) {
 	far := func() *world { return deadPrimary().held(2, "1:1-80", "").held(3, "1:1-79", "") }
 	for _, tc := range []struct {
 		name   string
@@ -27,18 +27,18 @@ func TestLossIsBounded(t *testing.T) {
 		winner string
 		check  Check
 	}{
-		{"no bound: the loss is told", far(), "c1-2", All(IsMissing("c1-2", 20), HasVerdict("20"))},
-		{"more than the bound: the closest is named with its gap", far().loseAtMost(10), "",
+		{"no limit: the loss is reported", far(), "c1-2", All(IsMissing("c1-2", 20), HasVerdict("20"))},
+		{"beyond the limit: each gap is reported", far().loseAtMost(10), "",
 			All(IsMissing("c1-2", 20), IsMissing("c1-3", 21), HasMessage("maxTransactionsBehind (10)"))},
-		{"and what would let it go on", far().loseAtMost(10), "", HasMessage("c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that")},
-		{"exactly the bound", far().loseAtMost(20), "c1-2", IsMissing("c1-2", 20)},
+		{"beyond the limit: the remedy is reported", far().loseAtMost(10), "", HasMessage("c1-2 is the closest: to accept losing 20 transactions, set failoverPolicy.maxTransactionsBehind to that")},
+		{"exactly the limit", far().loseAtMost(20), "c1-2", IsMissing("c1-2", 20)},
 		{"nothing may be lost, and nothing is", deadPrimary().loseAtMost(0), "c1-2", IsMissing("c1-2", 0)},
 		{"nothing may be lost, and one is", deadPrimary().loseAtMost(0).held(2, "1:1-99", "").held(3, "1:1-99", ""), "", IsMissing("c1-2", 1)},
-		{"one is within the bound", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", IsMissing("c1-3", 5)},
+		{"one is within the limit", far().loseAtMost(10).held(3, "1:1-95", ""), "c1-3", IsMissing("c1-3", 5)},
 		{"what was received and not applied is not lost", far().loseAtMost(0).held(3, "1:1-60", "1:61-100"), "c1-3", IsMissing("c1-3", 0)},
-		{"a gap in the middle counts as what it is", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", IsMissing("c1-2", 1)},
-		{"holding what the record does not know makes up for nothing", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", IsMissing("c1-2", 20)},
-		{"what it had at its promotion counts where nothing was recorded", func() *world {
+		{"a gap in the middle counts by its size", far().loseAtMost(1).held(2, "1:1-50:52-100", "").held(3, "1:1-50", ""), "c1-2", IsMissing("c1-2", 1)},
+		{"unrecorded transactions do not offset missing ones", far().loseAtMost(5).held(2, "1:1-80:101-200", ""), "", IsMissing("c1-2", 20)},
+		{"the set at its promotion counts if nothing was recorded", func() *world {
 			w := deadPrimary().loseAtMost(0).held(2, "1:1-40", "").held(3, "1:1-40", "")
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-1")
 			return w
@@ -58,7 +58,7 @@ func TestLossIsBounded(t *testing.T) {
 	}
 }
 
-func TestPreferenceDecidesBetweenEqualsOnly(t *testing.T) {
+func TestPreferenceOnlyBreaksTies(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		world  *world
@@ -66,7 +66,7 @@ func TestPreferenceDecidesBetweenEqualsOnly(t *testing.T) {
 	}{
 		{"equals", deadPrimary().prefer("c1-3", "c1-2"), "c1-3"},
 		{"equals, the first is gone", deadPrimary().prefer("c1-9", "c1-3"), "c1-3"},
-		{"nobody is preferred", deadPrimary().prefer("c1-1"), "c1-2"},
+		{"no candidate is preferred", deadPrimary().prefer("c1-1"), "c1-2"},
 		{"another holds more", deadPrimary().prefer("c1-3").held(2, "1:1-101", ""), "c1-2"},
 		{"equals, and the preferred has more to apply", deadPrimary().prefer("c1-3").held(2, "1:1-100", "").held(3, "1:1-50", "1:51-100"), "c1-3"},
 		{"the preferred has diverged", deadPrimary().prefer("c1-3").held(3, "1:1-100, 3:1", ""), "c1-2"},
@@ -80,26 +80,26 @@ func TestPreferenceDecidesBetweenEqualsOnly(t *testing.T) {
 	}
 }
 
-func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
+func TestFailbackToThePreferredInstance(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
 		to     string
 		check  Check
 	}{
-		{"the first that is fit", func(w *world) { w.prefer("c1-3", "c1-2") }, "c1-3", HasCause(api.CausePreferred)},
-		{"the first is not fit", func(w *world) { w.prefer("c1-3", "c1-2").crash(3) }, "c1-2", HasCause(api.CausePreferred)},
+		{"the first that is eligible", func(w *world) { w.prefer("c1-3", "c1-2") }, "c1-3", HasCause(api.CausePreferred)},
+		{"the first is not eligible", func(w *world) { w.prefer("c1-3", "c1-2").crash(3) }, "c1-2", HasCause(api.CausePreferred)},
 		{"the first is not Ready", func(w *world) { w.prefer("c1-3", "c1-2"); w.i(3).Pod.Ready = false }, "c1-2", nil},
 		{"the first does not exist", func(w *world) { w.prefer("c1-9", "c1-2") }, "c1-2", nil},
-		{"the primary is the first that there is", func(w *world) { w.prefer("c1-9", "c1-1", "c1-2") }, "", nil},
-		{"nobody is preferred", func(w *world) { w.prefer() }, "", nil},
+		{"the primary is the first that exists", func(w *world) { w.prefer("c1-9", "c1-1", "c1-2") }, "", nil},
+		{"no instance is preferred", func(w *world) { w.prefer() }, "", nil},
 		{"an instance is being cloned", func(w *world) {
 			w.prefer("c1-2")
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
 		}, "", nil},
-		{"another is still to be made", func(w *world) { w.prefer("c1-2"); w.Cluster.Spec.Instances = 4; w.i(3).Pod.Ready = false }, "", nil},
+		{"another is not created yet", func(w *world) { w.prefer("c1-2"); w.Cluster.Spec.Instances = 4; w.i(3).Pod.Ready = false }, "", nil},
 		{"it is behind", func(w *world) { w.prefer("c1-2"); w.i(2).Report.MySQL.Replication.SecondsBehind = new(int64(11)) }, "", AwaitsCatchUp("c1-2", api.CausePreferred)},
-		{"somebody asks for another", func(w *world) { w.prefer("c1-2"); w.Cluster.Status.TargetPrimary = "c1-3" }, "c1-3", HasCause(api.CauseAsked)},
+		{"the user requests another", func(w *world) { w.prefer("c1-2"); w.Cluster.Status.TargetPrimary = "c1-3" }, "c1-3", HasCause(api.CauseAsked)},
 		{"the primary is not writable", func(w *world) { w.prefer("c1-2"); w.i(1).Report.MySQL.ReadOnly = true }, "", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestTheRoleReturnsToThePreferredInstance(t *testing.T) {
 	}
 }
 
-func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
+func TestAbortedFailbackIsRetriedAfterADoublingPause(t *testing.T) {
 	w := sound().prefer("c1-2")
 	pause := primary.FirstFailbackPause
 	for attempt := int32(1); attempt <= 3; attempt++ {
@@ -136,7 +136,7 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 		}
 		d = Decide(w.Snapshot)
 		if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseReady {
-			t.Fatalf("attempt %d: at once again: %+v (%s)", attempt, d.Status.PrimaryTransition, d.Status.Phase)
+			t.Fatalf("attempt %d: retried at once: %+v (%s)", attempt, d.Status.PrimaryTransition, d.Status.Phase)
 		}
 		Want(t, d, HasMessage("aborted: it cannot"))
 		w.then(d)
@@ -150,11 +150,11 @@ func TestAReturnThatHadToBeEndedIsNotTriedAgainAtOnce(t *testing.T) {
 	w.transition(api.TransitionSwitchover, "c1-2")
 	w.stepDown("1:1-100").claimed()
 	if d := Decide(w.Snapshot); d.Status.Failback != nil {
-		t.Errorf("remembered beyond the promotion: %+v", d.Status.Failback)
+		t.Errorf("status.failback outlives the promotion: %+v", d.Status.Failback)
 	}
 }
 
-func TestADrainedPrimaryHandsOverToThePreferredOfEquals(t *testing.T) {
+func TestDrainedPrimaryBreaksATieByPreference(t *testing.T) {
 	w := sound().prefer("c1-3")
 	w.i(1).Pod.Terminating = true
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Cause != api.CauseStopping {
@@ -166,7 +166,7 @@ func TestADrainedPrimaryHandsOverToThePreferredOfEquals(t *testing.T) {
 	}
 }
 
-func TestAReturnIsLookedAtWhenItsPauseEnds(t *testing.T) {
+func TestFailbackIsRecheckedWhenItsPauseEnds(t *testing.T) {
 	w := sound().prefer("c1-2")
 	w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Attempts: 1, Reason: "it cannot"}
 	w.Cluster.Status.Failback.EndedAt.Time = now.Add(-primary.FirstFailbackPause + 7*time.Second)

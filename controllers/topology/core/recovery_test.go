@@ -29,7 +29,7 @@ func (w *world) notRecovered(reason, message string) *world {
 	return w
 }
 
-func TestALongRecoveryShowsItsProgressAndNoReplicaJoins(t *testing.T) {
+func TestLongRecoveryShowsItsProgressAndNoReplicaJoins(t *testing.T) {
 	for want, pr := range map[string]protocol.Provision{
 		"c1-1 is planning the recovery":            {Step: protocol.StepPlanning},
 		"c1-1 is restoring the base backup (40 %)": {Step: protocol.StepRestoring, Recovery: &protocol.Progress{Percent: 47}},
@@ -50,7 +50,7 @@ func TestALongRecoveryShowsItsProgressAndNoReplicaJoins(t *testing.T) {
 	}
 }
 
-func TestARecoveryThatCannotProceedBlocksTheClusterWithItsCause(t *testing.T) {
+func TestRecoveryThatCannotProceedBlocksTheClusterWithItsCause(t *testing.T) {
 	failed := protocol.Provision{Step: protocol.StepPlanning, Attempts: 1, Cause: protocol.CauseTargetInGap, LastError: "choose another target"}
 	for cause, w := range map[protocol.Cause]*world{
 		protocol.CauseTargetInGap:        recovering(failed),

@@ -10,18 +10,18 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Whatever happens, and wherever the operator ends, no volume claim is deleted but those that were an instance's when
-// a person's order for it was taken, and never those of the primary.
-func TestNoVolumeIsDeletedThatNobodyAskedFor(t *testing.T) {
+// Whatever happens, and wherever the operator dies, it deletes only the PVCs that an instance had when its reinit
+// request was accepted, and never the primary's.
+func TestOnlyRequestedPVCsAreEverDeleted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := sound().claims()
-		ordered := map[string]bool{} // UIDs of claims that may go
+		requested := map[string]bool{} // UIDs of the PVCs that may be deleted
 		for range 25 {
 			disturb(t, w)
 			for _, name := range api.ParseReinit(w.asked()) {
 				if i := w.Instance(name); i != nil && name != w.Cluster.Status.CurrentPrimary {
 					for _, v := range i.Volumes {
-						ordered[v.UID] = true
+						requested[v.UID] = true
 					}
 				}
 			}
@@ -34,8 +34,8 @@ func TestNoVolumeIsDeletedThatNobodyAskedFor(t *testing.T) {
 				if a.Kind != DeleteVolume {
 					return
 				}
-				if !ordered[a.VolumeUID] || a.Instance == d.Status.CurrentPrimary || !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
-					t.Fatalf("%s %s (%s), asked for %q, primary %s, remembered %+v", a.Kind, a.Volume, a.VolumeUID, w.asked(), d.Status.CurrentPrimary, d.Status.Reinit)
+				if !requested[a.VolumeUID] || a.Instance == d.Status.CurrentPrimary || !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
+					t.Fatalf("%s %s (%s), annotation %q, primary %s, status.reinit %+v", a.Kind, a.Volume, a.VolumeUID, w.asked(), d.Status.CurrentPrimary, d.Status.Reinit)
 				}
 			}
 			for _, a := range slices.Concat(d.First, d.Actions) {
@@ -50,12 +50,12 @@ func TestNoVolumeIsDeletedThatNobodyAskedFor(t *testing.T) {
 func disturb(t *rapid.T, w *world) {
 	name := rapid.SampledFrom([]string{"c1-1", "c1-2", "c1-3"}).Draw(t, "instance")
 	i := w.Instance(name)
-	switch rapid.SampledFrom([]string{"nothing", "asks", "asks for two", "takes back", "ends", "fails", "promotes", "diverges", "is back"}).Draw(t, "what") {
-	case "asks":
+	switch rapid.SampledFrom([]string{"nothing", "requests", "requests two", "withdraws", "ends", "fails", "promotes", "diverges", "is back"}).Draw(t, "what") {
+	case "requests":
 		w.reinit(name)
-	case "asks for two":
+	case "requests two":
 		w.reinit("c1-2," + name)
-	case "takes back":
+	case "withdraws":
 		w.without(api.AnnotationReinit)
 	case "ends":
 		w.ended(int(i.Ordinal))
@@ -78,9 +78,9 @@ func disturb(t *rapid.T, w *world) {
 	}
 }
 
-// carryOut does a decision, or the first steps of it: then the operator has ended.
+// carryOut applies a decision, or only its first steps, as if the operator then died.
 func carryOut(t *rapid.T, w *world, d Decision) {
-	if rapid.Bool().Draw(t, "ends before the commit") {
+	if rapid.Bool().Draw(t, "dies before the commit") {
 		return
 	}
 	d.Status.DeepCopyInto(&w.Cluster.Status)

@@ -56,7 +56,7 @@ func followed(t *testing.T, d Decision, reason, message string) {
 	}
 }
 
-func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
+func TestDivergedInstanceIsReclonedOnRequest(t *testing.T) {
 	w := sound().claims().held(3, "1:1-100, 3:1-2", "")
 	w.i(3).Volumes = append(w.i(3).Volumes, Volume{Name: "c1-3-binlog", UID: "logs", Ours: true})
 	w.then(Decide(w.Snapshot))
@@ -71,11 +71,11 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	if a := d.Actions[1]; a.VolumeUID != "claim-c1-3" || !d.Status.Discarding("c1-3").Names("c1-3", "claim-c1-3") {
-		t.Errorf("%+v, remembered %+v", a, d.Status.Reinit)
+		t.Errorf("%+v, status.reinit %+v", a, d.Status.Reinit)
 	}
 	w.then(d)
 	d = Decide(w.Snapshot)
-	does(t, d) // it is on its way
+	does(t, d) // the deletions are in progress
 	if len(d.Status.Divergence) != 1 {
 		t.Error("the mark is gone before the data are")
 	}
@@ -83,11 +83,11 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 	d = Decide(w.ended(3).Snapshot)
 	does(t, d, "rewrite reinit c1")
 	if len(d.Status.Divergence)+len(d.Status.DivergedInstances) > 0 || d.Status.Reinit == nil {
-		t.Errorf("diverged %+v, remembered %+v", d.Status.Divergence, d.Status.Reinit)
+		t.Errorf("diverged %+v, status.reinit %+v", d.Status.Divergence, d.Status.Reinit)
 	}
 	w.then(d)
 	if w.asked() != "" {
-		t.Errorf("still asked for: %q", w.asked())
+		t.Errorf("still requested: %q", w.asked())
 	}
 
 	d = Decide(w.Snapshot)
@@ -95,14 +95,14 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 	Want(t, d, HasEvent(api.EventDataDiscarded, "c1-3"))
 	followed(t, d, api.ReasonReinitialised, "c1-3")
 	if d.Status.Reinit != nil {
-		t.Errorf("remembered %+v", d.Status.Reinit)
+		t.Errorf("status.reinit %+v", d.Status.Reinit)
 	}
 	w.then(d)
 	if !slices.Contains(w.Cluster.Status.InstanceNames, "c1-3") || w.Cluster.Status.LatestGeneratedNode != 3 || w.i(3).Ordinal != 3 {
 		t.Errorf("it is another instance: %v", w.Cluster.Status.InstanceNames)
 	}
 
-	// Whoever asks again means the new data.
+	// A new request refers to the new data.
 	w.i(3).Volumes[0] = Volume{Name: "c1-3", UID: "the-next", Ours: true}
 	d = Decide(w.reinit("c1-3").Snapshot)
 	does(t, d, `label Pod c1-3 "replica" false`, "delete Pod c1-3", "delete volume claim c1-3")
@@ -111,14 +111,14 @@ func TestADivergedInstanceIsMadeAnewAsWasAskedFor(t *testing.T) {
 	}
 }
 
-func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
+func TestReinitRulesDelayOrRefuseARequest(t *testing.T) {
 	const semiSync = 1
-	spoken := map[string]bool{}
+	covered := map[string]bool{}
 	for _, tc := range []struct {
 		code  string
 		name  string
 		world func() *world
-		says  string
+		text  string
 	}{
 		{"NoSuchInstance", "c1-9", sound, "there is no such instance; the instances are c1-1, c1-2, c1-3"},
 		{"BeingRemoved", "c1-3", func() *world { w := sound(); w.Cluster.Spec.Instances = 2; return w }, "kubectl cnmsql destroy c1 c1-3"},
@@ -175,7 +175,7 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 			return sound().acknowledged(semiSync, api.DurabilityPreferred).held(2, "1:1-100, 2:1", "")
 		}, "commits wait for 1 acknowledgement, and only 0 other replicas are available"},
 	} {
-		t.Run(tc.code+", "+tc.says, func(t *testing.T) {
+		t.Run(tc.code+", "+tc.text, func(t *testing.T) {
 			w := tc.world()
 			for n := range w.Instances {
 				if i := &w.Instances[n]; len(i.Volumes) == 1 && i.Volumes[0].UID == "" {
@@ -194,23 +194,23 @@ func TestWhatKeepsAnInstanceFromBeingMadeAnew(t *testing.T) {
 				t.Errorf("refused %t, want %t", refused, rule.Refuses)
 			}
 			if rule.Refuses {
-				Want(t, d, HasEvent(api.EventReinitRefused, tc.name, tc.says))
-				followed(t, d, api.ReasonReinitRefused, tc.says)
+				Want(t, d, HasEvent(api.EventReinitRefused, tc.name, tc.text))
+				followed(t, d, api.ReasonReinitRefused, tc.text)
 				return
 			}
 			Want(t, d, HasMessage(tc.name+" is waiting to be re-cloned: "))
-			if !strings.Contains(d.Status.PhaseReason, tc.says) {
-				t.Errorf("the phase's reason does not say %q: %s", tc.says, d.Status.PhaseReason)
+			if !strings.Contains(d.Status.PhaseReason, tc.text) {
+				t.Errorf("the phase's reason lacks %q: %s", tc.text, d.Status.PhaseReason)
 			}
 			if len(w.Cluster.Status.Reinit) == 0 {
-				followed(t, d, api.ReasonReinitWaits, tc.says)
+				followed(t, d, api.ReasonReinitWaits, tc.text)
 			}
 		})
-		spoken[tc.code] = true
+		covered[tc.code] = true
 	}
 	for _, r := range ReinitRules {
-		if !spoken[r.Code] {
-			t.Errorf("no case is kept by the rule %q", r.Code)
+		if !covered[r.Code] {
+			t.Errorf("no case covers the rule %q", r.Code)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func going(name string) []api.ReinitStatus {
 	return []api.ReinitStatus{{Instance: name, PodUID: "pod-" + name[len(name)-1:], Claims: []api.DiscardedClaim{{Name: name, UID: "claim-" + name}}}}
 }
 
-func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
+func TestInstancesAreReclonedOneAtATime(t *testing.T) {
 	w := sound().claims().reinit("c1-3,c1-2")
 	d := Decide(w.Snapshot)
 	does(t, d, `label Pod c1-2 "replica" false`, "delete Pod c1-2", "delete volume claim c1-2")
@@ -230,7 +230,7 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasMessage("c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet"))
 	w.then(Decide(w.ended(2).Snapshot))
 	if w.asked() != "c1-3" {
-		t.Errorf("asked for %q", w.asked())
+		t.Errorf("annotation %q", w.asked())
 	}
 	w.then(Decide(w.Snapshot))
 	for range 3 {
@@ -238,16 +238,15 @@ func TestInstancesAreMadeAnewOneAfterTheOther(t *testing.T) {
 		w.then(d)
 		Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: c1-2 is not replicating from the primary yet"))
 		if w.Cluster.Status.Reinit != nil {
-			t.Fatal("both are away at once")
+			t.Fatal("both are down at once")
 		}
 	}
 	*w.i(2) = *sound().i(2)
 	does(t, Decide(w.Snapshot), `label Pod c1-3 "replica" false`, "delete Pod c1-3", "delete volume claim c1-3")
 }
 
-// One whose node is lost, so that its Pod does not end, keeps no other from being made anew that is of no use as it is.
-// One transaction has stopped the appliers of all replicas. They go on acknowledging, and nobody else does.
-func TestReplicasThatOnlyReceiveAreMadeAnewOneAfterTheOther(t *testing.T) {
+// One transaction has stopped the appliers of all replicas. They keep acknowledging, and there is no other acker.
+func TestReplicasThatOnlyReceiveAreReclonedOneAtATime(t *testing.T) {
 	w := sound().claims().reinit("c1-2,c1-3")
 	w.i(2).Report.MySQL.Replication.SQLRunning, w.i(3).Report.MySQL.Replication.SQLRunning = false, false
 	d := Decide(w.Snapshot)
@@ -260,7 +259,8 @@ func TestReplicasThatOnlyReceiveAreMadeAnewOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestWhatIsOfNoUseDoesNotQueueBehindWhatIsStuck(t *testing.T) {
+// An instance on a lost node, whose Pod does not terminate, does not delay re-cloning another that is already unusable.
+func TestUnusableInstanceDoesNotWaitForAStuckReclone(t *testing.T) {
 	w := sound().claims().held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "")
 	w.then(Decide(w.Snapshot))
 	w.then(Decide(w.reinit("c1-2,c1-3").Snapshot))
@@ -270,21 +270,21 @@ func TestWhatIsOfNoUseDoesNotQueueBehindWhatIsStuck(t *testing.T) {
 	w.then(d).ended(3)
 	w.then(Decide(w.Snapshot))
 	if w.asked() != "c1-2" {
-		t.Errorf("asked for %q", w.asked())
+		t.Errorf("annotation %q", w.asked())
 	}
 	d = Decide(w.Snapshot)
 	does(t, d, "create volumes c1-3", "create Pod c1-3")
 	if d.Status.Discarding("c1-2") == nil || d.Status.Discarding("c1-3") != nil {
-		t.Errorf("remembered %+v", d.Status.Reinit)
+		t.Errorf("status.reinit %+v", d.Status.Reinit)
 	}
 }
 
-func TestAnOrderThatIsTakenBackOrThatNobodyGaveIsForgotten(t *testing.T) {
+func TestWithdrawnOrRefusedRequestIsForgotten(t *testing.T) {
 	w := moving().claims().reinit("c1-3")
 	w.then(Decide(w.Snapshot)).without(api.AnnotationReinit)
 	d := Decide(w.Snapshot)
 	if c := condition(d, api.ConditionReinitFollowed); c.Type != "" || d.Status.Reinit != nil {
-		t.Errorf("condition %+v, remembered %+v", c, d.Status.Reinit)
+		t.Errorf("condition %+v, status.reinit %+v", c, d.Status.Reinit)
 	}
 	does(t, d)
 
@@ -292,17 +292,17 @@ func TestAnOrderThatIsTakenBackOrThatNobodyGaveIsForgotten(t *testing.T) {
 	w.then(Decide(w.Snapshot))
 	w.Now = now.Add(lifecycle.RefusalRetention - time.Second)
 	if d = Decide(w.Snapshot); d.Recheck > time.Second {
-		t.Errorf("looked at again after %s", d.Recheck)
+		t.Errorf("recheck after %s", d.Recheck)
 	}
 	followed(t, d, api.ReasonReinitRefused, "it is the primary")
 	w.Now = now.Add(lifecycle.RefusalRetention)
 	if c := condition(Decide(w.Snapshot), api.ConditionReinitFollowed); c.Type != "" {
-		t.Errorf("told for ever: %+v", c)
+		t.Errorf("the refusal is reported forever: %+v", c)
 	}
 }
 
-// What a restored status names is gone long since: nothing that is there now is touched.
-func TestARestoredOrderDeletesNothing(t *testing.T) {
+// A restored status names objects that are long gone. Nothing that exists now is touched.
+func TestRestoredRequestDeletesNothing(t *testing.T) {
 	w := sound().claims()
 	w.Cluster.Status.Reinit = []api.ReinitStatus{{Instance: "c1-3", PodUID: "before", Claims: []api.DiscardedClaim{{Name: "c1-3", UID: "before"}}}}
 	d := Decide(w.Snapshot)
@@ -312,12 +312,12 @@ func TestARestoredOrderDeletesNothing(t *testing.T) {
 		}
 	}
 	if d.Status.Reinit != nil {
-		t.Errorf("remembered %+v", d.Status.Reinit)
+		t.Errorf("status.reinit %+v", d.Status.Reinit)
 	}
 }
 
-// A claim that was made after the order, or that was not the instance's then, is not of it.
-func TestOnlyTheClaimsThatAnOrderNamesGo(t *testing.T) {
+// A request does not cover a PVC that was created later, or that was not the instance's at the time.
+func TestOnlyThePVCsOfTheRequestAreDeleted(t *testing.T) {
 	w := sound().claims()
 	w.Cluster.Status.Reinit = going("c1-3")
 	w.i(3).Volumes = append(w.i(3).Volumes, Volume{Name: "c1-3-binlog", UID: "made-since", Ours: true})
@@ -325,8 +325,8 @@ func TestOnlyTheClaimsThatAnOrderNamesGo(t *testing.T) {
 	does(t, d, `label Pod c1-3 "replica" false`, "delete Pod c1-3", "delete volume claim c1-3")
 }
 
-// Somebody took the finalizers off the claims: the server may still run on what is left.
-func TestNothingIsMadeAnewBeforeThePodHasEnded(t *testing.T) {
+// The user removed the PVCs' finalizers, so the server may still be running on the deleted volumes.
+func TestNothingIsRecreatedUntilThePodIsGone(t *testing.T) {
 	w := sound().claims().reinit("c1-3")
 	w.then(Decide(w.Snapshot))
 	w.i(3).Volumes, w.i(3).MissingVolumes = nil, []string{"c1-3"}
@@ -334,12 +334,12 @@ func TestNothingIsMadeAnewBeforeThePodHasEnded(t *testing.T) {
 	does(t, d)
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonReinitialising, "c1-3", "waiting for its Pod"))
 	if d.Status.Discarding("c1-3") == nil {
-		t.Error("the order is forgotten")
+		t.Error("the request is forgotten")
 	}
 }
 
-// The primary dies between the order and the first deletion that cannot be undone: the instance is a candidate again.
-func TestDataThatAreStillThereAreKeptWhenThePrimaryFails(t *testing.T) {
+// The primary fails between the request and the first irreversible deletion: the instance is a candidate again.
+func TestRecloneIsCancelledIfThePrimaryFailsBeforeADeletion(t *testing.T) {
 	for name, lost := range map[string]func(*world){
 		"nothing is gone yet": func(*world) {},
 		"the Pod is gone":     func(w *world) { w.lose(3) },
@@ -350,33 +350,33 @@ func TestDataThatAreStillThereAreKeptWhenThePrimaryFails(t *testing.T) {
 		w.crash(1).free()
 		d := Decide(w.Snapshot)
 		if d.Status.Reinit != nil || slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeleteVolume }) {
-			t.Errorf("%s: remembered %+v, %q", name, d.Status.Reinit, actions(d))
+			t.Errorf("%s: status.reinit %+v, %q", name, d.Status.Reinit, actions(d))
 		}
 		w.then(d)
 		if w.asked() != "c1-3" {
-			t.Errorf("%s: asked for %q", name, w.asked())
+			t.Errorf("%s: annotation %q", name, w.asked())
 		}
 		Want(t, d, HasMessage("c1-3 is waiting to be re-cloned: a primary change is in progress"))
 	}
-	// It may be the best that there is.
+	// It may be the best candidate.
 	w := sound().claims().reinit("c1-3").held(2, "1:1-90", "")
 	w.committed(Decide(w.Snapshot))
 	w.crash(1).free()
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
 		t.Errorf("transition %+v", tr)
 	}
-	// What has begun to go cannot be had back.
+	// A deletion that has begun cannot be undone.
 	w = sound().claims().reinit("c1-3")
 	w.then(Decide(w.Snapshot))
 	w.crash(1).free()
 	d := Decide(w.Snapshot)
 	if d.Status.Reinit == nil || d.Status.PrimaryTransition == nil || d.Status.PrimaryTransition.To != "c1-2" {
-		t.Errorf("remembered %+v, transition %+v", d.Status.Reinit, d.Status.PrimaryTransition)
+		t.Errorf("status.reinit %+v, transition %+v", d.Status.Reinit, d.Status.PrimaryTransition)
 	}
 }
 
-// An operator that has just started has asked nobody yet, and one that is cut off hears nobody.
-func TestAnOrderIsHeldWhileThePrimaryIsNotHeard(t *testing.T) {
+// An operator that has just started has no reports yet, and neither has a partitioned one.
+func TestRequestIsKeptWhileThePrimaryIsUnreachable(t *testing.T) {
 	w := sound().claims().reinit("c1-3")
 	w.committed(Decide(w.Snapshot))
 	reports := slices.Clone(w.Instances)
@@ -390,14 +390,14 @@ func TestAnOrderIsHeldWhileThePrimaryIsNotHeard(t *testing.T) {
 		}
 	}
 	if d.Status.Discarding("c1-3") == nil || len(d.Events) > 0 {
-		t.Errorf("remembered %+v, events %q", d.Status.Reinit, events(d))
+		t.Errorf("status.reinit %+v, events %q", d.Status.Reinit, events(d))
 	}
 	w.then(d)
 	copy(w.Instances, reports)
 	does(t, Decide(w.Snapshot), "delete Pod c1-3", "delete volume claim c1-3")
 }
 
-func TestAnInstanceWhoseDataGoIsNoCandidate(t *testing.T) {
+func TestInstanceBeingReclonedIsIneligible(t *testing.T) {
 	w := deadPrimary().claims()
 	w.Cluster.Status.Reinit = going("c1-2")
 	w.i(2).Volumes[0].Terminating = true
@@ -411,25 +411,25 @@ func TestAnInstanceWhoseDataGoIsNoCandidate(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "re-cloned"))
 }
 
-func TestAPodThatTakesItsTimeIsToldToHurry(t *testing.T) {
+func TestRecloneShortensTheGracePeriodOfATerminatingPod(t *testing.T) {
 	w := sound().claims().reinit("c1-3")
 	w.i(3).Pod.Terminating, w.i(3).Pod.GraceSeconds = true, 1800
 	does(t, Decide(w.Snapshot), `label Pod c1-3 "replica" false`, "delete Pod c1-3", "delete volume claim c1-3")
 }
 
-func TestAnInstanceThatIsRemovedMeanwhileKeepsWhatIsLeft(t *testing.T) {
+func TestScaleDownCancelsARecloneAndKeepsTheVolume(t *testing.T) {
 	w := sound().claims().reinit("c1-3")
 	w.committed(Decide(w.Snapshot))
 	w.Cluster.Spec.Instances = 2
 	d := Decide(w.Snapshot)
 	if slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeleteVolume }) || d.Status.Reinit != nil {
-		t.Errorf("%q, remembered %+v", actions(d), d.Status.Reinit)
+		t.Errorf("%q, status.reinit %+v", actions(d), d.Status.Reinit)
 	}
 	Want(t, d, HasEvent(api.EventReinitRefused, "c1-3", "being removed"))
 }
 
-// The operator may end after any of its writes, and the next one knows the objects alone.
-func TestEachOrderIsFollowedOnceWhereverTheOperatorEnds(t *testing.T) {
+// The operator may die after any of its writes, and the next one knows only the stored objects.
+func TestRequestRunsOnceWhereverTheOperatorDies(t *testing.T) {
 	for dies := range 12 {
 		w := sound().claims().reinit("c1-3")
 		deleted, writes := map[string]int{}, 0
@@ -441,7 +441,7 @@ func TestEachOrderIsFollowedOnceWhereverTheOperatorEnds(t *testing.T) {
 			}
 			for _, a := range steps {
 				if writes++; writes == dies {
-					break // the operator is gone, and what comes after this in its pass
+					break // the operator dies, and the rest of the pass does not run
 				}
 				if a.Kind == "" {
 					d.Status.DeepCopyInto(&w.Cluster.Status)
@@ -458,16 +458,16 @@ func TestEachOrderIsFollowedOnceWhereverTheOperatorEnds(t *testing.T) {
 			w.ended(3)
 		}
 		if len(deleted) != 1 || deleted["claim-c1-3"] != 1 || w.asked() != "" || w.Cluster.Status.Reinit != nil || w.i(3).Pod == nil || w.i(3).Pod.UID == "pod-3" {
-			t.Errorf("ends at write %d: deleted %v, asked for %q, remembered %+v, Pod %+v", dies, deleted, w.asked(), w.Cluster.Status.Reinit, w.i(3).Pod)
+			t.Errorf("dies at write %d: deleted %v, annotation %q, status.reinit %+v, Pod %+v", dies, deleted, w.asked(), w.Cluster.Status.Reinit, w.i(3).Pod)
 		}
 	}
 }
 
-func TestAFenceKeepsDataOfWhichNothingIsGoneYet(t *testing.T) {
+func TestFencingCancelsARecloneThatHasDeletedNothing(t *testing.T) {
 	w := sound().claims().reinit("c1-3")
 	w.committed(Decide(w.Snapshot))
 	d := Decide(w.fence(3).Snapshot)
 	if d.Status.Reinit != nil || slices.ContainsFunc(d.Actions, func(a Action) bool { return a.Kind == DeleteVolume }) {
-		t.Errorf("remembered %+v, %q", d.Status.Reinit, actions(d))
+		t.Errorf("status.reinit %+v, %q", d.Status.Reinit, actions(d))
 	}
 }

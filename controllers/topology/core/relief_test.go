@@ -35,20 +35,20 @@ func byTheirWord(d time.Duration) *world {
 	return w
 }
 
-func TestAPrimaryThatNoClientIsLedToIsRelieved(t *testing.T) {
+func TestUnroutedPrimaryIsReplaced(t *testing.T) {
 	const long = api.PrimaryLeaseTTL
-	unheard := func(w *world) *world { w.i(1).Report = nil; return w }
+	unreachable := func(w *world) *world { w.i(1).Report = nil; return w }
 	for _, tc := range []struct {
 		name string
 		w    *world
 		kind api.TransitionKind // empty: nothing is done
 		to   string
 	}{
-		{"it renews its lease: it is asked to hand over", unrouted(long), api.TransitionSwitchover, "c1-2"},
-		{"the operator does not reach it, and its replicas do", unheard(unrouted(long)), api.TransitionSwitchover, "c1-2"},
+		{"it renews its lease: it switches over", unrouted(long), api.TransitionSwitchover, "c1-2"},
+		{"the operator does not reach it, and its replicas do", unreachable(unrouted(long)), api.TransitionSwitchover, "c1-2"},
 		{"it does not renew its lease: it stops first", byTheirWord(long), api.TransitionFailover, ""},
-		{"neither that, nor does the operator reach it", unheard(byTheirWord(long)), api.TransitionFailover, ""},
-		{"the operator has just started and has not asked it yet", func() *world { w := unheard(unrouted(long)); w.i(1).Asked = false; return w }(), "", ""},
+		{"it does not renew its lease, and the operator does not reach it", unreachable(byTheirWord(long)), api.TransitionFailover, ""},
+		{"the operator has just started and has not queried it yet", func() *world { w := unreachable(unrouted(long)); w.i(1).Asked = false; return w }(), "", ""},
 		{"only for a moment", byTheirWord(long - time.Second), "", ""},
 		{"the clock was set back", byTheirWord(-time.Hour), "", ""},
 		{"the first replica's Pod is not Ready either", func() *world { w := unrouted(long); w.i(2).Pod.Ready = false; return w }(), api.TransitionSwitchover, "c1-3"},
@@ -57,8 +57,8 @@ func TestAPrimaryThatNoClientIsLedToIsRelieved(t *testing.T) {
 			w.i(2).Pod.Ready, w.i(3).Pod.Ready = false, false
 			return w
 		}(), "", ""},
-		{"no replica is fit", byTheirWord(long).crash(2).crash(3), "", ""},
-		{"the brake", byTheirWord(long).braked(time.Hour, 0).remember(time.Minute, 3), "", ""},
+		{"no replica is eligible", byTheirWord(long).crash(2).crash(3), "", ""},
+		{"the failover cooldown blocks it", byTheirWord(long).braked(time.Hour, 0).remember(time.Minute, 3), "", ""},
 		{"it cannot write either", unrouted(long).room(0, 1), "", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -69,14 +69,14 @@ func TestAPrimaryThatNoClientIsLedToIsRelieved(t *testing.T) {
 			case tr != nil && (tr.Kind != tc.kind || tr.To != tc.to || tr.Cause != api.CauseUnreachable):
 				t.Errorf("transition %+v", tr)
 			case tr != nil && d.Status.PrimaryFailingSince == nil:
-				t.Error("nothing tells since when the primary does not serve")
+				t.Error("primaryFailingSince is not set")
 			}
 		})
 	}
 }
 
 // The operator cannot reach it, its replicas and the API server can.
-func TestThePrimaryThatOnlyTheOperatorDoesNotReachHandsOverWhenAsked(t *testing.T) {
+func TestPrimaryThatOnlyTheOperatorCannotReachSwitchesOverOnRequest(t *testing.T) {
 	w := sound()
 	w.i(1).Report = nil
 	Want(t, Decide(w.Snapshot), HasEvent(api.EventPrimaryUnreachable, "c1-1"))
@@ -86,7 +86,7 @@ func TestThePrimaryThatOnlyTheOperatorDoesNotReachHandsOverWhenAsked(t *testing.
 	}
 }
 
-func TestItIsKnownSinceWhenNoClientIsLedToThePrimary(t *testing.T) {
+func TestPrimaryUnroutedSinceIsTracked(t *testing.T) {
 	since := func(w *world) *metav1.MicroTime {
 		return w.then(Decide(w.Snapshot)).Cluster.Status.PrimaryUnroutedSince
 	}
@@ -97,24 +97,24 @@ func TestItIsKnownSinceWhenNoClientIsLedToThePrimary(t *testing.T) {
 		t.Fatalf("not Ready since %v", first)
 	}
 	w.Now = w.Now.Add(time.Second)
-	silent := w.i(1).Report
+	unreachable := w.i(1).Report
 	w.i(1).Report, w.i(1).Asked = nil, false
 	if at := since(w); at == nil || !at.Equal(first) {
 		t.Errorf("forgotten by an operator that has just started: %v", at)
 	}
-	w.i(1).Report, w.i(1).Asked, w.i(1).Pod.Ready = silent, true, true
+	w.i(1).Report, w.i(1).Asked, w.i(1).Pod.Ready = unreachable, true, true
 	if at := since(w); at != nil {
 		t.Errorf("Ready again, and since %v", at)
 	}
-	// Ready and never shown as the primary's, because the operator does not reach it: nobody is led there either.
+	// The Pod is Ready but never got the primary label, because the operator cannot reach it. It is not routed either.
 	w.i(1).Report, w.i(1).Pod.Role = nil, api.RoleReplica
 	if since(w) == nil {
 		t.Error("its Pod does not carry the primary's label")
 	}
 }
 
-// What the replicas hold while the primary goes on by their word may be too little in a moment.
-func TestNobodyIsElectedWhileThePrimaryMayWriteByTheOthersWord(t *testing.T) {
+// While peers confirm its lease the primary may still commit, so the replicas' GTID sets are not final.
+func TestNoElectionWhilePeersConfirmThePrimarysLease(t *testing.T) {
 	gone := byTheirWord(0).lose(1)
 	gone.Fresh = true
 	moved := byTheirWord(0)
@@ -122,18 +122,18 @@ func TestNobodyIsElectedWhileThePrimaryMayWriteByTheOthersWord(t *testing.T) {
 	moved.Fresh, moved.i(1).Report.Role.Attempt = true, new("")
 	given := byTheirWord(0).lose(1).accepting("c1-2", "")
 	given.Fresh = true
-	for name, w := range map[string]*world{"its Pod object was deleted": gone, "a switchover was asked for": moved, "a loss was accepted": given} {
+	for name, w := range map[string]*world{"its Pod object was deleted": gone, "a switchover was requested": moved, "a loss was accepted": given} {
 		t.Run(name, func(t *testing.T) {
 			w.then(Decide(w.Snapshot))
 			before := w.Cluster.Status.PrimaryTransition
 			if before == nil || w != moved && before.To != "" {
 				t.Fatalf("transition %+v", before)
 			}
-			// One who has not seen that yet may still vouch.
+			// A peer that has not seen the transition yet may still confirm the lease.
 			w.NewAttempt = "attempt-after"
 			d := Decide(w.Snapshot)
 			if tr := d.Status.PrimaryTransition; tr.Attempt != before.Attempt || d.Refresh || d.Recheck > time.Second {
-				t.Fatalf("transition %+v, refresh %t, looks again after %s", tr, d.Refresh, d.Recheck)
+				t.Fatalf("transition %+v, refresh %t, recheck after %s", tr, d.Refresh, d.Recheck)
 			}
 			Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "no peer confirms it"))
 			w.vouching(true, false)
@@ -145,15 +145,15 @@ func TestNobodyIsElectedWhileThePrimaryMayWriteByTheOthersWord(t *testing.T) {
 	}
 }
 
-// One whose word the primary does not need shows nothing: it was made while the primary could not know of it. Nor does one
-// that did not answer just now, or the primary itself.
-func TestOnlyTheWordOfWhomThePrimaryAsksCounts(t *testing.T) {
+// A peer that the primary does not query proves nothing: it was created while the primary could not learn of it.
+// Neither does a peer that is unreachable, or the primary itself.
+func TestOnlyPeersThatThePrimaryKnowsCanEndItsLease(t *testing.T) {
 	for name, change := range map[string]func(*world){
-		"made since":      func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-2"} },
+		"created later":   func(w *world) { w.Cluster.Status.PrimaryKnows = []string{"c1-1", "c1-2"} },
 		"removed":         func(w *world) { w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2"} },
 		"not read":        func(w *world) { w.i(3).Report.MySQL = nil },
-		"does not answer": func(w *world) { w.silence(3) },
-		"vouches as well": func(w *world) { w.vouching(true, true) },
+		"unreachable":     func(w *world) { w.silence(3) },
+		"it confirms too": func(w *world) { w.vouching(true, true) },
 		"the holder alone": func(w *world) {
 			w.Cluster.Status.InstanceNames = []string{"c1-1", "c1-2"}
 			w.i(1).Report.Lease.Vouching = false
@@ -166,16 +166,16 @@ func TestOnlyTheWordOfWhomThePrimaryAsksCounts(t *testing.T) {
 		}
 	}
 	if primary.PeersConfirmLease(plan.New(&byTheirWord(0).vouching(true, false).Snapshot)) {
-		t.Error("c1-3 has not vouched, and the primary needs its word")
+		t.Error("c1-3 does not confirm the lease, and the primary needs its confirmation")
 	}
 	held := byTheirWord(0)
 	held.Lease.Unchanged = 0
 	if primary.PeersConfirmLease(plan.New(&held.Snapshot)) {
-		t.Error("a lease that is renewed needs no word")
+		t.Error("a lease that is renewed needs no confirmation")
 	}
 }
 
-func TestAPrimaryThatIsToStop(t *testing.T) {
+func TestFailoverWaitsForAnUnroutedPrimaryToStop(t *testing.T) {
 	stopping := func() *world {
 		w := byTheirWord(0).vouching(false, false)
 		w.transition(api.TransitionFailover, "")
@@ -188,10 +188,10 @@ func TestAPrimaryThatIsToStop(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
-		want   string // who is promoted; empty for nobody
+		want   string // the instance that is promoted; empty for none
 		ends   bool
 	}{
-		{"it has: another is elected, although it holds as much", func(*world) {}, "c1-2", false},
+		{"it has stopped: another is elected, although it holds as much", func(*world) {}, "c1-2", false},
 		{"its lease has not expired for this operator yet", func(w *world) { w.Lease.Unchanged, w.Lease.Holder = time.Second, "c1-9/x" }, "", false},
 		{"there is no Lease", func(w *world) { w.Lease = Lease{} }, "", false},
 		{"it renews its lease again", func(w *world) { w.Lease.Unchanged = time.Second }, "", true},
@@ -218,7 +218,7 @@ func TestAPrimaryThatIsToStop(t *testing.T) {
 	}
 }
 
-func TestASwitchoverThatWasWithdrawnIsNotTriedAgainAtOnce(t *testing.T) {
+func TestAbortedSwitchoverIsNotRetriedAtOnce(t *testing.T) {
 	w := unrouted(time.Minute)
 	w.then(Decide(w.Snapshot))
 	if w.Cluster.Status.PrimaryTransition == nil {
@@ -227,22 +227,22 @@ func TestASwitchoverThatWasWithdrawnIsNotTriedAgainAtOnce(t *testing.T) {
 	w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "it cannot", w.Cluster.Status.PrimaryTransition.Attempt
 	w.then(Decide(w.Snapshot))
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr != nil {
-		t.Errorf("at once again: %+v", tr)
+		t.Errorf("retried at once: %+v", tr)
 	}
 }
 
-func TestWhoDoesNotReachTheAPIServerGetsNoRole(t *testing.T) {
+func TestTargetThatCannotReachTheAPIServerIsNotPromoted(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		attempt *string
 		ago     time.Duration
 		to      string
 	}{
-		{"it knows", new("attempt-1"), election.NoticeTimeout, "c1-2"},
-		{"it does not know", new(""), election.NoticeTimeout, "c1-3"},
-		{"it knows another", new("attempt-0"), election.NoticeTimeout, "c1-3"},
-		{"it may still hear of it", new(""), election.NoticeTimeout - time.Second, "c1-2"},
-		{"its manager does not tell", nil, election.NoticeTimeout, "c1-2"},
+		{"it has seen the attempt", new("attempt-1"), election.NoticeTimeout, "c1-2"},
+		{"it has seen no attempt", new(""), election.NoticeTimeout, "c1-3"},
+		{"it has seen another attempt", new("attempt-0"), election.NoticeTimeout, "c1-3"},
+		{"it still has time to see the attempt", new(""), election.NoticeTimeout - time.Second, "c1-2"},
+		{"its manager does not report attempts", nil, election.NoticeTimeout, "c1-2"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := failingOver()
@@ -261,8 +261,8 @@ func TestWhoDoesNotReachTheAPIServerGetsNoRole(t *testing.T) {
 	}
 }
 
-// Its Pod is Ready all the while: the kubelet reaches it, and nobody else does.
-func TestATargetThatNobodyHearsIsWaitedForOnlySoLong(t *testing.T) {
+// Its Pod stays Ready: only the kubelet reaches it.
+func TestWaitForAnUnreachableTargetTimesOut(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		free time.Duration
@@ -288,13 +288,13 @@ func TestATargetThatNobodyHearsIsWaitedForOnlySoLong(t *testing.T) {
 				t.Errorf("of a switchover: %+v: %s", d.Status.PrimaryTransition, d.Status.PhaseReason)
 			}
 			if d.Status.PrimaryTransition != nil && (d.Recheck == 0 || d.Recheck > plan.PollInterval) {
-				t.Errorf("looks again after %s", d.Recheck)
+				t.Errorf("recheck after %s", d.Recheck)
 			}
 		})
 	}
 }
 
-func TestATargetThatTookTheLeaseAndLetsItExpireIsReplaced(t *testing.T) {
+func TestTargetThatLetsItsLeaseExpireIsReplaced(t *testing.T) {
 	w := failingOver()
 	w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-time.Minute))
 	w.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: api.PrimaryLeaseTTL}
@@ -305,7 +305,7 @@ func TestATargetThatTookTheLeaseAndLetsItExpireIsReplaced(t *testing.T) {
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
 		t.Errorf("it does not take a lease that is free: transition %+v", tr)
 	}
-	// It had that of before, and has only just been chosen.
+	// The expired lease is from an earlier attempt, and it has only just been elected.
 	w.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: time.Hour}
 	w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now)
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
@@ -313,7 +313,7 @@ func TestATargetThatTookTheLeaseAndLetsItExpireIsReplaced(t *testing.T) {
 	}
 }
 
-func TestATargetThatKeepsTheLeaseByTheOthersWordIsMadeToStop(t *testing.T) {
+func TestTargetWhoseLeasePeersConfirmIsStoppedFirst(t *testing.T) {
 	w := failingOver()
 	w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-time.Minute))
 	w.Lease = Lease{Known: true, Holder: "c1-2/pod-2", Unchanged: api.PrimaryLeaseTTL}
@@ -323,12 +323,13 @@ func TestATargetThatKeepsTheLeaseByTheOthersWordIsMadeToStop(t *testing.T) {
 	}
 }
 
-// No client reaches the primary, and it cannot be asked to hand over: nobody has it stop for a replica that is still receiving what it had.
-func TestAPrimaryThatNobodyReachesIsNotStoppedForWhoHasStillToReceive(t *testing.T) {
+// The primary is not routed and cannot hand over. It is not stopped while the replicas are still receiving its
+// transactions.
+func TestUnroutedPrimaryIsNotStoppedWhileTheReplicasAreBehind(t *testing.T) {
 	w := byTheirWord(time.Minute).held(2, "1:1-40", "").held(3, "1:1-40", "")
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition != nil || d.Recheck == 0 {
-		t.Fatalf("transition %+v, looked at again after %s", d.Status.PrimaryTransition, d.Recheck)
+		t.Fatalf("transition %+v, recheck after %s", d.Status.PrimaryTransition, d.Recheck)
 	}
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "once c1-2 has received"))
 	if d := Decide(w.held(2, "1:1-100", "").Snapshot); d.Status.PrimaryTransition == nil {

@@ -11,8 +11,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Its receiver tries for ever, which is no sign that it ever gets there.
-func TestAReplicaThatDoesNotReachAHealthyPrimaryIsBroken(t *testing.T) {
+// Its receiver retries forever, so a running receiver is no sign that it will connect.
+func TestReplicaThatDoesNotReachAHealthyPrimaryIsBroken(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*world)
 		broken bool
@@ -65,8 +65,8 @@ func (w *world) unreached(n int) *world {
 	return w
 }
 
-// A changed password reaches a replica only with a new copy.
-func TestAReplicaThatIsNotLetInMayBeMadeAnew(t *testing.T) {
+// A replica that missed a password change gets the new one only with a new clone.
+func TestReplicaThatIsDeniedAccessCanBeRecloned(t *testing.T) {
 	w := sound().claims().unreached(2)
 	w.i(2).Report.MySQL.Replication.IOErrno = 1045
 	d := Decide(w.Snapshot)
@@ -75,8 +75,8 @@ func TestAReplicaThatIsNotLetInMayBeMadeAnew(t *testing.T) {
 	does(t, Decide(w.reinit("c1-2").Snapshot), "delete Pod c1-2", "delete volume claim c1-2")
 }
 
-// One that was restarted into what keeps it from the primary holds up the restart of the next.
-func TestARestartWaitsForAReplicaThatDoesNotReachThePrimary(t *testing.T) {
+// If a restart leaves a replica unable to reach the primary, the next instance is not restarted.
+func TestRestartWaitsForAReplicaThatCannotReachThePrimary(t *testing.T) {
 	w := sound().unreached(3).with(api.AnnotationRestart, "now")
 	w.i(3).Pod.RestartOrder = "now"
 	w.then(Decide(w.Snapshot))

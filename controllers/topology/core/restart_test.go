@@ -33,7 +33,7 @@ func (w *world) follows(n, source int) {
 }
 
 // restarts is what a decision deletes, and what it says of the order.
-func restarts(t *testing.T, d Decision, deletes, reason, says string) {
+func restarts(t *testing.T, d Decision, deletes, reason, text string) {
 	t.Helper()
 	var all []string
 	for _, a := range d.Actions {
@@ -44,12 +44,12 @@ func restarts(t *testing.T, d Decision, deletes, reason, says string) {
 	if got := strings.Join(all, " "); got != deletes {
 		t.Errorf("deletes the Pods of %q, want %q", got, deletes)
 	}
-	if c := condition(d, api.ConditionRestartFollowed); c.Reason != reason || !strings.Contains(c.Message, says) {
-		t.Errorf("condition %s: %q; want %s with %q", c.Reason, c.Message, reason, says)
+	if c := condition(d, api.ConditionRestartFollowed); c.Reason != reason || !strings.Contains(c.Message, text) {
+		t.Errorf("condition %s: %q; want %s with %q", c.Reason, c.Message, reason, text)
 	}
 }
 
-func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
+func TestRestartTakesOneInstanceAtATimeAndThePrimaryLast(t *testing.T) {
 	w := sound().with(api.AnnotationRestart, order)
 	d := Decide(w.Snapshot)
 	restarts(t, d, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1")
@@ -85,14 +85,14 @@ func TestARestartTakesOneAtATimeAndThePrimaryLast(t *testing.T) {
 	d = Decide(w.Snapshot)
 	restarts(t, d, "", api.ReasonRestarted, "")
 	if len(d.Events) > 0 {
-		t.Errorf("told again: %+v", d.Events)
+		t.Errorf("repeated events: %+v", d.Events)
 	}
 	w.with(api.AnnotationRestart, "2026-02-02T00:00:00Z")
 	restarts(t, Decide(w.Snapshot), "c1-1", api.ReasonRestarting, "c1-1, c1-3, c1-2")
 }
 
-// judged makes every instance know that its server would start with the present specification.
-func judged(w *world) *world {
+// validated makes every instance report that its server accepts the current spec.
+func validated(w *world) *world {
 	w.Cluster.Generation = 7
 	for n := range w.Instances {
 		w.Instances[n].Report.Server.ConfigGeneration, w.Instances[n].Report.Role.IntentAgeMillis = 7, 100
@@ -100,38 +100,38 @@ func judged(w *world) *world {
 	return w
 }
 
-// refusedBy makes an instance find that its server would not.
-func refusedBy(w *world, n int) *world {
-	judged(w).i(n).Report.Server.ConfigError = "MY-000067 unknown variable 'nonsense=1'."
+// rejectedBy makes one instance report that its server rejects the current spec.
+func rejectedBy(w *world, n int) *world {
+	validated(w).i(n).Report.Server.ConfigError = "MY-000067 unknown variable 'nonsense=1'."
 	return w
 }
 
-func TestARestartWaitsForAnInstanceThatTheSameDecisionAdds(t *testing.T) {
+func TestRestartWaitsForAnInstanceThatTheSameDecisionAdds(t *testing.T) {
 	w := sound()
 	w.then(Decide(w.Snapshot))
 	w.with(api.AnnotationRestart, order).Cluster.Spec.Instances = 4
 	restarts(t, Decide(w.Snapshot), "", api.ReasonRestartWaits, "c1-4 is not back yet")
 }
 
-func TestAConfigurationThatNoServerStartsWithIsToldOnce(t *testing.T) {
-	w := refusedBy(sound(), 3)
+func TestRejectedConfigurationIsReportedOnce(t *testing.T) {
+	w := rejectedBy(sound(), 3)
 	w.i(3).Report.Server.ConfigHash, w.i(3).Report.Server.WantedConfigHash = "a", "b"
 	d := Decide(w.Snapshot)
-	const words = "mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
-	Want(t, d, HasEvent(api.EventInvalidSpec, words))
-	if c := condition(d, api.ConditionUpToDate); c.Reason != api.ReasonConfigurationRefused || c.Message != "outdated, and not restarted: c1-3; "+words {
+	const message = "mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters or spec.mysql.additionalConfigFiles"
+	Want(t, d, HasEvent(api.EventInvalidSpec, message))
+	if c := condition(d, api.ConditionUpToDate); c.Reason != api.ReasonConfigurationRefused || c.Message != "outdated, and not restarted: c1-3; "+message {
 		t.Errorf("%s: %s", c.Reason, c.Message)
 	}
 	if d.Status.Phase != api.PhaseReady {
-		t.Errorf("phase %s: nothing is wrong with what runs", d.Status.Phase)
+		t.Errorf("phase %s, although the running servers are healthy", d.Status.Phase)
 	}
 	w.then(d)
 	if again := events(Decide(w.Snapshot)); len(again) > 0 {
-		t.Errorf("told again: %q", again)
+		t.Errorf("repeated events: %q", again)
 	}
 	w.i(3).Report.Server.ConfigError = ""
 	if c := condition(Decide(w.Snapshot), api.ConditionUpToDate); c.Reason != api.ReasonPodsOutdated {
-		t.Errorf("mended: %s: %s", c.Reason, c.Message)
+		t.Errorf("after the fix: %s: %s", c.Reason, c.Message)
 	}
 }
 
@@ -144,68 +144,68 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 	for _, tc := range []struct {
 		name                  string
 		world                 func() *world
-		deletes, reason, says string
+		deletes, reason, text string
 	}{
-		{"named ones alone", func() *world { return sound().with(api.AnnotationRestart, "c1-3@"+order) }, "c1-3", api.ReasonRestarting, ": c1-3"},
-		{"one that is no instance", func() *world { return sound().with(api.AnnotationRestart, "c1-7@"+order) }, "", api.ReasonUnknownInstance, "c1-7, which is not an instance"},
-		{"nobody asks", sound, "", "", ""},
-		{"a Pod that was made since", func() *world {
+		{"only the named instances", func() *world { return sound().with(api.AnnotationRestart, "c1-3@"+order) }, "c1-3", api.ReasonRestarting, ": c1-3"},
+		{"an unknown instance", func() *world { return sound().with(api.AnnotationRestart, "c1-7@"+order) }, "", api.ReasonUnknownInstance, "c1-7, which is not an instance"},
+		{"no request", sound, "", "", ""},
+		{"a Pod that was created after the request", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
 			w.i(2).Pod.RestartOrder = order
 			return w
 		}, "c1-3", api.ReasonRestarting, "c1-3, c1-1"},
-		{"the only instance is restarted where it is", func() *world { return alone().with(api.AnnotationRestart, order) }, "c1-1", api.ReasonRestarting, "c1-1"},
-		{"so is a primary whose role is not to move", func() *world {
+		{"the only instance is restarted in place", func() *world { return alone().with(api.AnnotationRestart, order) }, "c1-1", api.ReasonRestarting, "c1-1"},
+		{"so is the primary if switchovers are off", func() *world {
 			w := sound().with(api.AnnotationRestart, "c1-1@"+order)
 			w.Cluster.Spec.EnableSwitchoverOnDrain = new(false)
 			return w
 		}, "c1-1", api.ReasonRestarting, "c1-1"},
-		{"another is away", func() *world {
+		{"another is down", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
 			w.i(3).Pod.Ready = false
 			return w
 		}, "", api.ReasonRestartWaits, "waiting: c1-3 is not back yet"},
-		{"another does not start with what is specified", func() *world {
+		{"another does not start with the current spec", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
 			w.i(2).Pod.RestartOrder, w.i(2).Pod.Ready = order, false
 			w.i(2).Report.MySQL, w.i(2).Report.Server = nil, protocol.Server{State: protocol.ServerDown, FailedStarts: 1, LastError: "unknown variable 'nonsense=1'"}
 			return w
 		}, "", api.ReasonRestartWaits, "c1-3, c1-1; waiting: c1-2 is not back yet"},
-		{"one that is in trouble already comes first", func() *world {
+		{"one that is already failing comes first", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
-			w.i(3).Pod.Ready, w.i(3).Pod.Trouble, w.i(3).Report = false, "it cannot be made", nil
+			w.i(3).Pod.Ready, w.i(3).Pod.Trouble, w.i(3).Report = false, "it cannot be created", nil
 			return w
 		}, "c1-3", api.ReasonRestarting, "c1-3, c1-2, c1-1"},
 		{"and is waited for when it does not come back", func() *world {
 			w := sound().with(api.AnnotationRestart, order)
-			w.i(3).Pod.Ready, w.i(3).Pod.Trouble, w.i(3).Pod.RestartOrder, w.i(3).Report = false, "it cannot be made", order, nil
+			w.i(3).Pod.Ready, w.i(3).Pod.Trouble, w.i(3).Pod.RestartOrder, w.i(3).Report = false, "it cannot be created", order, nil
 			return w
 		}, "", api.ReasonRestartWaits, "c1-2, c1-1; waiting: c1-3 is not back yet"},
-		{"no server would start with what is specified", func() *world {
-			return refusedBy(sound().with(api.AnnotationRestart, order), 3)
+		{"mysqld rejects the current spec", func() *world {
+			return rejectedBy(sound().with(api.AnnotationRestart, order), 3)
 		}, "", api.ReasonRestartWaits, "waiting: its Pod could not be recreated: mysqld on c1-3 rejected the current configuration: MY-000067 unknown variable 'nonsense=1'; correct spec.mysql.parameters"},
-		{"what was refused was another specification", func() *world {
-			w := refusedBy(sound().with(api.AnnotationRestart, order), 3)
+		{"the rejected spec was an earlier one", func() *world {
+			w := rejectedBy(sound().with(api.AnnotationRestart, order), 3)
 			w.i(3).Report.Server.ConfigGeneration, w.i(2).Report.Server.ConfigGeneration = 6, 7
 			return w
 		}, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1"},
-		{"a server of another image says nothing of the one that would start", func() *world {
-			w := refusedBy(sound().with(api.AnnotationRestart, order), 3)
+		{"a rejection by another image does not count", func() *world {
+			w := rejectedBy(sound().with(api.AnnotationRestart, order), 3)
 			w.i(3).Pod.OtherImage = true
 			return w
 		}, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1"},
 		{"it is not known yet whether it would start", func() *world {
-			w := judged(sound().with(api.AnnotationRestart, order))
+			w := validated(sound().with(api.AnnotationRestart, order))
 			w.i(2).Report.Server.ConfigGeneration = 6
 			return w
 		}, "", api.ReasonRestartWaits, "waiting: it is validating the current configuration"},
 		{"one that has lost the API server for a while is not waited for", func() *world {
-			w := judged(sound().with(api.AnnotationRestart, order))
+			w := validated(sound().with(api.AnnotationRestart, order))
 			w.i(2).Report.Server.ConfigGeneration, w.i(2).Report.Role.IntentAgeMillis = 6, 10_000
 			return w
 		}, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1"},
-		{"nor one whose manager is of before there were such questions", func() *world {
-			w := judged(sound().with(api.AnnotationRestart, order))
+		{"nor one whose manager is too old to validate the spec", func() *world {
+			w := validated(sound().with(api.AnnotationRestart, order))
 			w.i(2).Report.Server.ConfigGeneration = 0
 			return w
 		}, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1"},
@@ -229,7 +229,7 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 			}
 			return w
 		}, "", api.ReasonRestartWaits, "no replica can take over"},
-		{"the last try to move the role was ended", func() *world {
+		{"the last switchover was aborted", func() *world {
 			w := sound().with(api.AnnotationRestart, "c1-1@"+order)
 			w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Attempts: 1, Reason: "it did not catch up", EndedAt: metav1.NewTime(now)}
 			return w
@@ -245,13 +245,13 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 				}
 				return
 			}
-			restarts(t, d, tc.deletes, tc.reason, tc.says)
+			restarts(t, d, tc.deletes, tc.reason, tc.text)
 		})
 	}
 }
 
-// The role does not return to a preferred instance before that is restarted too: each move makes writes stand still.
-func TestARestartedPrimaryIsNotPreferredBeforeItsTurn(t *testing.T) {
+// There is no failback to a preferred instance until it has restarted too, because each switchover stalls writes.
+func TestNoFailbackUntilThePreferredInstanceHasRestarted(t *testing.T) {
 	w := sound().with(api.AnnotationRestart, order)
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{PreferredPrimary: []string{"c1-3"}}
 	w.i(2).Pod.RestartOrder = order

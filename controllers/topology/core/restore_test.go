@@ -21,7 +21,7 @@ func forgotten() *world {
 	return w
 }
 
-func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
+func TestLostStatusIsRestoredIfTheInstancesProveThePrimary(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
@@ -42,9 +42,9 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 			w.held(2, "1:1-100, 2:1", "")
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/x", api.PrimaryLeaseTTL
 		}, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "hold different transactions")},
-		{"one holds more, and nobody knows why", func(w *world) { w.held(3, "1:1-100, 3:1", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "hold different transactions")},
+		{"one holds more, without explanation", func(w *world) { w.held(3, "1:1-100, 3:1", "") }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "hold different transactions")},
 		{"what was received counts", func(w *world) { w.held(3, "1:1-90", "1:91-100") }, "c1-1", nil},
-		{"one does not answer", func(w *world) { w.silence(3) }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-3 is unreachable")},
+		{"one is unreachable", func(w *world) { w.silence(3) }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-3 is unreachable")},
 		{"one is still writable", func(w *world) { w.i(2).Report.MySQL.ReadOnly, w.i(2).Report.MySQL.SuperReadOnly = false, false }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "c1-2 is still writable")},
 		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, "", HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld)},
 		{"a volume is of an earlier Cluster", func(w *world) { w.i(3).Volumes[0].Ours = false }, "", HasPhase(api.PhaseBlocked, api.ReasonBootstrapRefused, "PVCs of an earlier Cluster")},
@@ -62,7 +62,7 @@ func TestALostStatusIsFoundAgainWhereTheInstancesProveIt(t *testing.T) {
 	}
 }
 
-func TestOfALostStatusTheInstancesAreMadeAgainAndTheNextGenerationFollows(t *testing.T) {
+func TestLostStatusRecreatesThePodsAndContinuesTheGeneration(t *testing.T) {
 	w := forgotten().lose(1).lose(2).lose(3)
 	w.Cluster.Status.CurrentPrimaryGeneration = 7
 	d := Decide(w.Snapshot)
@@ -75,7 +75,7 @@ func TestOfALostStatusTheInstancesAreMadeAgainAndTheNextGenerationFollows(t *tes
 	}
 }
 
-func TestAPromotionAfterALostStatusThatFailsIsDecidedAnew(t *testing.T) {
+func TestFailedPromotionAfterALostStatusIsDecidedAgain(t *testing.T) {
 	w := forgotten()
 	w.then(Decide(w.Snapshot))
 	w.i(1).Report.Role.PromotionRefused, w.i(1).Report.Role.PromotionRefusedAttempt = "c1-2 holds more", w.Cluster.Status.PrimaryTransition.Attempt
@@ -88,7 +88,7 @@ func TestAPromotionAfterALostStatusThatFailsIsDecidedAnew(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasMessage("hold different transactions"))
 }
 
-func TestAVolumeThatGoesWhileTheStatusIsLostMakesNoEmptyPrimary(t *testing.T) {
+func TestLosingAVolumeWithTheStatusCreatesNoEmptyPrimary(t *testing.T) {
 	w := forgotten().silence(3)
 	w.then(Decide(w.Snapshot))
 	for name, change := range map[string]func(*Volume){
@@ -104,18 +104,18 @@ func TestAVolumeThatGoesWhileTheStatusIsLostMakesNoEmptyPrimary(t *testing.T) {
 	}
 }
 
-func TestALostStatusIsJudgedOnFreshFactsAlone(t *testing.T) {
+func TestLostStatusIsDecidedOnlyOnFreshReports(t *testing.T) {
 	w := forgotten()
 	w.Fresh = false
 	if d := Decide(w.Snapshot); !d.Refresh {
-		t.Errorf("decided on old facts: %+v", d.Status.PrimaryTransition)
+		t.Errorf("decided on stale reports: %+v", d.Status.PrimaryTransition)
 	}
 }
 
-// split is a Cluster whose status was lost, and of whose instances two each hold what the other does not.
+// split is a Cluster whose status was lost, and in which two instances each hold a transaction that the other lacks.
 func split() *world { return forgotten().held(2, "1:1-100, 2:1", "").held(3, "1:1-100, 3:1", "") }
 
-func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
+func TestAcceptedLossResolvesALostStatus(t *testing.T) {
 	w := split()
 	Want(t, Decide(w.Snapshot), HasMessage("hold different transactions; kubectl cnmsql accept-loss c1 INSTANCE"))
 	l, problem := LossOf(w.Snapshot, "c1-2")
@@ -124,7 +124,7 @@ func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
 	}
 	d := Decide(w.accepting("c1-2", "3:1").Snapshot)
 	Want(t, d, HasEvent(api.EventDiverged, "c1-3", "c1-2"))
-	// Until it has claimed, the mark is what lets c1-2 get past its own comparison.
+	// Until c1-2 has recorded its promotion, it needs the mark to pass its own comparison with its peers.
 	for range 3 {
 		tr, marks := d.Status.PrimaryTransition, d.Status.Divergence
 		if tr == nil || tr.To != "c1-2" || tr.Cause != api.CauseAcceptedLoss || tr.Generation != 1 {
@@ -136,15 +136,15 @@ func TestAnAcceptedLossIsTheWayOutOfALostStatus(t *testing.T) {
 		d = Decide(w.then(d).Snapshot)
 	}
 	if _, there := w.Cluster.Annotations[api.AnnotationAcceptLoss]; there {
-		t.Error("the annotation stays, and would be followed again")
+		t.Error("the annotation was not removed, and would apply again")
 	}
-	w.Cluster.Status.PrimaryTransition.Generation = 4 // what claimed makes it
+	w.Cluster.Status.PrimaryTransition.Generation = 4 // the generation that the promotion below records
 	if got := Decide(w.claimed().opened().Snapshot).Status.DivergedInstances; len(got) != 1 || got[0] != "c1-3" {
 		t.Errorf("after the promotion: diverged %v", got)
 	}
 }
 
-func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.T) {
+func TestAcceptedLossAfterALostStatusRequiresThatNoInstanceCanWrite(t *testing.T) {
 	const waits, followed, refused = "waits", "followed", "refused"
 	for _, tc := range []struct {
 		name   string
@@ -152,29 +152,29 @@ func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.
 		ends   string
 		check  Check
 	}{
-		{"a server is down, and its manager says so", func(w *world) { w.crash(1) }, followed, HasEvent(api.EventLossAccepted)},
+		{"a manager reports that its server is down", func(w *world) { w.crash(1) }, followed, HasEvent(api.EventLossAccepted)},
 		{"more would be lost", func(w *world) { w.held(1, "1:1-101", "") }, refused, HasEvent(api.EventAcceptLossRefused, "the loss would exceed the accepted set")},
 		{"a server that is down was recorded with more", func(w *world) {
 			st := &w.crash(1).Cluster.Status
 			st.InstanceNames, st.GTIDExecutedByInstance = []string{"c1-1", "c1-2", "c1-3"}, map[string]string{"c1-1": set("1:1-101").String()}
 		}, refused, HasEvent(api.EventAcceptLossRefused, "the loss would exceed the accepted set")},
-		{"one goes on by the word of the others", func(w *world) {
+		{"one is writable on its peers' lease confirmations", func(w *world) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-1/pod-1", api.PrimaryLeaseTTL
 			w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
 			}
 		}, refused, HasEvent(api.EventAcceptLossRefused, "fence it")},
-		{"a claim is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, All(HasEvent(api.EventAcceptLossRefused), HasMessage("being deleted (c1-1); a PVC is removed after its Pod"))},
-		{"one is silent", func(w *world) { w.silence(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be a writable primary")},
+		{"a PVC is being deleted", func(w *world) { w.i(1).Volumes[0].Terminating = true }, refused, All(HasEvent(api.EventAcceptLossRefused), HasMessage("being deleted (c1-1); a PVC is removed after its Pod"))},
+		{"one is unreachable", func(w *world) { w.silence(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be a writable primary")},
 		{"one has no Pod", func(w *world) { w.lose(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be")},
 		{"a server hangs", func(w *world) { w.hang(1) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-1 is unreachable and may still be")},
 		{"one is writable", func(w *world) { w.i(1).Report.MySQL.ReadOnly, w.i(1).Report.MySQL.SuperReadOnly = false, false }, refused, HasEvent(api.EventAcceptLossRefused, "it becomes read-only within a minute")},
 		{"it cannot write", func(w *world) { w.room(0, 2) }, refused, HasEvent(api.EventAcceptLossRefused, "c1-2 cannot write")},
 		{"a volume is another's", func(w *world) { w.i(3).Volumes[0].Ours = false }, refused, HasEvent(api.EventAcceptLossRefused, "do not belong to this Cluster")},
 		{"the lease is held", func(w *world) { w.Lease.Holder = "c1-1/pod-1" }, waits, HasPhase(api.PhaseBlocked, api.ReasonLeaseHeld)},
-		{"the facts are old", func(w *world) { w.Fresh = false }, waits, nil},
-		{"all vouch for a holder that has no volume any more", func(w *world) {
+		{"the reports are stale", func(w *world) { w.Fresh = false }, waits, nil},
+		{"all confirm the lease of a holder that has lost its volume", func(w *world) {
 			w.Lease.Holder, w.Lease.Unchanged = "c1-4/pod-4", api.PrimaryLeaseTTL
 			for n := range w.Instances {
 				w.Instances[n].Report.Lease.Vouching = true
@@ -194,7 +194,7 @@ func TestALossAcceptedForALostStatusIsFollowedOnlyWhenNobodyCanWrite(t *testing.
 	}
 }
 
-func TestNobodyStaysMarkedByOneThatCouldNotTakeTheRoleAfterALostStatus(t *testing.T) {
+func TestMarksAreClearedIfThePromotionAfterALostStatusFails(t *testing.T) {
 	w := split().accepting("c1-2", "3:1")
 	w.then(Decide(w.Snapshot)).lose(2)
 	if st := Decide(w.Snapshot).Status; st.PrimaryTransition != nil || len(st.DivergedInstances) > 0 {

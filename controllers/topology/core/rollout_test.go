@@ -24,7 +24,7 @@ func updating(n int, method api.PrimaryUpdateMethod) *world {
 
 func primaryBeingUpdated() *world { return updating(1, api.UpdateByRestart).lose(1).free() }
 
-func TestADuePodIsRecreatedWithoutDegradingTheCluster(t *testing.T) {
+func TestDuePodIsRecreatedWithoutDegradingTheCluster(t *testing.T) {
 	w := updating(2, "")
 	d := Decide(w.Snapshot)
 	does(t, d, "delete Pod c1-2")
@@ -42,7 +42,7 @@ func TestADuePodIsRecreatedWithoutDegradingTheCluster(t *testing.T) {
 	}
 }
 
-func TestADuePodWaitsForTheGuardsOfARestart(t *testing.T) {
+func TestDuePodWaitsForTheGuardsOfARestart(t *testing.T) {
 	w := updating(2, "")
 	w.i(3).Pod.Ready = false
 	d := Decide(w.Snapshot)
@@ -52,8 +52,8 @@ func TestADuePodWaitsForTheGuardsOfARestart(t *testing.T) {
 	Want(t, d, HasMessage("the restart of c1-2 is waiting: c1-3 is not back yet"))
 }
 
-// UP-01: the primary does not switch over to a replica that needs the same restart.
-func TestARolloutSwitchesOverOnlyToAnUpdatedReplica(t *testing.T) {
+// The primary does not switch over to a replica that needs the same restart.
+func TestRolloutSwitchesOverOnlyToAnUpdatedReplica(t *testing.T) {
 	w := updating(1, api.UpdateBySwitchover)
 	w.Cluster.Spec.EnableSwitchoverOnDrain = new(false)
 	w.i(2).Pod.Behind = true
@@ -66,7 +66,7 @@ func TestARolloutSwitchesOverOnlyToAnUpdatedReplica(t *testing.T) {
 	Want(t, d, HasMessage("no replica can take over"))
 }
 
-func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
+func TestPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
 	does(t, Decide(updating(1, api.UpdateByRestart).Snapshot), "delete Pod c1-1")
 	for name, tc := range map[string]struct {
 		change func(*world)
@@ -92,7 +92,7 @@ func TestAPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
 	}
 }
 
-func TestAFailingPodIsRecreatedEvenIfItIsThePrimarys(t *testing.T) {
+func TestFailingPodIsRecreatedEvenIfItIsThePrimarys(t *testing.T) {
 	w := updating(1, api.UpdateByRestart).crash(1).free()
 	w.i(1).Report.Server.FailedStarts = 1
 	if all := actions(Decide(w.Snapshot)); !slices.Contains(all, "delete Pod c1-1") {
@@ -109,7 +109,7 @@ func TestFailbackWaitsForTheEndOfARollout(t *testing.T) {
 	}
 }
 
-func TestTheStateOfARolloutShowsInThePhaseAndInUpToDate(t *testing.T) {
+func TestStateOfARolloutShowsInThePhaseAndInUpToDate(t *testing.T) {
 	for state, want := range map[api.RolloutState]string{
 		api.RolloutChecking: "Ready RollingOut", api.RolloutBlocked: "Ready RolloutBlocked", api.RolloutPaused: "Ready RolloutPaused",
 		api.RolloutProgressing: "Upgrading RollingOut", api.RolloutWaitingForUser: "WaitingForUser WaitingForUser",

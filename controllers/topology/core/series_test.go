@@ -20,13 +20,13 @@ func (w *world) runs(primary, second, third string) *world {
 	return w
 }
 
-func TestAnElectionPrefersThePrimarysSeries(t *testing.T) {
+func TestElectionPrefersThePrimarysSeries(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
 		winner string
 	}{
-		{"the old series among equals", func(*world) {}, "c1-3"},
+		{"the old series breaks a tie", func(*world) {}, "c1-3"},
 		{"before preferredPrimary", func(w *world) { w.prefer("c1-2") }, "c1-3"},
 		{"not over one that holds more", func(w *world) { w.held(2, "1:1-101", "") }, "c1-2"},
 		{"a patch is no series", func(w *world) { w.runs("8.4.1", "8.4.2", "8.4.1") }, "c1-2"},
@@ -41,7 +41,7 @@ func TestAnElectionPrefersThePrimarysSeries(t *testing.T) {
 	}
 }
 
-func TestAnEvictedPrimaryHandsOverWithinItsSeries(t *testing.T) {
+func TestEvictedPrimaryHandsOverWithinItsSeries(t *testing.T) {
 	w := sound().runs("8.0.33", "8.4.2", "8.0.33")
 	w.i(1).Pod.Terminating = true
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
@@ -49,7 +49,7 @@ func TestAnEvictedPrimaryHandsOverWithinItsSeries(t *testing.T) {
 	}
 }
 
-func TestACatalogsProblemIsShownAndTheClusterStaysReady(t *testing.T) {
+func TestCatalogProblemIsShownAndTheClusterStaysReady(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.ImageName, w.Cluster.Spec.ImageCatalogRef = "", &api.ImageCatalogRef{Series: "8.4"}
 	w.Cluster.Status.Catalog = &api.CatalogStatus{Image: "mysql:8.4", Series: "8.4", Problem: "ImageCatalog images does not exist"}

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestASidecarMovesThePrimaryOnlyToAPodWhoseSidecarsAreStable(t *testing.T) {
+func TestFailingSidecarSwitchesOverOnlyToAPodWithStableSidecars(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bySidecar bool
 		unstable  []int
@@ -43,7 +43,7 @@ func TestASidecarMovesThePrimaryOnlyToAPodWhoseSidecarsAreStable(t *testing.T) {
 	}
 }
 
-func TestANewClusterReportsTheFailedInstanceInsteadOfMissingAcknowledgements(t *testing.T) {
+func TestNewClusterReportsTheFailedInstanceInsteadOfMissingAcks(t *testing.T) {
 	for established, want := range map[bool]string{false: api.ReasonSidecarNotReady, true: api.ReasonSemiSyncStalled} {
 		w := sound().acknowledged(1, api.DurabilityPreferred)
 		if !established {
@@ -58,7 +58,7 @@ func TestANewClusterReportsTheFailedInstanceInsteadOfMissingAcknowledgements(t *
 	}
 }
 
-func TestThereIsNoFailbackToAPodWhoseSidecarIsUnstable(t *testing.T) {
+func TestNoFailbackToAPodWithAnUnstableSidecar(t *testing.T) {
 	for _, unstable := range []bool{false, true} {
 		w := sound()
 		w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{PreferredPrimary: []string{"c1-2"}}

@@ -15,7 +15,7 @@ import (
 
 // These are situations that systems of this kind got wrong, followed over several passes.
 
-func TestPrimaryThatComesBackDuringItsFailoverTakesNothingBackAndOneFailoverIsCounted(t *testing.T) {
+func TestPrimaryThatReturnsDuringItsFailoverDoesNotCancelIt(t *testing.T) {
 	w := sound().silence(1).free()
 	w.i(1).Pod.Ready = false
 	d := Decide(w.Snapshot)
@@ -23,7 +23,7 @@ func TestPrimaryThatComesBackDuringItsFailoverTakesNothingBackAndOneFailoverIsCo
 		t.Fatalf("transition %+v: %s", tr, d.Status.PhaseReason)
 	}
 	w.then(d)
-	// Its node answers again, and it has not read the transition yet: it still takes writes.
+	// Its node is reachable again. It has not read the transition yet, and still accepts writes.
 	back := sound()
 	*w.i(1) = *back.i(1)
 	w.Lease = Lease{Known: true, Holder: "c1-1/pod-1", Unchanged: time.Second}
@@ -34,7 +34,7 @@ func TestPrimaryThatComesBackDuringItsFailoverTakesNothingBackAndOneFailoverIsCo
 			t.Fatalf("transition %+v, target %s", tr, d.Status.TargetPrimary)
 		}
 		if slices.ContainsFunc(slices.Concat(d.First, d.Actions), func(a Action) bool { return a.Role == api.RolePrimary }) {
-			t.Errorf("a label of the primary is given: %q", actions(d))
+			t.Errorf("a Pod gets the primary label: %q", actions(d))
 		}
 		w.then(d)
 	}
@@ -50,12 +50,12 @@ func TestPrimaryThatComesBackDuringItsFailoverTakesNothingBackAndOneFailoverIsCo
 	}
 }
 
-func TestSwitchoverThatRanOutOfTimeSuppressesNoFailoverAfterIt(t *testing.T) {
+func TestTimedOutSwitchoverDoesNotSuppressALaterFailover(t *testing.T) {
 	w := moving()
 	w.Now = now.Add(time.Hour)
 	w.then(Decide(w.Snapshot))
 	if w.Cluster.Status.PrimaryTransition != nil {
-		t.Fatal("the switchover was not ended")
+		t.Fatal("the switchover was not aborted")
 	}
 	w.Now = w.Now.Add(30 * time.Second)
 	w.then(Decide(w.Snapshot)) // c1-1 is writable again
@@ -67,14 +67,14 @@ func TestSwitchoverThatRanOutOfTimeSuppressesNoFailoverAfterIt(t *testing.T) {
 	}
 }
 
-func TestAnUnreachableBystanderStopsNoSwitchoverAndNoCancelling(t *testing.T) {
+func TestUnreachableThirdInstanceBlocksNeitherSwitchoverNorCancel(t *testing.T) {
 	w := moving().silence(3)
 	w.i(3).Pod.Ready = false
 	d := Decide(w.Snapshot)
 	if d.Status.PrimaryTransition == nil || d.Code != "SwitchoverRunning" {
 		t.Fatalf("%s: %s", d.Rule, d.Status.PhaseReason)
 	}
-	// An operator that has just started goes on from the status alone.
+	// An operator that has just started continues from the status alone.
 	again := Decide(w.then(d).Snapshot)
 	if tr := again.Status.PrimaryTransition; tr == nil || tr.Attempt != "attempt-1" {
 		t.Errorf("after a restart: %+v", tr)
@@ -85,20 +85,20 @@ func TestAnUnreachableBystanderStopsNoSwitchoverAndNoCancelling(t *testing.T) {
 	}
 	w.Cluster.Status.PrimaryTransition, w.Cluster.Status.TargetPrimary = nil, "c1-2"
 	if d = Decide(w.Snapshot); d.Status.PrimaryTransition == nil || d.Status.PrimaryTransition.To != "c1-2" {
-		t.Errorf("asked for while c1-3 is away: %s", d.Status.PhaseReason)
+		t.Errorf("requested while c1-3 is unreachable: %s", d.Status.PhaseReason)
 	}
 }
 
-func TestTargetOfASwitchoverNeedsNoCompanionField(t *testing.T) {
+func TestSwitchoverRequestNeedsNoTimestamp(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.TargetPrimary, w.Cluster.Status.TargetPrimaryTimestamp = "c1-2", nil
 	d := Decide(w.Snapshot)
 	if at := d.Status.TargetPrimaryTimestamp; d.Status.PrimaryTransition == nil || at == nil || !at.Time.Equal(now) {
-		t.Errorf("transition %+v, asked for at %v", d.Status.PrimaryTransition, at)
+		t.Errorf("transition %+v, requested at %v", d.Status.PrimaryTransition, at)
 	}
 }
 
-func TestPromotionOfAnInstanceThatIsBeingRemovedStandsAndTheRoleMovesOn(t *testing.T) {
+func TestTerminatingTargetIsPromotedAndSwitchesOverAgain(t *testing.T) {
 	w := moving().stepDown("1:1-100").claimed().opened()
 	for _, n := range []int{1, 3} {
 		m := w.i(n).Report.MySQL
@@ -121,8 +121,8 @@ func TestPromotionOfAnInstanceThatIsBeingRemovedStandsAndTheRoleMovesOn(t *testi
 	}
 }
 
-// c1-1 crashed with c1-1's 101 to 103, which nobody else received, before c1-2 was promoted. It comes back in the moment
-// in which c1-2 dies: there is no primary to compare with.
+// c1-1 crashed with its transactions 101 to 103, which no replica received, and c1-2 was promoted. c1-1 comes back just
+// as c1-2 fails, so there is no primary to compare with.
 func TestDeadBranchOfAFormerPrimaryIsFoundWithoutALivePrimary(t *testing.T) {
 	for name, held := range map[string]struct{ executed, received string }{"executed": {"1:1-103", ""}, "received and not applied": {"1:1-100", "1:101-103"}} {
 		w := moving().stepDown("1:1-100").claimed().opened().held(3, "1:1-100, 2:1-20", "")
@@ -140,7 +140,7 @@ func TestDeadBranchOfAFormerPrimaryIsFoundWithoutALivePrimary(t *testing.T) {
 	}
 }
 
-func TestLivePrimaryIsNeverJudgedByWhatOthersHold(t *testing.T) {
+func TestLivePrimaryIsNeverMarkedDiverged(t *testing.T) {
 	// Its report is older than those of the others, and c1-3 comes back with transactions of its own.
 	w := sound().held(1, "1:1-90", "").held(2, "1:1-108", "").held(3, "1:1-100, 3:1-4", "")
 	w.i(1).Age = 2 * time.Second
@@ -157,7 +157,7 @@ func TestLivePrimaryIsNeverJudgedByWhatOthersHold(t *testing.T) {
 	}
 }
 
-func TestClusterThatWasEstablishedIsDegradedWithTheNameOfWhatItLacks(t *testing.T) {
+func TestEstablishedClusterIsDegradedAndNamesTheMissingInstance(t *testing.T) {
 	w := sound().lose(3)
 	for range 3 {
 		d := Decide(w.Snapshot)
@@ -168,7 +168,7 @@ func TestClusterThatWasEstablishedIsDegradedWithTheNameOfWhatItLacks(t *testing.
 	}
 }
 
-func TestBlockedFailoverIsNotOverwrittenByOtherTroubles(t *testing.T) {
+func TestBlockedFailoverOutranksOtherProblems(t *testing.T) {
 	w := deadPrimary().held(2, "1:1-99, 2:1", "").held(3, "1:1-99, 3:1", "")
 	w.i(2).Pod.Trouble, w.i(2).Pod.TroubleReason = "no image", api.ReasonImagePull
 	w.Instances[0].Pod = nil
@@ -181,9 +181,9 @@ func TestBlockedFailoverIsNotOverwrittenByOtherTroubles(t *testing.T) {
 	}
 }
 
-// A server that crash-loops changes its report all the time. The status is written when there is something new to say,
-// and each write is work for the API server and for everybody who watches.
-func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
+// A crash-looping server changes its report constantly. The status is written only when there is news, because each
+// write loads the API server and every watcher.
+func TestCrashLoopIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 	w := sound()
 	var writes []string
 	for n := range 40 {
@@ -202,7 +202,7 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 			t.Fatalf("pass %d: rule %s, %q", n, d.Rule, actions(d))
 		}
 		if n == 1 {
-			writes = nil // what was new has been said
+			writes = nil // the problem has been reported
 		}
 		w.then(d)
 		w.Now = w.Now.Add(2 * time.Second)
@@ -213,7 +213,7 @@ func TestCrashLoopOfOneInstanceIsWrittenOnceAndNotInEveryPass(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasPhase(api.PhaseDegraded, api.ReasonServerDoesNotStart, "Found 4 prepared transactions"))
 }
 
-func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *testing.T) {
+func TestCrashLoopAndBrokenApplierCauseNoExtraRechecks(t *testing.T) {
 	w := sound()
 	r := w.i(2).Report.MySQL.Replication
 	r.SQLRunning, r.SQLErrno, r.SQLError = false, 1062, "Duplicate entry '3' for key 't.PRIMARY'"
@@ -226,7 +226,7 @@ func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *t
 		}
 		d := Decide(w.Snapshot)
 		if d.Recheck < record.Interval {
-			t.Fatalf("pass %d looks again after %s", n, d.Recheck)
+			t.Fatalf("pass %d recheck after %s", n, d.Recheck)
 		}
 		w.then(d)
 		w.Now = w.Now.Add(2 * time.Second)
@@ -236,23 +236,23 @@ func TestACrashLoopAndABrokenApplierAreLookedAtNoMoreOftenThanASoundCluster(t *t
 	}
 }
 
-// No replica hears it either, so that only its Pod and its lease speak for it.
-func TestAReadyPrimaryWhoseControlPortRefusesForSecondsKeepsItsRole(t *testing.T) {
+// No replica reaches it either, so only its Pod and its lease show that it is alive.
+func TestReadyPrimaryKeepsItsRoleWhileItsControlPortIsBrieflyDown(t *testing.T) {
 	w := sound().silence(1)
 	w.Cluster.Spec.FailoverDelay, w.Fresh = 0, true
-	var told []Event
+	var reported []Event
 	for second := range 5 {
 		d := Decide(w.Snapshot)
 		if d.Status.PrimaryTransition != nil || d.Status.PrimaryFailingSince != nil || d.Recheck <= 0 || d.Recheck > w.Lease.Remaining() {
-			t.Fatalf("after %d s: transition %+v, failing since %v, looks again after %s", second, d.Status.PrimaryTransition, d.Status.PrimaryFailingSince, d.Recheck)
+			t.Fatalf("after %d s: transition %+v, failing since %v, recheck after %s", second, d.Status.PrimaryTransition, d.Status.PrimaryFailingSince, d.Recheck)
 		}
 		does(t, d)
-		told = append(told, d.Events...)
+		reported = append(reported, d.Events...)
 		w.then(d)
 		w.Now, w.Lease.Unchanged, w.i(1).Unread = w.Now.Add(time.Second), w.Lease.Unchanged+time.Second, w.i(1).Unread+time.Second
 	}
-	if len(told) != 1 || told[0].Reason != api.EventPrimaryUnreachable || !told[0].Warning {
-		t.Errorf("events %+v", told)
+	if len(reported) != 1 || reported[0].Reason != api.EventPrimaryUnreachable || !reported[0].Warning {
+		t.Errorf("events %+v", reported)
 	}
 
 	back := w.Snapshot
@@ -260,14 +260,14 @@ func TestAReadyPrimaryWhoseControlPortRefusesForSecondsKeepsItsRole(t *testing.T
 	d := Decide(back)
 	does(t, d)
 	if d.Status.Phase != api.PhaseReady || d.Status.TargetPrimary != "c1-1" {
-		t.Errorf("it answers again: phase %s, target %s", d.Status.Phase, d.Status.TargetPrimary)
+		t.Errorf("reachable again: phase %s, target %s", d.Status.Phase, d.Status.TargetPrimary)
 	}
 	if tr := Decide(w.free().Snapshot).Status.PrimaryTransition; tr == nil || tr.Kind != api.TransitionFailover {
-		t.Errorf("it stays silent until its lease has expired: transition %+v", tr)
+		t.Errorf("unreachable until its lease has expired: transition %+v", tr)
 	}
 }
 
-func TestAPrimaryWhosePodEndedWithoutAnErrorIsReplacedAndMadeAgain(t *testing.T) {
+func TestPrimaryWhosePodSucceededIsReplacedAndRecreated(t *testing.T) {
 	w := sound().silence(1)
 	w.i(1).Pod.Ended, w.i(1).Pod.Running, w.i(1).Pod.Ready = "Succeeded", false, false
 	d := Decide(w.Snapshot)
@@ -282,7 +282,7 @@ func TestAPrimaryWhosePodEndedWithoutAnErrorIsReplacedAndMadeAgain(t *testing.T)
 	}
 }
 
-func TestAFormerPrimaryThatComesBackWithMoreIsNamedAndKeptOutOfServiceWithItsData(t *testing.T) {
+func TestDivergedFormerPrimaryIsReportedUnroutedAndKeepsItsData(t *testing.T) {
 	w := failingOver().claims().claimed().opened()
 	w.follows(3, 2)
 	w.then(Decide(w.Snapshot))

@@ -11,11 +11,11 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-var update = flag.Bool("update", false, "write the decisions of the snapshots anew")
+var update = flag.Bool("update", false, "rewrite the decisions of the snapshots")
 
-// A snapshot of any cluster (kubectl cnmsql debug snapshot) that is put into testdata/snapshots becomes a case, once
-// `go test ./controllers/topology/core -run Snapshots -update` has written its decision beside it, to be read and kept.
-func TestSnapshotsOfClustersAreDecidedAsTheyWere(t *testing.T) {
+// To add a case, put a snapshot of any cluster (kubectl cnmsql debug snapshot) into testdata/snapshots. Then run `go
+// test ./controllers/topology/core -run Snapshots -update`, and review the decision that it writes.
+func TestSnapshotsMatchTheirGoldenDecisions(t *testing.T) {
 	files, err := filepath.Glob("testdata/snapshots/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no snapshots: %v", err)
@@ -37,7 +37,7 @@ func TestSnapshotsOfClustersAreDecidedAsTheyWere(t *testing.T) {
 				t.Fatalf("%v; go test -update writes it: read it, and keep it if it is right", err)
 			}
 			if diff := cmp.Diff(string(want), string(got)); diff != "" {
-				t.Errorf("decided otherwise (-want +got):\n%s", diff)
+				t.Errorf("the decision differs (-want +got):\n%s", diff)
 			}
 		})
 	}

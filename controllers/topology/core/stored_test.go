@@ -17,8 +17,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// A status that the API server refuses is decided again and again, and nothing else is done meanwhile.
-func TestTheAPIServerStoresWhatIsDecided(t *testing.T) {
+// If the API server rejects a status, the operator decides the same status forever and carries out no action.
+func TestCRDAcceptsEveryDecidedStatus(t *testing.T) {
 	raw, err := os.ReadFile("../../../config/crd/bases/mysql.cnmsql.co_clusters.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestTheAPIServerStoresWhatIsDecided(t *testing.T) {
 	}
 }
 
-// stored is a Cluster as an API server has it.
+// stored is a Cluster in the form that the API server validates.
 func stored(t *testing.T, c *api.Cluster) map[string]any {
 	t.Helper()
 	c.Spec.Storage.Size.Set(1 << 30)

@@ -17,7 +17,7 @@ func (w *world) failingCondition(kind, reason, message string) *world {
 	return w
 }
 
-func shows(t *testing.T, d Decision, phase api.Phase, reason string) {
+func wantSummary(t *testing.T, d Decision, phase api.Phase, reason string) {
 	t.Helper()
 	if got := condition(d, api.ConditionReady).Reason; d.Status.Phase != phase || got != reason {
 		t.Errorf("%s (%s), want %s (%s): %s", d.Status.Phase, got, phase, reason, d.Status.PhaseReason)
@@ -39,7 +39,7 @@ func TestBlockedWritesComeFirstWithTheServersOwnCount(t *testing.T) {
 	w := waitsForTwo().failingCondition(api.ConditionSemiSyncReady, api.ReasonSemiSyncStalled, "")
 	w.Cluster.Status.FencedInstances = []string{"c1-3"}
 	d := Decide(w.Snapshot)
-	shows(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
+	wantSummary(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
 	if want := blocked + "; c1-3 is fenced"; d.Status.PhaseReason != want {
 		t.Errorf("%q, want %q", d.Status.PhaseReason, want)
 	}
@@ -48,22 +48,22 @@ func TestBlockedWritesComeFirstWithTheServersOwnCount(t *testing.T) {
 	w = waitsForTwo()
 	w.i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000, Unacknowledged: true}
 	d = Decide(w.Snapshot)
-	shows(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
+	wantSummary(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
 	Want(t, d, HasMessagePrefix(blocked))
 
 	// Replicas that are about to connect are no alarm.
-	shows(t, Decide(waitsForTwo().Snapshot), api.PhaseReady, api.ReasonHealthy)
+	wantSummary(t, Decide(waitsForTwo().Snapshot), api.PhaseReady, api.ReasonHealthy)
 }
 
-func TestCommitsThatWaitForNoAcknowledgementComeFirstAndNameNoCause(t *testing.T) {
+func TestStalledCommitsComeFirstAndDoNotBlameSemiSync(t *testing.T) {
 	w := sound().lose(3)
 	w.i(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000}
 	d := Decide(w.Snapshot)
-	shows(t, d, api.PhaseDegraded, api.ReasonCommitsWait)
+	wantSummary(t, d, api.PhaseDegraded, api.ReasonCommitsWait)
 	Want(t, d, HasMessage("writes are blocked: commits on c1-1 do not complete, and none waits for an acknowledgement (check"), HasMessagePrefix("writes are blocked"))
 }
 
-func TestAWithheldPodNamesWhatItWaitsFor(t *testing.T) {
+func TestWithheldPodNamesWhatItWaitsFor(t *testing.T) {
 	only := func() *world {
 		w := sound().lose(1)
 		w.Instances, w.Cluster.Spec.Instances, w.Cluster.Status.InstanceNames = w.Instances[:1], 1, []string{"c1-1"}
@@ -74,7 +74,7 @@ func TestAWithheldPodNamesWhatItWaitsFor(t *testing.T) {
 		return w.failingCondition(api.ConditionCertificatesReady, api.ReasonCertificatePending, "the issuer is not ready")
 	}
 	for _, tc := range []struct {
-		name, reason, says string
+		name, reason, text string
 		world              func() *world
 	}{
 		{
@@ -99,8 +99,8 @@ func TestAWithheldPodNamesWhatItWaitsFor(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := Decide(tc.world().Snapshot)
-			shows(t, d, api.PhaseDegraded, tc.reason)
-			Want(t, d, HasMessage(tc.says))
+			wantSummary(t, d, api.PhaseDegraded, tc.reason)
+			Want(t, d, HasMessage(tc.text))
 			if text := d.Status.PhaseReason + WaysOn(&d.Status); strings.Contains(text, " back") || strings.Contains(text, "being created") {
 				t.Errorf("misleading: %s", text)
 			}
@@ -113,7 +113,7 @@ func TestScalingAHealthyClusterIsNeverDegraded(t *testing.T) {
 	step := func(phase api.Phase, reason string) {
 		t.Helper()
 		d := Decide(w.Snapshot)
-		shows(t, d, phase, reason)
+		wantSummary(t, d, phase, reason)
 		w.then(d)
 	}
 	w.Cluster.Spec.Instances = 4
@@ -134,20 +134,20 @@ func TestScalingAHealthyClusterIsNeverDegraded(t *testing.T) {
 	step(api.PhaseProvisioning, api.ReasonProvisioning)
 }
 
-func TestAProblemDuringAScaleUpIsDegraded(t *testing.T) {
+func TestProblemDuringAScaleUpIsDegraded(t *testing.T) {
 	growing := func() *world {
 		w := sound()
 		w.Cluster.Spec.Instances = 4
 		return w.then(Decide(w.Snapshot))
 	}
-	shows(t, Decide(growing().lose(2).Snapshot), api.PhaseDegraded, api.ReasonInstancesNotReady)
+	wantSummary(t, Decide(growing().lose(2).Snapshot), api.PhaseDegraded, api.ReasonInstancesNotReady)
 	w := growing()
 	w.i(4).Refused, w.i(4).RefusedReason = "exceeded quota", api.ReasonApplyFailed
-	shows(t, Decide(w.Snapshot), api.PhaseDegraded, api.ReasonApplyFailed)
+	wantSummary(t, Decide(w.Snapshot), api.PhaseDegraded, api.ReasonApplyFailed)
 }
 
 // The recorded set of a dead primary is up to 30 s old, so its replicas may hold more.
-func TestTheCountsOfAnElectionAgree(t *testing.T) {
+func TestCountsOfAnElectionAgree(t *testing.T) {
 	e := Explain(deadPrimary().held(3, "1:1-103", "1:90-103").Snapshot)
 	c := e.Decision.Election.Candidates[0]
 	if *c.Missing != 3 || c.Reason != "is missing 3 of the transactions of c1-3" || *e.Instances[1].Missing != 3 {

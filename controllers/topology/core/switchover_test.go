@@ -45,10 +45,10 @@ func TestSwitchoverIsRefusedWithTheReason(t *testing.T) {
 	}
 }
 
-// An operator that has just begun may hear the primary before it hears the others.
-func TestASwitchoverIsNotRefusedForATargetThatIsHeardInAMoment(t *testing.T) {
+// An operator that has just started may get the primary's report before the others.
+func TestSwitchoverWaitsBrieflyForATargetWithoutAReport(t *testing.T) {
 	for name, change := range map[string]func(*world){
-		"it was not heard yet":        func(w *world) { w.away(2, time.Second) },
+		"it has not reported yet":     func(w *world) { w.away(2, time.Second) },
 		"its server was not read yet": func(w *world) { w.i(2).Report.MySQL, w.i(2).Unread = nil, time.Second },
 		"it was started a moment ago, and connects": func(w *world) {
 			w.i(2).Report.MySQL.Replication.Connected, w.i(2).Report.Server.Since = false, now.Add(time.Second)
@@ -74,25 +74,25 @@ func TestAcceptedSwitchoverIsATransitionWithADeadline(t *testing.T) {
 		tr.Attempt != "attempt-new" || !tr.Deadline.Time.Equal(now.Add(time.Minute)) {
 		t.Errorf("transition %+v", tr)
 	}
-	// A node that had to follow that, too, would follow the label of the new primary a second later.
+	// The routable label stays. A node that had to apply that change too would route to the new primary a second later.
 	does(t, d, `label Pod c1-1 "" true`)
 }
 
-func TestAFormerPrimaryIsNotReadFromWhileAChangeTakesLong(t *testing.T) {
+func TestFormerPrimaryServesNoReadsDuringASlowSwitchover(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.TargetPrimary = "c1-3"
 	d := Decide(w.Snapshot)
 	w.committed(d)
 	w.i(1).Pod.Role = ""
 	if d = Decide(w.Snapshot); d.Recheck == 0 || d.Recheck > 2*time.Second {
-		t.Errorf("looks again after %s", d.Recheck)
+		t.Errorf("recheck after %s", d.Recheck)
 	}
 	does(t, d)
 	w.Now = w.Now.Add(2 * time.Second)
 	does(t, Decide(w.Snapshot), `label Pod c1-1 "" false`)
 }
 
-func TestSwitchoverThatIsAskedForWaitsForAWritablePrimary(t *testing.T) {
+func TestRequestedSwitchoverWaitsForAWritablePrimary(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.TargetPrimary = "c1-2"
 	w.i(1).Report.MySQL.ReadOnly = true
@@ -113,13 +113,13 @@ func TestDrainedPrimaryHandsOverToTheBestReplica(t *testing.T) {
 	d = Decide(w.Snapshot)
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonInstancesNotReady, "no replica can take over"))
 	if d.Recheck > time.Second {
-		t.Errorf("looks again after %s", d.Recheck)
+		t.Errorf("recheck after %s", d.Recheck)
 	}
 }
 
-// ends are what may come of a running switchover.
+// The possible outcomes of a running switchover.
 const (
-	goesOn    = "goes on"
+	continues = "continues"
 	withdrawn = "withdrawn"
 	failover  = "failover"
 	resumes   = "resumes"
@@ -133,31 +133,31 @@ func TestRunningSwitchover(t *testing.T) {
 		want    string
 		actions []string
 	}{
-		{"just begun", func(*world) {}, goesOn, nil},
-		{"the old primary is read-only", func(w *world) { w.stepDown("1:1-100"); w.Lease = Lease{Known: true, Holder: "c1-1/pod-1"} }, goesOn, nil},
+		{"just begun", func(*world) {}, continues, nil},
+		{"the old primary is read-only", func(w *world) { w.stepDown("1:1-100"); w.Lease = Lease{Known: true, Holder: "c1-1/pod-1"} }, continues, nil},
 		{"the old primary is read-only and its Pod is being stopped", func(w *world) {
 			w.stepDown("1:1-100")
 			w.Lease = Lease{Known: true, Holder: "c1-1/pod-1"}
 			w.i(1).Pod.Terminating = true
-		}, goesOn, nil},
-		{"handed over, and the target still receives", func(w *world) { w.stepDown("1:1-105"); w.i(1).Pod.Terminating = true }, goesOn, nil},
-		{"handed over, received, then the old primary dies", func(w *world) { w.stepDown("1:1-100").crash(1) }, goesOn, nil},
+		}, continues, nil},
+		{"handed over, and the target still receives", func(w *world) { w.stepDown("1:1-105"); w.i(1).Pod.Terminating = true }, continues, nil},
+		{"handed over, received, then the old primary dies", func(w *world) { w.stepDown("1:1-100").crash(1) }, continues, nil},
 		{"handed over, not all received, then the old primary dies", func(w *world) { w.stepDown("1:1-105").crash(1).Fresh = true }, failover, nil},
 		{"the old primary dies before it hands over", func(w *world) { w.crash(1).Fresh = true }, failover, nil},
 		{"a handoff of another attempt does not count", func(w *world) { w.stepDown("1:1-100").crash(1).free().Lease.HandoffAttempt = "attempt-0" }, failover, nil},
-		{"the old primary's node is lost", func(w *world) { w.silence(1).i(1).Pod.Ready = false }, goesOn, nil},
-		{"the lease came back without a handoff", func(w *world) {
+		{"the old primary's node is lost", func(w *world) { w.silence(1).i(1).Pod.Ready = false }, continues, nil},
+		{"the lease was released without a handoff", func(w *world) {
 			w.stepDown("1:1-100").free()
 			w.Lease.Handoff, w.Lease.HandoffAttempt = nil, ""
 			w.i(1).Pod.Terminating = true
 		}, failover, nil},
-		{"the lease came back without a handoff, and the old primary holds more", func(w *world) {
+		{"the lease was released without a handoff, and the old primary holds more", func(w *world) {
 			w.held(1, "1:1-120", "").stepDown("1:1-100").free()
 			w.Lease.Handoff, w.Lease.HandoffAttempt = nil, ""
 		}, resumes, nil},
 		{"cancelled", func(w *world) { w.Cluster.Status.TargetPrimary = "c1-1" }, withdrawn, nil},
 		{"cancelled after the handoff", func(w *world) { w.stepDown("1:1-100").Cluster.Status.TargetPrimary = "c1-1" }, withdrawn, nil},
-		{"cancelled when the target holds the lease", func(w *world) { w.stepDown("1:1-100").Lease = held; w.Cluster.Status.TargetPrimary = "c1-1" }, goesOn, nil},
+		{"cancelled when the target holds the lease", func(w *world) { w.stepDown("1:1-100").Lease = held; w.Cluster.Status.TargetPrimary = "c1-1" }, continues, nil},
 		{"the target's server dies", func(w *world) { w.crash(2) }, withdrawn, nil},
 		{"the target's server dies after the handoff", func(w *world) { w.stepDown("1:1-100").crash(2) }, withdrawn, nil},
 		{"the target is gone", func(w *world) { w.lose(2) }, withdrawn, nil},
@@ -166,7 +166,7 @@ func TestRunningSwitchover(t *testing.T) {
 		{"the target's Pod is being stopped and it holds the lease", func(w *world) {
 			w.stepDown("1:1-100").Lease = held
 			w.i(2).Pod.Terminating = true
-		}, goesOn, nil},
+		}, continues, nil},
 		{"the target refuses", func(w *world) {
 			w.i(2).Report.Role.PromotionRefused, w.i(2).Report.Role.PromotionRefusedAttempt = "no", "attempt-1"
 		}, withdrawn, nil},
@@ -174,31 +174,31 @@ func TestRunningSwitchover(t *testing.T) {
 		{"the deadline passes while the target holds the lease", func(w *world) {
 			w.stepDown("1:1-100").Lease = held
 			w.Now = now.Add(time.Hour)
-		}, goesOn, []string{"delete Pod c1-2"}},
-		{"the same, and the target's Pod was made anew", func(w *world) {
+		}, continues, []string{"delete Pod c1-2"}},
+		{"the same, and the target's Pod was recreated", func(w *world) {
 			w.stepDown("1:1-100").Lease = held
 			w.Now = now.Add(time.Hour)
 			w.i(2).Pod.UID = "pod-2b"
-		}, goesOn, nil},
+		}, continues, nil},
 		{"the same, and its lease has expired", func(w *world) {
 			w.stepDown("1:1-100").Lease = held
 			w.Lease.Unchanged = api.PrimaryLeaseTTL
 			w.Now = now.Add(time.Hour)
 		}, withdrawn, nil},
 		{"the source rolls a large statement back", func(w *world) { w.closing().Now = now.Add(primary.ReadOnlyTimeout) }, withdrawn, nil},
-		{"the source rolls one back and was asked to close a moment ago", func(w *world) { w.closing() }, goesOn, nil},
+		{"the source rolls one back, and began to become read-only a moment ago", func(w *world) { w.closing() }, continues, nil},
 		{"the source rolls a large statement back, and its Pod is being stopped", func(w *world) {
 			w.closing().i(1).Pod.Terminating, w.Now = true, now.Add(primary.ReadOnlyTimeout)
-		}, goesOn, nil},
-		{"the source has closed a minute ago", func(w *world) {
+		}, continues, nil},
+		{"the source became read-only a minute ago", func(w *world) {
 			w.stepDown("1:1-105").Now = now.Add(primary.ReadOnlyTimeout)
-		}, goesOn, nil},
-		{"a server that hangs for a moment is no reason", func(w *world) { w.i(2).Report.MySQL = nil }, goesOn, nil},
+		}, continues, nil},
+		{"a server that hangs for a moment is no reason", func(w *world) { w.i(2).Report.MySQL = nil }, continues, nil},
 		{"the target's server hangs", func(w *world) { w.hang(2) }, withdrawn, nil},
-		{"the target's server hangs and its manager keeps the lease", func(w *world) { w.stepDown("1:1-100").hang(2).Lease = held }, goesOn, []string{`label Pod c1-2 "replica" false`, "delete Pod c1-2"}},
+		{"the target's server hangs and its manager keeps the lease", func(w *world) { w.stepDown("1:1-100").hang(2).Lease = held }, continues, []string{`label Pod c1-2 "replica" false`, "delete Pod c1-2"}},
 		{"the target's volume is full", func(w *world) { w.room(0, 2) }, withdrawn, nil},
-		{"the target's volume is full and it keeps the lease", func(w *world) { w.stepDown("1:1-100").room(0, 2).Lease = held }, goesOn, []string{"delete Pod c1-2"}},
-		{"the target has lost its connection with all that it needs", func(w *world) { w.stepDown("1:1-100").cutOff("c1-1") }, goesOn, nil},
+		{"the target's volume is full and it keeps the lease", func(w *world) { w.stepDown("1:1-100").room(0, 2).Lease = held }, continues, []string{"delete Pod c1-2"}},
+		{"the target has lost its connection with all that it needs", func(w *world) { w.stepDown("1:1-100").cutOff("c1-1") }, continues, nil},
 		{"the target has lost its connection too early", func(w *world) {
 			w.stepDown("1:1-105").cutOff("c1-1")
 			w.Now = now.Add(api.PrimaryLeaseTTL)
@@ -207,17 +207,17 @@ func TestRunningSwitchover(t *testing.T) {
 			w.stepDown("1:1-105").cutOff("c1-1")
 			w.i(2).Report.MySQL.Replication.HeartbeatAgeMillis = 9_000
 			w.Now = now.Add(api.PrimaryLeaseTTL)
-		}, goesOn, nil},
+		}, continues, nil},
 		{"the target receives a large transaction", func(w *world) {
 			w.stepDown("1:1-105").i(2).Report.MySQL.Replication.HeartbeatAgeMillis = 60_000
 			w.Now = now.Add(api.PrimaryLeaseTTL)
-		}, goesOn, nil},
+		}, continues, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := moving()
 			tc.change(w)
 			d := Decide(w.Snapshot)
-			got := goesOn
+			got := continues
 			switch tr := d.Status.PrimaryTransition; {
 			case tr == nil && d.Status.Phase == api.PhaseFailingOver:
 				got = resumes
@@ -247,7 +247,7 @@ func TestRunningSwitchover(t *testing.T) {
 	}
 }
 
-func TestNoLabelIsGivenBeforeTheEndOfATransitionIsStored(t *testing.T) {
+func TestNoLabelIsAddedBeforeTheEndOfATransitionIsStored(t *testing.T) {
 	for _, tc := range []struct {
 		name          string
 		world         func() *world
@@ -258,7 +258,7 @@ func TestNoLabelIsGivenBeforeTheEndOfATransitionIsStored(t *testing.T) {
 			w.Cluster.Status.TargetPrimary = "c1-1"
 			return w
 		}, nil, []string{`label Pod c1-2 "replica" true`, `label Pod c1-3 "replica" true`, `label Pod c1-1 "primary" true`}},
-		{"the target claimed the role and opened", func() *world { return moving().stepDown("1:1-100").claimed().opened() },
+		{"the target is promoted and writable", func() *world { return moving().stepDown("1:1-100").claimed().opened() },
 			[]string{`label Pod c1-1 "" false`, `label Pod c1-3 "replica" true`, `label Pod c1-2 "primary" true`}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -269,7 +269,7 @@ func TestNoLabelIsGivenBeforeTheEndOfATransitionIsStored(t *testing.T) {
 	}
 }
 
-func TestLateCancelIsForgottenWithTheClaim(t *testing.T) {
+func TestCancelAfterThePromotionIsIgnored(t *testing.T) {
 	w := moving().stepDown("1:1-100").claimed().opened()
 	w.Cluster.Status.TargetPrimary = "c1-1"
 	d := Decide(w.Snapshot)
@@ -278,7 +278,7 @@ func TestLateCancelIsForgottenWithTheClaim(t *testing.T) {
 	}
 }
 
-func TestTransitionThatNobodyClaimedDoesNotOutliveAnotherPromotion(t *testing.T) {
+func TestStaleTransitionIsDroppedAfterAnotherPromotion(t *testing.T) {
 	w := sound()
 	w.Cluster.Status.PrimaryTransition = &api.PrimaryTransition{
 		Attempt: "old", Kind: api.TransitionSwitchover, From: "c1-3", To: "c1-2", Generation: 3, StartedAt: metav1.NewMicroTime(now),
@@ -288,8 +288,8 @@ func TestTransitionThatNobodyClaimedDoesNotOutliveAnotherPromotion(t *testing.T)
 	}
 }
 
-// What a switchover holds back while it runs ends with it.
-func TestASwitchoverThatWasEndedHoldsNoFailoverBack(t *testing.T) {
+// A running switchover suppresses some failovers. That must end with it.
+func TestAbortedSwitchoverDoesNotBlockAFailover(t *testing.T) {
 	w := moving()
 	w.Cluster.Spec.FailoverDelay = 30
 	w.Cluster.Status.PrimaryTransition.Deadline = new(metav1.NewMicroTime(now.Add(-time.Second)))

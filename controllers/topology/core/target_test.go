@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestASwitchoverTargetMustBeReady(t *testing.T) {
+func TestSwitchoverTargetMustBeReady(t *testing.T) {
 	const refused, waits, starts = "refused", "waits", "starts"
 	for _, tc := range []struct {
 		name   string
@@ -37,8 +37,8 @@ func TestASwitchoverTargetMustBeReady(t *testing.T) {
 			} else if d.Status.TargetPrimary == "c1-1" {
 				got = refused
 			}
-			told := slices.ContainsFunc(d.Events, func(e Event) bool { return e.Warning && e.Reason == api.EventSwitchoverRefused })
-			if got != tc.want || told != (got == refused) {
+			reported := slices.ContainsFunc(d.Events, func(e Event) bool { return e.Warning && e.Reason == api.EventSwitchoverRefused })
+			if got != tc.want || reported != (got == refused) {
 				t.Errorf("it %s, want %s; events %q", got, tc.want, events(d))
 			}
 			Want(t, d, tc.check)
@@ -46,12 +46,12 @@ func TestASwitchoverTargetMustBeReady(t *testing.T) {
 	}
 }
 
-func TestAFailoverReportsItsRiskAsItsVerdictDoes(t *testing.T) {
+func TestFailoverRiskMatchesItsVerdict(t *testing.T) {
 	semiSync := func() *world { return deadPrimary().acknowledged(1, api.DurabilityPreferred) }
 	for _, tc := range []struct {
 		world *world
 		risk  Risk
-		says  string
+		text  string
 	}{
 		{semiSync(), Risk{}, "it holds all known transactions of the primary"},
 		{semiSync().away(3, time.Hour), Risk{UnreadAckers: true}, "an acknowledged commit may exist only there"},
@@ -61,6 +61,6 @@ func TestAFailoverReportsItsRiskAsItsVerdictDoes(t *testing.T) {
 		if d.Risk != tc.risk || d.Status.PrimaryTransition == nil {
 			t.Errorf("risk %+v, want %+v: %s", d.Risk, tc.risk, d.Status.PhaseReason)
 		}
-		Want(t, d, HasVerdict(tc.says))
+		Want(t, d, HasVerdict(tc.text))
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// failures are the events about instances that do not get going.
+// failures returns the messages of the ProvisioningFailed warnings.
 func failures(d Decision) []string {
 	var all []string
 	for _, e := range d.Events {
@@ -25,8 +25,8 @@ func failures(d Decision) []string {
 	return all
 }
 
-// being is a Cluster whose first instance is made, with a Pod that runs and a manager that answers.
-func being() *world {
+// initializing is a Cluster whose first instance is being initialized. Its Pod runs, and its manager is reachable.
+func initializing() *world {
 	w := bootstrapping()
 	i := Instance{Name: "c1-1", Ordinal: 1, CertificateReady: true, Volumes: []Volume{{Name: "c1-1"}}, Pod: &Pod{UID: "pod-1", Running: true}}
 	i.Report = &protocol.Report{Instance: "c1-1", PodUID: "pod-1", Provision: &protocol.Provision{Step: "initialising"}}
@@ -35,10 +35,10 @@ func being() *world {
 	return w
 }
 
-func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
+func TestStartupProblemIsReportedOnceWithItsCause(t *testing.T) {
 	for name, tc := range map[string]struct {
-		spoil func(*Instance)
-		words []string
+		damage func(*Instance)
+		parts  []string
 	}{
 		"image": {func(i *Instance) {
 			i.Pod, i.Report = &Pod{Trouble: "the image mysql:0 cannot be pulled: correct spec.imageName", TroubleReason: api.ReasonImagePull}, nil
@@ -50,7 +50,7 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		"parameter of a server that has its data": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerDown, FailedStarts: 1, LastError: "MY-000067 unknown variable 'nonsense=1'."}
 		}, []string{"does not start", "correct spec.mysql.parameters"}},
-		"server that ends without a word": {func(i *Instance) {
+		"server that exits without an error message": {func(i *Instance) {
 			i.Report.Provision, i.Report.Server = nil, protocol.Server{State: protocol.ServerStarting, FailedStarts: 1, LastExit: "signal 11 (segmentation fault)"}
 		}, []string{"c1-1: the server does not start: signal 11 (segmentation fault); see kubectl logs c1-1"}},
 		"server that the kernel kills": {func(i *Instance) {
@@ -65,19 +65,19 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 		"what only the log explains": {func(i *Instance) { i.Report.Provision.LastError = "denied" }, []string{"c1-1: initialising failed: denied; see kubectl logs c1-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := being()
-			tc.spoil(w.i(1))
+			w := initializing()
+			tc.damage(w.i(1))
 			d := Decide(w.Snapshot)
 			got := failures(d)
 			if len(got) != 1 {
 				t.Fatalf("events %q", got)
 			}
-			for _, word := range tc.words {
+			for _, word := range tc.parts {
 				if !strings.Contains(got[0], word) || !strings.Contains(d.Status.PhaseReason, word) {
 					t.Errorf("event %q, phase %q: neither may lack %q", got[0], d.Status.PhaseReason, word)
 				}
 			}
-			// The next attempt fails like this one: no word changes, and nothing is told again.
+			// The next attempt fails the same way: the message does not change, and no event is repeated.
 			w.then(d)
 			if pr := w.i(1).Report; pr != nil && pr.Provision != nil {
 				pr.Provision.Attempts++
@@ -90,8 +90,8 @@ func TestWhatKeepsAnInstanceFromGettingGoingIsToldOnceAndNamed(t *testing.T) {
 	}
 }
 
-// Nor one that is just started again: after a kill, or after the stop that a fence was.
-func TestAServerThatRunsOrIsAboutToIsNotSaidNotToStart(t *testing.T) {
+// This includes a server that is only restarting, after a kill or after being fenced.
+func TestRunningOrRestartingServerIsNotReportedAsFailingToStart(t *testing.T) {
 	for name, server := range map[string]protocol.Server{
 		"runs and does not answer": {State: protocol.ServerRunning, FailedStarts: 1, EndsInARow: 4},
 		"is being stopped":         {State: protocol.ServerStopping, FailedStarts: 1, EndsInARow: 4},
@@ -99,7 +99,7 @@ func TestAServerThatRunsOrIsAboutToIsNotSaidNotToStart(t *testing.T) {
 		"was killed":               {State: protocol.ServerDown, Restarts: 7, EndsInARow: 2, LastExit: "signal 9 (killed)"},
 		"starts again":             {State: protocol.ServerStarting, Restarts: 7, EndsInARow: 1, LastExit: "exit code 0"},
 	} {
-		w := being()
+		w := initializing()
 		i := w.i(1)
 		i.Report.Provision, i.Report.MySQL, i.Report.Server = nil, nil, server
 		i.Report.Server.LastError = "MY-013129 something of the last run"
@@ -109,8 +109,8 @@ func TestAServerThatRunsOrIsAboutToIsNotSaidNotToStart(t *testing.T) {
 	}
 }
 
-// A manager runs in any image, and beside a server that has too little memory or may not write to its volume.
-func TestAPodWhoseManagerTriesInVainIsMadeAgainOnceItsSpecificationIsCorrected(t *testing.T) {
+// The manager keeps running in any image, and when its server has too little memory or cannot write to its volume.
+func TestFailingPodIsRecreatedOnceItsSpecIsCorrected(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		report  protocol.Report
@@ -119,13 +119,13 @@ func TestAPodWhoseManagerTriesInVainIsMadeAgainOnceItsSpecificationIsCorrected(t
 		{"there is no server in the image", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepInitialising, Attempts: 1, LastError: "no mysqld"}}, true},
 		{"the volume cannot be written to", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepLocking, Attempts: 1, LastError: "permission denied"}}, true},
 		{"a former manager still has the volume", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepLocking, LastError: "another manager holds the volume"}}, false},
-		{"its first attempt goes on", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepInitialising}}, false},
-		{"its second clone goes on", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepCloning, Attempts: 1, Percent: 40, LastError: "the primary has changed"}}, false},
-		{"the server never gets to answer", protocol.Report{Server: protocol.Server{State: protocol.ServerDown, FailedStarts: health.CrashLoop}}, true},
+		{"its first attempt is running", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepInitialising}}, false},
+		{"its second clone is running", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepCloning, Attempts: 1, Percent: 40, LastError: "the primary has changed"}}, false},
+		{"the server never starts", protocol.Report{Server: protocol.Server{State: protocol.ServerDown, FailedStarts: health.CrashLoop}}, true},
 		{"the server was killed while it recovered", protocol.Report{Server: protocol.Server{State: protocol.ServerStarting, FailedStarts: 1}}, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := being()
+			w := initializing()
 			w.i(1).Report = &tc.report
 			does(t, Decide(w.Snapshot))
 			w.i(1).Pod.Outdated = true
@@ -138,8 +138,8 @@ func TestAPodWhoseManagerTriesInVainIsMadeAgainOnceItsSpecificationIsCorrected(t
 	}
 }
 
-func TestAnotherTroubleOfTheSameInstanceIsTold(t *testing.T) {
-	w := being()
+func TestNewProblemOfTheSameInstanceIsReported(t *testing.T) {
+	w := initializing()
 	w.i(1).Volumes[0].Trouble = "no class"
 	w.then(Decide(w.Snapshot))
 	w.i(1).Volumes[0].Trouble, w.i(1).Pod.Trouble, w.i(1).Pod.TroubleReason = "", "no image", api.ReasonImagePull
@@ -148,11 +148,11 @@ func TestAnotherTroubleOfTheSameInstanceIsTold(t *testing.T) {
 		t.Errorf("events %q", got)
 	}
 	if got := failures(Decide(w.then(d).Snapshot)); len(got) != 0 {
-		t.Errorf("told again: %q", got)
+		t.Errorf("repeated events: %q", got)
 	}
 }
 
-func TestTroublesOfSeveralInstancesAreToldOfEachOnce(t *testing.T) {
+func TestProblemsOfSeveralInstancesAreEachReportedOnce(t *testing.T) {
 	w := sound()
 	for n := range 2 {
 		w.i(n+2).Pod.Ready, w.i(n+2).Pod.Trouble, w.i(n+2).Pod.TroubleReason = false, "no image", api.ReasonImagePull
@@ -163,11 +163,11 @@ func TestTroublesOfSeveralInstancesAreToldOfEachOnce(t *testing.T) {
 		t.Errorf("events %q", got)
 	}
 	if got := failures(Decide(w.then(d).Snapshot)); len(got) != 0 {
-		t.Errorf("told again: %q", got)
+		t.Errorf("repeated events: %q", got)
 	}
 }
 
-func TestOnlyInstancesThatAreAddedCountAsProgress(t *testing.T) {
+func TestOnlyAddedInstancesCountAsProgress(t *testing.T) {
 	w := sound()
 	w.Cluster.Spec.Instances = 4
 	w.then(Decide(w.Snapshot))
@@ -182,7 +182,7 @@ func TestOnlyInstancesThatAreAddedCountAsProgress(t *testing.T) {
 	}
 	w = sound().lose(3)
 	if d := Decide(w.Snapshot); !meta.IsStatusConditionFalse(d.Status.Conditions, api.ConditionProgressing) {
-		t.Error("an instance that is lost counts as one that is made")
+		t.Error("a lost instance counts as being created")
 	}
 }
 
@@ -199,10 +199,10 @@ func TestVolumesThatAreTooSmallAreNamed(t *testing.T) {
 	}
 }
 
-// Each write of the status is one for the API server, and one more pass for everybody who watches it.
-func TestAnInstanceThatEndsAgainAndAgainIsNotWrittenEachTime(t *testing.T) {
+// Each status write loads the API server, and causes a pass in every watcher.
+func TestRepeatedExitsDoNotEachWriteTheStatus(t *testing.T) {
 	w := sound()
-	written, told := 0, 0
+	written, reported := 0, 0
 	for n := range 20 {
 		r := w.i(3).Report
 		r.MySQL, r.Server = nil, protocol.Server{State: protocol.ServerDown, Since: w.Now, Restarts: n, FailedStarts: n, LastExit: "exit code 1"}
@@ -214,11 +214,11 @@ func TestAnInstanceThatEndsAgainAndAgainIsNotWrittenEachTime(t *testing.T) {
 		if !equality.Semantic.DeepEqual(d.Status, w.Cluster.Status) {
 			written++
 		}
-		told += len(events(d))
+		reported += len(events(d))
 		w.then(d)
 		w.Now = w.Now.Add(time.Second)
 	}
-	if written == 0 || written > 2 || told > 1 {
-		t.Errorf("written %d times, %d events", written, told)
+	if written == 0 || written > 2 || reported > 1 {
+		t.Errorf("written %d times, %d events", written, reported)
 	}
 }

@@ -19,7 +19,7 @@ func (w *world) room(available uint64, ordinals ...int) *world {
 	return w
 }
 
-func TestAPrimaryOnAFullVolumeIsReplacedByAReplicaWithRoom(t *testing.T) {
+func TestPrimaryOnAFullVolumeIsReplacedByAReplicaWithSpace(t *testing.T) {
 	w := sound().room(0, 1).room(1<<29, 2, 3)
 	d := Decide(w.Snapshot)
 	does(t, d)
@@ -32,7 +32,7 @@ func TestAPrimaryOnAFullVolumeIsReplacedByAReplicaWithRoom(t *testing.T) {
 	w.then(d)
 	w.Now = w.Now.Add(api.PrimaryLeaseTTL)
 	d = Decide(w.Snapshot)
-	// Nothing can be handed over: its manager ends the server, and the lease is free.
+	// It cannot hand over. Its manager stops the server, which frees the lease.
 	does(t, d, "delete Pod c1-1")
 	if d.Code != "PrimaryFailed" {
 		t.Errorf("rule %s", d.Rule)
@@ -44,7 +44,7 @@ func TestAPrimaryOnAFullVolumeIsReplacedByAReplicaWithRoom(t *testing.T) {
 	}
 }
 
-func TestAPrimaryThatFindsRoomAgainIsHealthy(t *testing.T) {
+func TestPrimaryIsHealthyOnceItHasDiskSpaceAgain(t *testing.T) {
 	w := sound().room(0, 1)
 	w.then(Decide(w.Snapshot))
 	w.Now = w.Now.Add(10 * time.Second)
@@ -54,7 +54,7 @@ func TestAPrimaryThatFindsRoomAgainIsHealthy(t *testing.T) {
 	}
 }
 
-func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyHasRoom(t *testing.T) {
+func TestPrimaryOnAFullVolumeIsKeptIfAllVolumesAreFull(t *testing.T) {
 	w := sound().room(0, 1, 2, 3)
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 	d := Decide(w.Snapshot)
@@ -64,7 +64,7 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyHasRoom(t *testing.T) {
 	Want(t, Decide(w.Snapshot), HasEvent(api.EventSwitchoverRefused, "c1-2", "data volume is full"))
 }
 
-func TestASwitchoverAwayFromAFullVolumeIsNotKeptBack(t *testing.T) {
+func TestSwitchoverFromAFullVolumeStartsAtOnce(t *testing.T) {
 	w := sound().room(0, 1)
 	w.Cluster.Status.TargetPrimary = "c1-3"
 	if tr := Decide(w.Snapshot).Status.PrimaryTransition; tr == nil || tr.To != "c1-3" {
@@ -72,8 +72,8 @@ func TestASwitchoverAwayFromAFullVolumeIsNotKeptBack(t *testing.T) {
 	}
 }
 
-// It would go on renewing the lease, and apply nothing.
-func TestAnElectedInstanceWhoseVolumeFillsIsReplacedIfAnotherHasRoom(t *testing.T) {
+// It would keep renewing the lease, and apply nothing.
+func TestElectedInstanceOnAFullVolumeIsReplacedIfAnotherHasSpace(t *testing.T) {
 	w := failingOver().room(0, 2)
 	w.Lease = Lease{Known: true, Holder: "c1-2/pod-2"}
 	does(t, Decide(w.Snapshot), "delete Pod c1-2")
@@ -86,7 +86,7 @@ func TestAnElectedInstanceWhoseVolumeFillsIsReplacedIfAnotherHasRoom(t *testing.
 	}
 }
 
-func TestAReplicaOnAFullVolumeIsNoCandidateAndIsTold(t *testing.T) {
+func TestReplicaOnAFullVolumeIsReportedAndIneligible(t *testing.T) {
 	d := Decide(sound().room(0, 2).Snapshot)
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonVolumeNotWritable, "c1-2", "data volume is full"))
 
@@ -108,15 +108,15 @@ func TestAReplicaOnAFullVolumeIsNoCandidateAndIsTold(t *testing.T) {
 	}
 }
 
-// It still serves reads: to end it for a failover that cannot be would leave nothing, again and again.
-func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyWouldTakeOver(t *testing.T) {
+// It still serves reads. Stopping it for a failover that cannot happen would cause a complete outage, again and again.
+func TestPrimaryOnAFullVolumeIsKeptIfTheFailoverWouldBlock(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		world func() *world
-		says  string
+		text  string
 	}{
-		{"the brake holds", func() *world { return sound().braked(10*time.Minute, 0).remember(time.Minute, 3) }, "a failover is blocked until"},
-		{"a witness is missing", func() *world { return sound().acknowledged(1, api.DurabilityRequired).silence(3) }, "an acknowledged commit may exist only on"},
+		{"the failover cooldown is running", func() *world { return sound().braked(10*time.Minute, 0).remember(time.Minute, 3) }, "a failover is blocked until"},
+		{"a potential acker is unreachable", func() *world { return sound().acknowledged(1, api.DurabilityRequired).silence(3) }, "an acknowledged commit may exist only on"},
 		{"a replica that is full holds more than one that is not", func() *world {
 			return sound().held(1, "1:1-105", "").held(2, "1:1-105", "1:90-105").room(0, 2)
 		}, "no replica can take over: "},
@@ -128,12 +128,12 @@ func TestAPrimaryOnAFullVolumeIsKeptWhereNobodyWouldTakeOver(t *testing.T) {
 			if slices.Contains(actions(d), "delete Pod c1-1") || d.Code != "PrimaryStorageFailed" {
 				t.Errorf("%s: %q", d.Rule, actions(d))
 			}
-			Want(t, d, HasMessage(tc.says))
+			Want(t, d, HasMessage(tc.text))
 		})
 	}
 }
 
-func TestASwitchoverThatAFullVolumeKeepsFromEndingBecomesAFailover(t *testing.T) {
+func TestSwitchoverStalledByAFullVolumeBecomesAFailover(t *testing.T) {
 	w := moving().room(0, 1)
 	w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(now.Add(-api.PrimaryLeaseTTL))
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Minute)))
@@ -142,7 +142,7 @@ func TestASwitchoverThatAFullVolumeKeepsFromEndingBecomesAFailover(t *testing.T)
 	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonLeaseHeld, "data volume is full"))
 }
 
-func TestALossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
+func TestLossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
 	w := sound().room(0, 1, 2, 3)
 	w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(now.Add(-time.Hour)))
 	w.Cluster.Annotations = map[string]string{api.AnnotationAcceptLoss: "c1-2="}
@@ -153,16 +153,17 @@ func TestALossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
 	}
 }
 
-// A server that found no room looks again once a minute. Until then nobody sees in its volumes what its clients feel.
-func TestCommitsThatWaitAlthoughThereIsRoomAreShown(t *testing.T) {
+// A server that ran out of disk space retries once a minute. Until then its volumes look fine, but its clients' commits
+// stall.
+func TestStalledCommitsAreReportedDespiteFreeSpace(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*world)
 		shown  bool
 	}{
-		{"a stamp waits", func(*world) {}, true},
+		{"a heartbeat write waits", func(*world) {}, true},
 		{"for a moment", func(w *world) { w.i(1).Report.Heartbeat.WaitingMillis = 4999 }, false},
-		{"for somebody who would acknowledge it", func(w *world) { w.i(1).Report.Heartbeat.Unacknowledged = true }, false},
+		{"for an acker to connect", func(w *world) { w.i(1).Report.Heartbeat.Unacknowledged = true }, false},
 		{"for an acknowledgement", func(w *world) { w.i(1).Report.MySQL.SemiSync.Waiting = 1 }, false},
 		{"on a replica that was the primary", func(w *world) { w.i(2).Report.Heartbeat, w.i(1).Report.Heartbeat = w.i(1).Report.Heartbeat, nil }, false},
 	} {

@@ -25,7 +25,7 @@ func (w *world) newSeries() *world {
 }
 
 func TestScaleDownRemovesTheBadReplicaFirstAndKeepsItsVolume(t *testing.T) {
-	for name, tc := range map[string]struct{ spoil, leave func(*world) }{
+	for name, tc := range map[string]struct{ damage, leave func(*world) }{
 		"diverged": {
 			func(w *world) { w.held(2, "1:1-100, 2:1", "") },
 			func(w *world) { w.quiet(2) },
@@ -49,7 +49,7 @@ func TestScaleDownRemovesTheBadReplicaFirstAndKeepsItsVolume(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := toScale(2).claims()
-			tc.spoil(w)
+			tc.damage(w)
 			if w.then(Decide(w.Snapshot)); w.Cluster.Status.LeavingInstance != "c1-2" {
 				t.Fatalf("leaving %q: %s", w.Cluster.Status.LeavingInstance, w.Cluster.Status.PhaseReason)
 			}
@@ -64,7 +64,7 @@ func TestScaleDownRemovesTheBadReplicaFirstAndKeepsItsVolume(t *testing.T) {
 	}
 }
 
-func TestABrokenReplicaStaysWhileItAloneHoldsAnAcknowledgedCommit(t *testing.T) {
+func TestBrokenReplicaStaysWhileItAloneHoldsAnAcknowledgedCommit(t *testing.T) {
 	w := toScale(2).duplicateKey(2).held(1, "1:1-101", "").held(2, "1:1-100", "1:90-101")
 	w.then(Decide(w.Snapshot)).quiet(2)
 	if d := Decide(w.Snapshot); len(d.Status.InstanceNames) != 3 || d.Status.LeavingInstance != "c1-2" {
@@ -72,12 +72,12 @@ func TestABrokenReplicaStaysWhileItAloneHoldsAnAcknowledgedCommit(t *testing.T) 
 	}
 }
 
-// Reinit refuses a fenced instance.
-func TestScaleDownAdvisesEndingTheFenceOfAReplicaThatStays(t *testing.T) {
+// Reinit refuses a fenced instance, so it is not the advice here.
+func TestScaleDownAdvisesUnfencingAReplicaThatStays(t *testing.T) {
 	Want(t, Decide(toScale(2).fence(2).halt(2).Snapshot), HasMessage("c1-2 is fenced (kubectl cnmsql fence off c1 c1-2)"))
 }
 
-func TestARestartDoesNotWaitForWhatOnlyItCanFix(t *testing.T) {
+func TestRestartDoesNotWaitForWhatOnlyItCanFix(t *testing.T) {
 	noPlugin := func(ordinals ...int) *world {
 		w := toScale(3)
 		for _, n := range ordinals {
@@ -108,7 +108,7 @@ func TestARestartDoesNotWaitForWhatOnlyItCanFix(t *testing.T) {
 	}
 }
 
-func TestThePrimaryIsRestartedThoughAReplicaWaitsForItsNewSeries(t *testing.T) {
+func TestPrimaryIsRestartedThoughAReplicaWaitsForItsNewSeries(t *testing.T) {
 	cloning := func(w *world, n int) *world {
 		w.again(n).i(n).Pod.Ready = false
 		w.i(n).Report.MySQL, w.i(n).Report.Provision = nil, &protocol.Provision{Step: protocol.StepCloning, Attempts: 3, LastError: "error 3864"}

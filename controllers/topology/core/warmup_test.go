@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestARestartPromotesOnlyAReplicaThatHasLoadedItsBufferPool(t *testing.T) {
+func TestRestartPromotesOnlyAReplicaThatHasLoadedItsBufferPool(t *testing.T) {
 	loading, overdue := &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{Overdue: true}
 	for name, c := range map[string]struct {
 		second, third *protocol.BufferPoolLoad
@@ -35,13 +35,13 @@ func TestARestartPromotesOnlyAReplicaThatHasLoadedItsBufferPool(t *testing.T) {
 	}
 }
 
-func TestAGroupWaitsForTheBufferPoolBeforeItRestartsItsPrimary(t *testing.T) {
+func TestGroupWaitsForTheBufferPoolBeforeItRestartsItsPrimary(t *testing.T) {
 	w := grouped(3).restart("c1-1")
 	w.i(2).Report.BufferPoolLoad, w.i(3).Report.BufferPoolLoad = &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{}
 	restarts(t, Decide(w.Snapshot), "", api.ReasonRestartWaits, "c1-2 or c1-3 has loaded its buffer pool")
 }
 
-func TestAFailoverDoesNotWaitForTheBufferPool(t *testing.T) {
+func TestFailoverDoesNotWaitForTheBufferPool(t *testing.T) {
 	w := deadPrimary()
 	w.i(2).Report.BufferPoolLoad, w.i(3).Report.BufferPoolLoad = &protocol.BufferPoolLoad{}, &protocol.BufferPoolLoad{}
 	if m := Decide(w.Snapshot).Status.PrimaryTransition; m == nil || m.Kind != api.TransitionFailover {
@@ -49,7 +49,7 @@ func TestAFailoverDoesNotWaitForTheBufferPool(t *testing.T) {
 	}
 }
 
-func TestAFailbackWaitsForTheBufferPool(t *testing.T) {
+func TestFailbackWaitsForTheBufferPool(t *testing.T) {
 	for load, starts := range map[protocol.BufferPoolLoad]bool{{}: false, {Overdue: true}: true} {
 		w := sound()
 		w.Cluster.Spec.FailoverPolicy.PreferredPrimary = []string{"c1-3"}

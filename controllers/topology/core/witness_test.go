@@ -51,11 +51,11 @@ func (w *world) away(n int, since time.Duration) *world {
 }
 
 // Power fails everywhere, and the machines boot one after the other.
-func TestMachinesThatWentDownTogetherHaveTimeToBoot(t *testing.T) {
+func TestNodesThatWentDownTogetherGetTimeToBoot(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Minute)
 	w.i(3).Pod.Running, w.i(3).Pod.Trouble = false, "the Pod cannot be scheduled"
 	if d := Decide(w.Snapshot); d.Status.LastElection.Winner != "c1-2" {
-		t.Fatalf("c1-2 had heard the primary, and c1-3 has long been away: %+v", d.Status.LastElection)
+		t.Fatalf("c1-2 had reached the primary, and c1-3 has long been down: %+v", d.Status.LastElection)
 	}
 	w.i(2).Report.MySQL.Replication.HeartbeatAgeMillis, w.i(3).Unread = -1, time.Second // the operator was down as well
 	began := w.Now
@@ -73,8 +73,9 @@ func TestMachinesThatWentDownTogetherHaveTimeToBoot(t *testing.T) {
 	}
 }
 
-// Nodes are shut down one after the other, the primary's first, and boot minutes later. That time was no wait for the primary.
-func TestAPrimaryThatAloneHasItsCommitsIsWaitedForAnewAfterAnOutage(t *testing.T) {
+// Nodes are shut down one after the other, the primary's first, and boot minutes later. The downtime does not count
+// toward the wait for the primary.
+func TestWaitForAPrimaryWithUnreplicatedCommitsRestartsAfterAnOutage(t *testing.T) {
 	w := sound().held(2, "1:1-80", "").held(3, "1:1-80", "").lose(1).free()
 	w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync, w.Fresh = nil, nil, true
 	w.then(Decide(w.Snapshot))
@@ -91,12 +92,12 @@ func TestAPrimaryThatAloneHasItsCommitsIsWaitedForAnewAfterAnOutage(t *testing.T
 	}
 	w.Now = w.Now.Add(snapshot.ReturnTimeout)
 	if d := Decide(w.Snapshot); d.Status.PrimaryTransition == nil {
-		t.Errorf("45 s later nobody is promoted: %s", d.Status.PhaseReason)
+		t.Errorf("45 s later no promotion: %s", d.Status.PhaseReason)
 	}
 }
 
-// How long it has taken is judged by dates, and the operator's may be ahead.
-func TestAWitnessIsWaitedForHoweverLongItsPodSeemsToTake(t *testing.T) {
+// Whether a Pod is overdue is computed from timestamps, and the operator's clock may be ahead.
+func TestAckerIsAwaitedEvenIfItsPodIsOverdue(t *testing.T) {
 	for overdue, winner := range map[bool]string{true: "", false: "c1-2"} {
 		w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Second)
 		w.i(3).Pod.Running, w.i(3).Pod.Trouble, w.i(3).Pod.Overdue = false, "it does not start", overdue
@@ -106,8 +107,8 @@ func TestAWitnessIsWaitedForHoweverLongItsPodSeemsToTake(t *testing.T) {
 	}
 }
 
-// The wait has an end, though the candidate does not answer each time, and the primary starts again and again and had more than it.
-func TestTheWaitForMachinesThatBootIsNotBegunAnew(t *testing.T) {
+// The wait times out even if the candidate is sometimes unreachable, and the primary, which had more, keeps restarting.
+func TestWaitForBootingNodesIsNotRestarted(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, time.Second)
 	w.i(2).Report.MySQL.Replication.HeartbeatAgeMillis = -1
 	w.Cluster.Status.GTIDExecutedByInstance["c1-1"] = set("1:1-105").String()
@@ -130,11 +131,11 @@ func TestTheWaitForMachinesThatBootIsNotBegunAnew(t *testing.T) {
 		w.Now = w.Now.Add(5 * time.Second)
 	}
 	if took := w.Now.Sub(began); took < election.OutageTimeout {
-		t.Errorf("it has waited %s alone", took)
+		t.Errorf("it waited only %s", took)
 	}
 }
 
-func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T) {
+func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 	blocked := func(parts ...string) Check { return HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, parts...) }
 	lossless := All(IsMissing("c1-2", 0), HasRisk(Risk{}))
 	unacknowledged := HasRisk(Risk{Unacknowledged: true})
@@ -144,19 +145,19 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 		winner string
 		check  Check
 	}{
-		{"everybody answers", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", lossless},
-		{"one acknowledges, one is silent, required", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3) }, "",
+		{"all are reachable", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired) }, "c1-2", lossless},
+		{"one acknowledges, one is unreachable, required", func() *world { return deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3) }, "",
 			blocked("unreachable instances (c1-3)", "before c1-2 is promoted", "mysql.semiSync.dataDurability to preferred")},
-		{"one acknowledges, one has been silent for long, preferred", func() *world {
+		{"one acknowledges, one has long been unreachable, preferred", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout)
 		}, "c1-2", HasRisk(Risk{UnreadAckers: true})},
-		{"two acknowledge, one is silent, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", All(lossless, IsUnread("c1-3"), HasVerdict("c1-3"))},
+		{"two acknowledge, one is unreachable, required", func() *world { return deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3) }, "c1-2", All(lossless, IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"semi-sync is off, required", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil
 			return w
 		}, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
-		{"nobody has seen yet how many the primary waits for", func() *world {
+		{"the primary's acknowledgement count is not known yet", func() *world {
 			w := deadPrimary().acknowledged(2, api.DurabilityRequired).silence(3)
 			w.Cluster.Status.SemiSync = nil
 			return w
@@ -180,7 +181,7 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 		{"the same, and the winner has received all that was seen", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117").held(2, "1:1-100", "1:101-117")
 		}, "c1-2", All(unacknowledged, IsMissing("c1-2", 0))},
-		{"servers that are no instances acknowledged, required", func() *world {
+		{"external replicas acknowledged, required", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).outsiders()
 		}, "", blocked("external replicas", "c1-1 must come back", "mysql.semiSync.dataDurability to preferred", "accept the loss")},
 		{"the same, preferred", func() *world {
@@ -193,23 +194,23 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 			w.i(1).Report = report
 			return w
 		}, "c1-2", IsMissing("c1-2", 0)},
-		{"an earlier primary did", func() *world {
+		{"the lapse was an earlier primary's", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(2, "1:1-117")
 		}, "c1-2", lossless},
-		{"semi-sync is off, and the primary went on without before", func() *world {
+		{"semi-sync is off, and lapsed earlier", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
 			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
 			return w
 		}, "c1-2", lossless},
-		{"what it had cannot be read", func() *world {
+		{"the lapse's GTID set is unreadable", func() *world {
 			return deadPrimary().acknowledged(1, api.DurabilityPreferred).lapse(3, "").lapseText("garbage")
 		}, "", HasPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "status.semiSync.lapse.executed")},
-		{"who never had data acknowledged nothing", func() *world {
+		{"an instance that never had data acknowledged nothing", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired).silence(3)
 			delete(w.Cluster.Status.GTIDExecutedByInstance, "c1-3")
 			return w
 		}, "c1-2", lossless},
-		{"who lost its data and is made anew may have acknowledged", func() *world {
+		{"an instance that lost its data and is re-cloned may have acknowledged", func() *world {
 			w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 			w.i(3).Report.Provision, w.i(3).Report.MySQL = &protocol.Provision{Step: "cloning"}, nil
 			return w
@@ -234,9 +235,9 @@ func TestAFailoverThatMayLoseAnAcknowledgedCommitGoesOnOnlyIfItMay(t *testing.T)
 	}
 }
 
-// When all were ended at once they come back one after the other. Who is first does not take the role while another, that may
-// hold what was acknowledged, is expected back.
-func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T) {
+// Instances that stopped together come back one after the other. The first is not promoted while another, which may
+// hold an acknowledged commit, is expected back.
+func TestReplicasLostWithThePrimaryAreAwaitedUntilATimeout(t *testing.T) {
 	server := func(state protocol.ServerState) func(*world) {
 		return func(w *world) { w.i(3).Report.MySQL, w.i(3).Report.Server = nil, protocol.Server{State: state} }
 	}
@@ -253,30 +254,30 @@ func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T)
 		waits  bool
 	}{
 		{"its server is starting", server(protocol.ServerStarting), 10 * time.Second, true},
-		{"its server has ended and is about to be started", server(protocol.ServerDown), 10 * time.Second, true},
+		{"its server has exited and is about to restart", server(protocol.ServerDown), 10 * time.Second, true},
 		{"its server is being stopped", server(protocol.ServerStopping), 10 * time.Second, true},
-		{"its manager has just begun", provisioning(protocol.StepLocking, 0), 10 * time.Second, true},
+		{"its manager has just started", provisioning(protocol.StepLocking, 0), 10 * time.Second, true},
 		{"it has no data and waits for some", provisioning(protocol.StepWaiting, 0), 10 * time.Second, false},
 		{"its container is being started", func(w *world) { w.silence(3).i(3).Pod.Running = false }, 10 * time.Second, true},
-		{"its manager does not answer yet", func(w *world) { w.silence(3).i(3).Pod.Ready = false }, 10 * time.Second, true},
+		{"its manager is not reachable yet", func(w *world) { w.silence(3).i(3).Pod.Ready = false }, 10 * time.Second, true},
 		{"the primary failed long ago", func(w *world) { w.away(3, time.Second) }, time.Hour, true},
-		{"its Pod is being ended", func(w *world) { w.silence(3).i(3).Pod.Terminating = true }, 10 * time.Second, true},
-		{"its Pod is gone and made anew", func(w *world) { w.lose(3) }, 10 * time.Second, true},
-		{"it became silent a moment ago", func(w *world) { w.away(3, time.Second) }, 10 * time.Second, true},
+		{"its Pod is terminating", func(w *world) { w.silence(3).i(3).Pod.Terminating = true }, 10 * time.Second, true},
+		{"its Pod is gone and being recreated", func(w *world) { w.lose(3) }, 10 * time.Second, true},
+		{"it became unreachable a moment ago", func(w *world) { w.away(3, time.Second) }, 10 * time.Second, true},
 		{"for too long", func(w *world) { server(protocol.ServerStarting)(w); w.waited(snapshot.ReturnTimeout) }, snapshot.ReturnTimeout, false},
 		{"for some time", func(w *world) { server(protocol.ServerStarting)(w); w.waited(snapshot.ReturnTimeout - 5*time.Second) }, time.Hour, true},
 		{"for too long, after an earlier failure", func(w *world) { server(protocol.ServerStarting)(w); w.waited(time.Hour) }, 10 * time.Second, true},
-		{"for long, by an operator that is gone since", func(w *world) { server(protocol.ServerStarting)(w); w.waited(time.Hour) }, 2 * time.Hour, true},
-		{"it was away long before the primary failed", func(w *world) { w.away(3, snapshot.ReturnTimeout) }, 0, false},
+		{"for long, by an earlier operator", func(w *world) { server(protocol.ServerStarting)(w); w.waited(time.Hour) }, 2 * time.Hour, true},
+		{"it was down long before the primary failed", func(w *world) { w.away(3, snapshot.ReturnTimeout) }, 0, false},
 		{"its server does not start", func(w *world) { server(protocol.ServerDown)(w); w.i(3).Unread = snapshot.ReturnTimeout }, 0, false},
 		{"it cannot start", func(w *world) {
 			w.silence(3).i(3).Pod.Running, w.i(3).Pod.Trouble = false, "its image cannot be had"
 		}, 10 * time.Second, false},
-		{"its Pod cannot be made", func(w *world) { w.lose(3).i(3).Refused = "the quota is used up" }, 10 * time.Second, false},
+		{"its Pod cannot be created", func(w *world) { w.lose(3).i(3).Refused = "the quota is used up" }, 10 * time.Second, false},
 		{"its data are gone", func(w *world) { w.lose(3).i(3).MissingVolumes = []string{"c1-3"} }, 10 * time.Second, false},
 		{"its data are being deleted", func(w *world) { w.silence(3).i(3).Volumes[0].Terminating = true }, 10 * time.Second, false},
-		{"it is cloned anew", provisioning(protocol.StepCloning, 1), 10 * time.Second, false},
-		{"a person fenced it", func(w *world) { w.silence(3).Cluster.Status.FencedInstances = []string{"c1-3"} }, 10 * time.Second, false},
+		{"it is being re-cloned", provisioning(protocol.StepCloning, 1), 10 * time.Second, false},
+		{"it is fenced", func(w *world) { w.silence(3).Cluster.Status.FencedInstances = []string{"c1-3"} }, 10 * time.Second, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := deadPrimary().acknowledged(1, api.DurabilityPreferred)
@@ -289,9 +290,9 @@ func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T)
 				t.Fatalf("election %+v, transition %+v", e, d.Status.PrimaryTransition)
 			}
 			if tc.waits && (!strings.Contains(e.Verdict, "c1-3") || d.Recheck == 0) {
-				t.Errorf("verdict %q, looked at again after %s", e.Verdict, d.Recheck)
+				t.Errorf("verdict %q, recheck after %s", e.Verdict, d.Recheck)
 			}
-			// It goes on by itself: that is nothing to call somebody for.
+			// The failover continues without help, so it must not alert the user.
 			for kind, want := range map[string]metav1.ConditionStatus{api.ConditionFailoverBlocked: metav1.ConditionFalse, api.ConditionProgressing: metav1.ConditionTrue} {
 				if c := condition(d, kind); c.Status != want {
 					t.Errorf("%s is %s (%s)", kind, c.Status, c.Reason)
@@ -305,9 +306,9 @@ func TestReplicasThatWereLostWithThePrimaryAreWaitedForForSomeTime(t *testing.T)
 	}
 }
 
-// One whose winner could not finish is held again, long after the primary failed. Who was lost since may hold what was
-// acknowledged, the former winner included.
-func TestAnElectionThatIsHeldAgainWaitsAnew(t *testing.T) {
+// If the winner cannot finish, the election is repeated, long after the primary failed. Any instance lost since then
+// may hold an acknowledged commit, including the former winner.
+func TestRepeatedElectionRestartsTheWait(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityPreferred)
 	failed := metav1.NewMicroTime(w.Now.Add(-time.Hour))
 	w.Cluster.Status.PrimaryFailingSince = &failed
@@ -329,16 +330,16 @@ func TestAnElectionThatIsHeldAgainWaitsAnew(t *testing.T) {
 	}
 }
 
-func TestWhoIsWaitedForIsLookedAtAgainWhenItsOwnTimeIsOver(t *testing.T) {
+func TestAwaitedInstanceIsRecheckedAtItsOwnTimeout(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityPreferred).away(3, snapshot.ReturnTimeout-5*time.Second)
 	d := Decide(w.Snapshot)
 	if e := d.Status.LastElection; e == nil || e.Winner != "" || d.Recheck == 0 || d.Recheck > 5*time.Second {
-		t.Errorf("election %+v, looked at again after %s", e, d.Recheck)
+		t.Errorf("election %+v, recheck after %s", e, d.Recheck)
 	}
 }
 
-func TestThePrimaryThatCameBackNeedsNoWitnesses(t *testing.T) {
-	// A switchover to c1-2, which is lost with the lease in its hands; c1-1 is read-only.
+func TestReturnedPrimaryNeedsNoAckers(t *testing.T) {
+	// c1-2 was being promoted, and is lost while it holds the lease. c1-1 is read-only.
 	lost := func() *world {
 		w := sound().acknowledged(1, api.DurabilityRequired).silence(2)
 		w.transition(api.TransitionFailover, "c1-2")
@@ -378,14 +379,14 @@ func TestThePrimaryThatCameBackNeedsNoWitnesses(t *testing.T) {
 	}
 }
 
-// What the primary committed without acknowledgements is on it alone: the failover goes on when it can be read and a replica has
-// received the rest, and ends when it is writable again.
-func TestAFailoverHeldBackForThePrimaryGoesOnWithIt(t *testing.T) {
+// Only the primary has what it committed without acknowledgements. The failover continues once it can be read and a
+// replica has received the rest, and is cancelled if it becomes writable again.
+func TestFailoverBlockedByALapseContinuesOnceThePrimaryIsRead(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityRequired).lapse(3, "1:1-117")
 	primary := sound().i(1).Report
 	d := Decide(w.Snapshot)
 	if c := condition(d, api.ConditionFailoverBlocked); c.Reason != api.ReasonWitnessesMissing || c.Status != "True" || d.Recheck == 0 {
-		t.Errorf("condition %+v, looked at again after %s", c, d.Recheck)
+		t.Errorf("condition %+v, recheck after %s", c, d.Recheck)
 	}
 	w.then(d)
 	w.i(1).Report = primary
@@ -399,7 +400,7 @@ func TestAFailoverHeldBackForThePrimaryGoesOnWithIt(t *testing.T) {
 	}
 }
 
-func TestAFailoverHeldBackForAWitnessIsToldOnceAndGoesOnWhenItAnswers(t *testing.T) {
+func TestFailoverBlockedByAnAckerIsReportedOnceAndContinuesWhenItReturns(t *testing.T) {
 	w := deadPrimary().acknowledged(1, api.DurabilityRequired)
 	third := w.i(3).Report
 	d := Decide(w.silence(3).Snapshot)
@@ -408,11 +409,11 @@ func TestAFailoverHeldBackForAWitnessIsToldOnceAndGoesOnWhenItAnswers(t *testing
 		t.Errorf("condition %+v", c)
 	}
 	if d.Recheck == 0 {
-		t.Error("it is not looked at again")
+		t.Error("there is no recheck")
 	}
 	again := Decide(w.then(d).Snapshot)
 	if len(again.Events) > 0 {
-		t.Errorf("told again: %q", events(again))
+		t.Errorf("repeated events: %q", events(again))
 	}
 	if got := again.Status.LastElection; !got.At.Equal(&d.Status.LastElection.At) || got.Candidates[0].Eligible || got.Candidates[0].Reason != "waits for c1-3" {
 		t.Errorf("election %+v", got)

@@ -40,7 +40,7 @@ func aPod(name string) *corev1.Pod {
 	return pod
 }
 
-// read takes a Cluster and what belongs to it.
+// read returns the facts of a Cluster and its objects.
 func read(now time.Time, all ...any) *Facts {
 	var c *api.Cluster
 	var pods []corev1.Pod
@@ -71,7 +71,7 @@ func read(now time.Time, all ...any) *Facts {
 
 func snapshotAt(now time.Time, all ...any) snapshot.Snapshot { return read(now, all...).Snapshot() }
 
-func TestWhatIsToBeReplacedIsLookedForOnceTheChangeOfPrimaryIsOver(t *testing.T) {
+func TestReplacedIsEmptyDuringAPrimaryChange(t *testing.T) {
 	c := aCluster()
 	c.Annotations = map[string]string{api.AnnotationReinit: "c1-2"}
 	c.Status.InstanceNames, c.Status.CurrentPrimaryGeneration = []string{"c1-1", "c1-2"}, 3
@@ -83,7 +83,7 @@ func TestWhatIsToBeReplacedIsLookedForOnceTheChangeOfPrimaryIsOver(t *testing.T)
 	}
 }
 
-func TestWhatAManagerSaidCountsOnlyWhileThereIsItsPod(t *testing.T) {
+func TestReportCountsOnlyWhileItsPodExists(t *testing.T) {
 	f := read(start, aCluster(), aPod("c1-1"), objects.PVCs(aCluster(), "c1-2")[0])
 	f.Sights = map[string]Sight{
 		"c1-1": {Report: &protocol.Report{Instance: "c1-1"}, Age: time.Second, Asked: true, Unread: time.Minute},
@@ -98,7 +98,7 @@ func TestWhatAManagerSaidCountsOnlyWhileThereIsItsPod(t *testing.T) {
 	}
 }
 
-func TestWhoeverCannotBeAskedForWantOfACertificateIsSilent(t *testing.T) {
+func TestInstanceIsUnreachableWithoutAClientCertificate(t *testing.T) {
 	for _, established := range []bool{false, true} {
 		c := aCluster()
 		if established {
@@ -106,7 +106,7 @@ func TestWhoeverCannotBeAskedForWantOfACertificateIsSilent(t *testing.T) {
 		}
 		f := read(start, c, aPod("c1-1"))
 		if f.Snapshot().Instances[0].Asked {
-			t.Error("it counts as asked before anybody tried")
+			t.Error("it counts as queried before the first attempt")
 		}
 		f.Deaf = true
 		if asked := f.Snapshot().Instances[0].Asked; asked != established {
@@ -115,7 +115,7 @@ func TestWhoeverCannotBeAskedForWantOfACertificateIsSilent(t *testing.T) {
 	}
 }
 
-func TestAnInstanceWithoutANodeHasNotBeenReadSinceItHasNone(t *testing.T) {
+func TestUnscheduledInstanceIsUnreadSinceItLostItsNode(t *testing.T) {
 	pod := aPod("c1-2")
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(start.Add(-48 * time.Hour))}}
 	s := snapshotAt(start, aCluster(), aPod("c1-1"), pod)
@@ -140,8 +140,9 @@ func TestNodesAreThoseOfTheClustersOwnPods(t *testing.T) {
 	}
 }
 
-// What servers were made with, they have. A Pod that is made again needs no more than it does not start without.
-func TestAnInstanceWithDataNeedsNoPasswordThatItWasMadeWith(t *testing.T) {
+// A server keeps the passwords that it was initialized with. A recreated Pod needs only the Secrets that it cannot start
+// without.
+func TestInstanceWithDataNeedsNoBootstrapPasswords(t *testing.T) {
 	bad := metav1.Condition{Type: api.ConditionCredentialsReady, Status: metav1.ConditionFalse, Reason: api.ReasonSecretIncomplete, Message: "Secret c1-app: the password holds a line break"}
 	c := aCluster()
 	meta.SetStatusCondition(&c.Status.Conditions, bad)
@@ -167,14 +168,14 @@ func TestAnInstanceWithDataNeedsNoPasswordThatItWasMadeWith(t *testing.T) {
 	}
 }
 
-// What a Pod mounts and does not start without is looked for before it is made.
-func TestEverySecretThatAPodWaitsForIsLookedFor(t *testing.T) {
+// The operator checks that every Secret that a Pod requires exists before it creates the Pod.
+func TestEveryRequiredSecretOfAPodIsChecked(t *testing.T) {
 	c := aCluster()
 	c.Status.CurrentPrimary, c.Status.InstanceNames = "c1-1", []string{"c1-1"}
 	looked := Of(c, nil, nil).SecretNames()
 	check := func(name string, optional *bool) {
 		if (optional == nil || !*optional) && !slices.Contains(looked, name) {
-			t.Errorf("nobody looks whether %s is there", name)
+			t.Errorf("the Secret %s is not checked", name)
 		}
 	}
 	for _, v := range aPod("c1-1").Spec.Volumes {
@@ -189,8 +190,8 @@ func TestEverySecretThatAPodWaitsForIsLookedFor(t *testing.T) {
 	}
 }
 
-// A container that was killed is started again by the kubelet. Only one that has been away for long will not come back.
-func TestAPodIsStuckWhenItsServerNeverRanOrHasBeenAwayForLong(t *testing.T) {
+// The kubelet restarts a killed container. Only one that has long been down will not come back.
+func TestPodIsStuckIfItsServerNeverRanOrHasLongBeenDown(t *testing.T) {
 	never := unstartedPod()
 	killed := aPod("c1-1")
 	killed.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(start)}}
@@ -211,12 +212,12 @@ func TestAPodIsStuckWhenItsServerNeverRanOrHasBeenAwayForLong(t *testing.T) {
 			t.Errorf("%s: stuck %t", name, got.Stuck)
 		}
 		if name == "it was killed" && w.again != time.Second {
-			t.Errorf("looked at again after %s", w.again)
+			t.Errorf("recheck after %s", w.again)
 		}
 	}
 }
 
-func TestManagersAreKnownToHaveEndedByWhatTheirContainersLeft(t *testing.T) {
+func TestTerminationMessagesIdentifyExitedManagers(t *testing.T) {
 	ended := func(message string) *corev1.ContainerStateTerminated {
 		return &corev1.ContainerStateTerminated{ExitCode: 137, Message: message}
 	}
@@ -227,7 +228,7 @@ func TestManagersAreKnownToHaveEndedByWhatTheirContainersLeft(t *testing.T) {
 	}{
 		{"it runs", corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, corev1.ContainerState{}, nil},
 		{"it was started again", corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, corev1.ContainerState{Terminated: ended(protocol.EndedMessage("a"))}, []string{"a"}},
-		{"it has ended twice", corev1.ContainerState{Terminated: ended(protocol.EndedMessage("b"))}, corev1.ContainerState{Terminated: ended(protocol.EndedMessage("a"))}, []string{"b", "a"}},
+		{"it has exited twice", corev1.ContainerState{Terminated: ended(protocol.EndedMessage("b"))}, corev1.ContainerState{Terminated: ended(protocol.EndedMessage("a"))}, []string{"b", "a"}},
 		{"the kubelet does not know what became of it", corev1.ContainerState{Terminated: ended("The container could not be located when the pod was terminated")}, corev1.ContainerState{}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -240,8 +241,8 @@ func TestManagersAreKnownToHaveEndedByWhatTheirContainersLeft(t *testing.T) {
 	}
 }
 
-// On a node that cannot be reached the containers' condition stays as it was, and only the Pod's is set to False.
-func TestReadinessIsThePodsAndNeverItsContainers(t *testing.T) {
+// On an unreachable node ContainersReady keeps its value, and only the Pod's Ready condition becomes False.
+func TestReadinessIgnoresContainersReady(t *testing.T) {
 	pod := aPod("c1-1")
 	pod.Status.Conditions = []corev1.PodCondition{
 		{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: corev1.ConditionFalse},
@@ -255,7 +256,7 @@ func TestReadinessIsThePodsAndNeverItsContainers(t *testing.T) {
 	}
 }
 
-func TestPodThatEndedWithoutAnErrorHasEndedAllTheSame(t *testing.T) {
+func TestSucceededPodHasEnded(t *testing.T) {
 	pod := aPod("c1-1")
 	pod.Status.Phase = corev1.PodSucceeded
 	pod.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 0}}
@@ -264,8 +265,8 @@ func TestPodThatEndedWithoutAnErrorHasEndedAllTheSame(t *testing.T) {
 	}
 }
 
-// What is to be deleted is named by its UID, and a Pod that takes its time may be told to hurry.
-func TestClaimsAreToldFromOthersOfTheirNameAndGracePeriodsAreSeen(t *testing.T) {
+// A deletion names its PVC by UID, and may shorten the grace period of a terminating Pod.
+func TestSnapshotHasPVCUIDsOwnersAndGracePeriods(t *testing.T) {
 	pod, claim := aPod("c1-1"), objects.PVCs(aCluster(), "c1-1")[0]
 	pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = new(metav1.NewTime(start)), new(int64(1800))
 	claim.UID = "uid-of-claim"

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// PV-10: an expansion restarts a Pod only if it is offline, and never keeps away the Pod that its file system needs.
+// An expansion restarts a Pod only if it is offline, and never withholds the Pod that the file system resize needs.
 func TestWhatAnExpansionMeansForThePod(t *testing.T) {
 	for _, tc := range []struct {
 		name                       string
@@ -39,7 +39,7 @@ func TestWhatAnExpansionMeansForThePod(t *testing.T) {
 	}
 }
 
-func TestARestoredPVCIsNotRecreatedBeforeItIsBound(t *testing.T) {
+func TestRestoredPVCIsNotRecreatedBeforeItIsBound(t *testing.T) {
 	c := aCluster()
 	c.Spec.VolumeRetention = api.VolumesRetain
 	claim := objects.PVCs(c, "c1-1")[0]

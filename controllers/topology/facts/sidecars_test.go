@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-func TestASidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
+func TestSidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 	type statuses = []corev1.ContainerStatus
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
 	exited := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{FinishedAt: metav1.NewTime(start)}}
@@ -24,7 +24,7 @@ func TestASidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 	for name, tc := range map[string]struct {
 		init, containers statuses
 		after            time.Duration
-		says, reason     string
+		text, reason     string
 		unstable         bool
 	}{
 		"a missing image":    {nil, statuses{waits("agent", "ImagePullBackOff"), server}, 0, "sidecar agent cannot pull the image agent:1", api.ReasonSidecarNotReady, false},
@@ -43,7 +43,7 @@ func TestASidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 		pod := unstartedPod(corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse})
 		pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses = tc.init, tc.containers
 		got := podFacts(pod, "", &patience{now: start.Add(tc.after)})
-		if !strings.Contains(got.Trouble, tc.says) || got.TroubleReason != tc.reason || got.SidecarUnstable != tc.unstable {
+		if !strings.Contains(got.Trouble, tc.text) || got.TroubleReason != tc.reason || got.SidecarUnstable != tc.unstable {
 			t.Errorf("%s: %q, reason %q, unstable %t", name, got.Trouble, got.TroubleReason, got.SidecarUnstable)
 		}
 	}

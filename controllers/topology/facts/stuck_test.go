@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// unstartedPod is a Pod that was made at start, with a container that has never run.
+// unstartedPod is a Pod that was created at start, with a container that has never run.
 func unstartedPod(conditions ...corev1.PodCondition) *corev1.Pod {
 	pod := aPod("c1-1")
 	pod.CreationTimestamp = metav1.NewTime(start)
@@ -28,7 +28,7 @@ func unstartedPod(conditions ...corev1.PodCondition) *corev1.Pod {
 	return pod
 }
 
-func TestPodThatDoesNotStartSaysWhyAfterAWhile(t *testing.T) {
+func TestPodThatDoesNotStartIsReportedAfterATimeout(t *testing.T) {
 	scheduled := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}
 	sandbox := func(is corev1.ConditionStatus) corev1.PodCondition {
 		return corev1.PodCondition{Type: corev1.PodReadyToStartContainers, Status: is}
@@ -41,33 +41,33 @@ func TestPodThatDoesNotStartSaysWhyAfterAWhile(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pod          *corev1.Pod
 		after        time.Duration
-		says, reason string
+		text, reason string
 	}{
-		"no node":                      {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledShown, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
-		"no node, for another reason":  {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledShown, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a scheduler that nobody runs": {own, podPatience, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
-		"no scheduler":                 {unstartedPod(), podPatience, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a volume that is not mounted": {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podPatience, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
-		"a node that says nothing":     {unstartedPod(scheduled), podPatience, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
-		"an image that takes long":     {unstartedPod(scheduled, sandbox(corev1.ConditionTrue)), pullPatience, "still pulling an image", api.ReasonServerDoesNotStart},
+		"no node":                         {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledShown, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
+		"no node, for another reason":     {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledShown, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a scheduler that is not running": {own, podPatience, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
+		"no scheduler":                    {unstartedPod(), podPatience, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a volume that is not mounted":    {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podPatience, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
+		"a node that reports nothing":     {unstartedPod(scheduled), podPatience, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
+		"an image that takes long":        {unstartedPod(scheduled, sandbox(corev1.ConditionTrue)), pullPatience, "still pulling an image", api.ReasonServerDoesNotStart},
 	} {
 		t.Run(name, func(t *testing.T) {
 			early := &patience{now: start.Add(tc.after - time.Second)}
 			if got := podFacts(tc.pod, "", early); got.Trouble != "" || early.again != time.Second {
-				t.Errorf("a second too early: %q, looked at again after %s", got.Trouble, early.again)
+				t.Errorf("a second too early: %q, recheck after %s", got.Trouble, early.again)
 			}
-			if got := podFacts(tc.pod, "", &patience{now: start.Add(tc.after)}); !strings.Contains(got.Trouble, tc.says) || got.TroubleReason != tc.reason || got.Overdue != (tc.after > unscheduledShown) {
+			if got := podFacts(tc.pod, "", &patience{now: start.Add(tc.after)}); !strings.Contains(got.Trouble, tc.text) || got.TroubleReason != tc.reason || got.Overdue != (tc.after > unscheduledShown) {
 				t.Errorf("trouble %q, %q, overdue %v", got.Trouble, got.TroubleReason, got.Overdue)
 			}
 		})
 	}
 }
 
-func TestServerThatHasRunIsNotTakenForOneThatNeverStarts(t *testing.T) {
+func TestServerThatHasRunIsNotReportedAsNeverStarting(t *testing.T) {
 	scheduled := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}
 	for name, state := range map[string]corev1.ContainerStatus{
 		"runs":       {State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
-		"has ended":  {State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}},
+		"has exited": {State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}},
 		"runs again": {RestartCount: 1, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}},
 	} {
 		pod := unstartedPod(scheduled)
@@ -88,7 +88,7 @@ func TestWhatAContainerLacksIsNamedWithItsField(t *testing.T) {
 	}
 	key := corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "mine"}, Key: "k"}
 	server.Env = append(server.Env, corev1.EnvVar{Name: "TOKEN", ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &key}})
-	for text, want := range map[string]struct{ says, reason string }{
+	for text, want := range map[string]struct{ text, reason string }{
 		`configmap "settings" not found`:                                {"(spec.envFrom); create it, or correct that field", api.ReasonServerDoesNotStart},
 		`secret "tokens" not found`:                                     {"(spec.envFrom)", api.ReasonSecretMissing},
 		`secret "mine" not found`:                                       {"(spec.env, TOKEN)", api.ReasonSecretMissing},
@@ -100,7 +100,7 @@ func TestWhatAContainerLacksIsNamedWithItsField(t *testing.T) {
 			Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text},
 		}}}
 		got := podFacts(pod, "", &patience{now: start})
-		if !strings.Contains(got.Trouble, text) || !strings.Contains(got.Trouble, want.says) || got.TroubleReason != want.reason {
+		if !strings.Contains(got.Trouble, text) || !strings.Contains(got.Trouble, want.text) || got.TroubleReason != want.reason {
 			t.Errorf("trouble %q, %q", got.Trouble, got.TroubleReason)
 		}
 	}
@@ -113,7 +113,7 @@ func TestClaimThatNoProvisionerServesNamesClassAndProvisioner(t *testing.T) {
 		mode  storagev1.VolumeBindingMode
 		node  string
 		since time.Duration
-		says  bool
+		text  bool
 	}{
 		"at once, too early":         {storagev1.VolumeBindingImmediate, "", volumePatience - time.Second, false},
 		"at once":                    {storagev1.VolumeBindingImmediate, "", volumePatience, true},
@@ -132,11 +132,11 @@ func TestClaimThatNoProvisionerServesNamesClassAndProvisioner(t *testing.T) {
 			}
 			seen := snapshotAt(start.Add(tc.since), c, pod, claim, class)
 			got := seen.Instances[0].Volumes[0].Trouble
-			if want := "the provisioner nobody.example/disk of the storage class fast (spec.storage.storageClass) has not created its volume"; strings.Contains(got, want) != tc.says || tc.says == (got == "") {
+			if want := "the provisioner nobody.example/disk of the storage class fast (spec.storage.storageClass) has not created its volume"; strings.Contains(got, want) != tc.text || tc.text == (got == "") {
 				t.Errorf("trouble %q", got)
 			}
 			if early := strings.Contains(name, "early"); early && seen.Patience != time.Second {
-				t.Errorf("looked at again after %s", seen.Patience)
+				t.Errorf("recheck after %s", seen.Patience)
 			}
 		})
 	}
@@ -154,12 +154,12 @@ func TestClaimIsReportedByTheFieldThatNamesItsClass(t *testing.T) {
 	volumes := snapshotAt(start, existing...).Instances[0].Volumes
 	for n, want := range []string{"fast (spec.storage.pvcTemplate.storageClassName)", "slow (spec.binlogStorage.storageClass)"} {
 		if len(volumes) != 2 || !strings.Contains(volumes[n].Trouble, want) || !strings.Contains(volumes[n].Trouble, "create that class, or correct spec.") {
-			t.Errorf("volumes %+v: none says %q", volumes, want)
+			t.Errorf("volumes %+v: none has %q", volumes, want)
 		}
 	}
 }
 
-func TestClaimThatIsSmallerThanAskedForSaysSo(t *testing.T) {
+func TestPVCSmallerThanTheSpecIsReported(t *testing.T) {
 	c := aCluster()
 	claim := objects.PVCs(c, "c1-1")[0]
 	c.Spec.Storage.Size = resource.MustParse("2Gi")
@@ -177,7 +177,7 @@ func TestPodTrouble(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		change       func(*corev1.Pod)
-		says, reason string
+		text, reason string
 	}{
 		"running":       {func(*corev1.Pod) {}, "", ""},
 		"starting":      {waiting("ContainerCreating", ""), "", ""},
@@ -192,20 +192,20 @@ func TestPodTrouble(t *testing.T) {
 			waiting("CrashLoopBackOff", "back-off 5m0s")(p)
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Message: protocol.EndedMessage("a") + "the volume is locked\n"}
 		}, "crash-looping: the volume is locked", api.ReasonServerDoesNotStart},
-		"crash without words": {func(p *corev1.Pod) {
+		"crash without a message": {func(p *corev1.Pod) {
 			waiting("CrashLoopBackOff", "")(p)
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: "OOMKilled", ExitCode: 137}
 		}, "OOMKilled, exit code 137 (see kubectl logs ", api.ReasonServerDoesNotStart},
 		"unschedulable": {func(p *corev1.Pod) {
 			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: "0/3 nodes are available.", LastTransitionTime: metav1.NewTime(start.Add(-time.Minute))})
 		}, "0/3 nodes are available (see spec.resources", api.ReasonPodUnschedulable},
-		"on its way out": {func(p *corev1.Pod) { waiting("ErrImagePull", "")(p); p.DeletionTimestamp = &metav1.Time{Time: start} }, "", ""},
+		"terminating": {func(p *corev1.Pod) { waiting("ErrImagePull", "")(p); p.DeletionTimestamp = &metav1.Time{Time: start} }, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := aPod("c1-1")
 			tc.change(pod)
 			got := podFacts(pod, "", &patience{now: start})
-			if !strings.Contains(got.Trouble, tc.says) || (tc.says == "") != (got.Trouble == "") || got.TroubleReason != tc.reason {
+			if !strings.Contains(got.Trouble, tc.text) || (tc.text == "") != (got.Trouble == "") || got.TroubleReason != tc.reason {
 				t.Errorf("trouble %q, %q", got.Trouble, got.TroubleReason)
 			}
 		})
@@ -228,20 +228,20 @@ func TestClaimThatCannotBeServedNamesTheClass(t *testing.T) {
 	for name, tc := range map[string]struct {
 		asked   *string
 		classes []any
-		says    string
+		text    string
 	}{
-		"waits for its Pod":   {new("fast"), []any{class("fast", false)}, ""},
-		"no such class":       {new("fast"), []any{class("slow", false), class("big", false)}, "the storage class fast (spec.storage.storageClass) does not exist; available: big, slow; create that class, or"},
-		"no class at all":     {new("fast"), nil, "does not exist; available: none"},
-		"no default":          {nil, []any{class("slow", false)}, "spec.storage.storageClass is not set, and there is no default storage class; available: slow; mark a class as the default"},
-		"the default will do": {nil, []any{class("slow", true)}, ""},
-		"made by hand":        {new(""), nil, ""},
+		"waits for its Pod":      {new("fast"), []any{class("fast", false)}, ""},
+		"no such class":          {new("fast"), []any{class("slow", false), class("big", false)}, "the storage class fast (spec.storage.storageClass) does not exist; available: big, slow; create that class, or"},
+		"no class at all":        {new("fast"), nil, "does not exist; available: none"},
+		"no default":             {nil, []any{class("slow", false)}, "spec.storage.storageClass is not set, and there is no default storage class; available: slow; mark a class as the default"},
+		"the default will do":    {nil, []any{class("slow", true)}, ""},
+		"statically provisioned": {new(""), nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := aCluster()
 			claim := objects.PVCs(c, "c1-1")[0]
 			claim.Spec.StorageClassName, claim.Status.Phase = tc.asked, corev1.ClaimPending
-			if got := snapshotAt(start, append(tc.classes, c, claim)...).Instances[0].Volumes[0].Trouble; (tc.says == "") != (got == "") || !strings.Contains(got, tc.says) {
+			if got := snapshotAt(start, append(tc.classes, c, claim)...).Instances[0].Volumes[0].Trouble; (tc.text == "") != (got == "") || !strings.Contains(got, tc.text) {
 				t.Errorf("trouble %q", got)
 			}
 		})

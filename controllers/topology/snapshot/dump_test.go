@@ -11,9 +11,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// A field of the specification that a rule reads is written down; one that is not read is not, since it may hold
-// anything. This list is the choice for each of them.
-func TestEachFieldOfTheSpecificationIsWrittenDownOrLeftOutOnPurpose(t *testing.T) {
+// A dump has the spec fields that a rule reads. It omits the others, since they may hold anything. This list records the
+// choice for each field.
+func TestEachSpecFieldIsDumpedOrOmittedOnPurpose(t *testing.T) {
 	leftOut := []string{
 		"Description", "InheritedMetadata", "ImagePullPolicy", "ImagePullSecrets", "Storage", "BinlogStorage", "Bootstrap", "RootPasswordSecret",
 		"EnableSuperuserAccess", "Certificates", "Resources", "Affinity", "TopologySpreadConstraints", "PriorityClassName", "SchedulerName", "Env",
@@ -59,7 +59,7 @@ func fill(v reflect.Value, depth int) {
 	}
 }
 
-func TestADumpHasOnlyTheImageOfARevision(t *testing.T) {
+func TestDumpHasOnlyTheImageOfARevision(t *testing.T) {
 	c := &api.Cluster{Spec: api.ClusterSpec{ImageName: "mysql:8.4", PrimaryUpdateStrategy: api.UpdateUnsupervised}}
 	c.Spec.Env = []corev1.EnvVar{{Name: "TOKEN", Value: "private"}}
 	c.Spec.MySQL.Parameters = map[string]string{"init_connect": "private"}

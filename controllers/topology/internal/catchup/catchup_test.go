@@ -78,7 +78,7 @@ func TestWaitKeepsItsDeadlineThroughAnOperatorRestart(t *testing.T) {
 	forEachCause(t, func(g Gomega, c *cluster, _ api.TransitionCause) {
 		d, _ := c.wait(5 * time.Second)
 		since := d.Status.CatchUp.Since
-		// The new operator hears from one instance after another.
+		// The new operator gets the instances' reports one after another.
 		var reports [3]*protocol.Report
 		for n := range c.Instances {
 			reports[n], c.Instances[n].Report, c.Instances[n].Asked = c.Instances[n].Report, nil, false
@@ -119,14 +119,14 @@ func TestWhichTargetsStartAtOnce(t *testing.T) {
 		given  func(*cluster)
 		starts bool
 	}{
-		"it has everything":         {func(*cluster) {}, true},
-		"it keeps up":               {func(c *cluster) { c.lag(150*time.Millisecond, 2) }, true},
-		"its report is 2 s old":     {func(c *cluster) { c.lag(100*time.Millisecond, 2); stale(c, 2*time.Second) }, true},
-		"its report is 5 s old":     {func(c *cluster) { stale(c, 5*time.Second) }, false},
-		"it is 1 s behind":          {func(c *cluster) { c.lag(time.Second, 2) }, false},
-		"its receiver is 5 s late":  {func(c *cluster) { stale(c, 5*time.Second); c.Instances[1].Age = 0 }, false},
-		"the primary is being left": {func(c *cluster) { c.lag(time.Minute, 2, 3).Instances[0].Pod.Terminating = true }, true},
-		"the primary is unroutable": {func(c *cluster) { c.lag(time.Minute, 2).Instances[0].Pod.Ready = false }, true},
+		"it has everything":          {func(*cluster) {}, true},
+		"it keeps up":                {func(c *cluster) { c.lag(150*time.Millisecond, 2) }, true},
+		"its report is 2 s old":      {func(c *cluster) { c.lag(100*time.Millisecond, 2); stale(c, 2*time.Second) }, true},
+		"its report is 5 s old":      {func(c *cluster) { stale(c, 5*time.Second) }, false},
+		"it is 1 s behind":           {func(c *cluster) { c.lag(time.Second, 2) }, false},
+		"its receiver is 5 s late":   {func(c *cluster) { stale(c, 5*time.Second); c.Instances[1].Age = 0 }, false},
+		"the primary is terminating": {func(c *cluster) { c.lag(time.Minute, 2, 3).Instances[0].Pod.Terminating = true }, true},
+		"the primary is unroutable":  {func(c *cluster) { c.lag(time.Minute, 2).Instances[0].Pod.Ready = false }, true},
 		"the primary's disk is full": {func(c *cluster) {
 			c.lag(time.Minute, 2).Instances[0].Report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}}
 		}, true},

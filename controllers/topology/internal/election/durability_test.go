@@ -76,17 +76,17 @@ func TestElectionWithALostRelayLog(t *testing.T) {
 		given []change
 		want  outcome
 	}{
-		"preferred waits for the primary":              {nil, waits(snapshot.ReturnTimeout)},
-		"then it reports a possible loss":              {[]change{waited(snapshot.ReturnTimeout)}, risky},
-		"it waits longer after a power loss":           {[]change{powerLoss, waited(time.Minute)}, waits(OutageTimeout - time.Minute)},
-		"that wait ends too":                           {[]change{powerLoss, waited(OutageTimeout)}, risky},
-		"a primary without its volume is not awaited":  {[]change{powerLoss, volumeGone}, risky},
-		"required blocks":                              {[]change{required}, blocked},
-		"required blocks beyond the wait":              {[]change{required, powerLoss, volumeGone, waited(OutageTimeout)}, blocked},
-		"a replica that has caught up counts again":    {[]change{required, caughtUp}, safe},
-		"the other of two ackers has every commit":     {[]change{required, twoAcks}, safe},
-		"both of two ackers may have lost a commit":    {[]change{required, twoAcks, powerLoss}, blocked},
-		"a primary that was read shows what there was": {[]change{required, powerLoss, primaryRead}, safe},
+		"preferred waits for the primary":                     {nil, waits(snapshot.ReturnTimeout)},
+		"then it reports a possible loss":                     {[]change{waited(snapshot.ReturnTimeout)}, risky},
+		"it waits longer after a power loss":                  {[]change{powerLoss, waited(time.Minute)}, waits(OutageTimeout - time.Minute)},
+		"that wait ends too":                                  {[]change{powerLoss, waited(OutageTimeout)}, risky},
+		"a primary without its volume is not awaited":         {[]change{powerLoss, volumeGone}, risky},
+		"required blocks":                                     {[]change{required}, blocked},
+		"required blocks beyond the wait":                     {[]change{required, powerLoss, volumeGone, waited(OutageTimeout)}, blocked},
+		"a replica that has caught up counts again":           {[]change{required, caughtUp}, safe},
+		"the other of two ackers has every commit":            {[]change{required, twoAcks}, safe},
+		"both of two ackers may have lost a commit":           {[]change{required, twoAcks, powerLoss}, blocked},
+		"a primary that was read proves that nothing is lost": {[]change{required, powerLoss, primaryRead}, safe},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := afterNodeCrash(t)

@@ -16,7 +16,7 @@ func growing(t *testing.T) *world {
 	return w
 }
 
-func TestWhoIsAdmitted(t *testing.T) {
+func TestAdmission(t *testing.T) {
 	for title, c := range map[string]struct {
 		change func(*world)
 		want   []string
@@ -29,7 +29,7 @@ func TestWhoIsAdmitted(t *testing.T) {
 		}, names(1, 2, 3, 4)},
 		"not without data":   {func(w *world) { w.provisioning(4, protocol.StepRestarting) }, names(1, 2, 3, 5)},
 		"not while fenced":   {func(w *world) { w.status().FencedInstances = names(4) }, names(1, 2, 3, 5)},
-		"not without a view": {func(w *world) { w.silence(1) }, names(1, 2, 3)},
+		"not without a view": {func(w *world) { w.disconnect(1) }, names(1, 2, 3)},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := growing(t)
@@ -40,7 +40,7 @@ func TestWhoIsAdmitted(t *testing.T) {
 	}
 }
 
-func TestWhoIsUnlisted(t *testing.T) {
+func TestRemovalFromTheAdmittedList(t *testing.T) {
 	leaves := func(w *world) { w.status().LeavingInstance, w.i(3).Report.Role.Name = name(3), protocol.RoleLeaving }
 	removed := func(w *world) { w.Cluster.Spec.Instances, w.status().InstanceNames = 2, names(1, 2) }
 	discards := func(w *world) {
@@ -55,11 +55,11 @@ func TestWhoIsUnlisted(t *testing.T) {
 		"its volume is not locked yet": {func(w *world) { w.provisioning(3, protocol.StepLocking) }, true},
 		"it has left":                  {leaves, false},
 		"it has left with a commit that the primary has not applied": {func(w *world) { leaves(w.holds(3, "g:1-101")) }, true},
-		"it has left, and no view is agreed":                         {func(w *world) { leaves(w.silence(2)) }, true},
-		"it is to leave, and does not know":                          {func(w *world) { w.status().LeavingInstance = name(3) }, true},
-		"it was removed, and may still run":                          {func(w *world) { removed(w.silence(3)) }, true},
+		"it has left, and no view is agreed":                         {func(w *world) { leaves(w.disconnect(2)) }, true},
+		"it must leave, and has not seen that":                       {func(w *world) { w.status().LeavingInstance = name(3) }, true},
+		"it was removed, and may still run":                          {func(w *world) { removed(w.disconnect(3)) }, true},
 		"it was removed, and its Pod is gone":                        {func(w *world) { removed(w.removePod(3)) }, false},
-		"it is to be re-cloned, and still runs":                      {discards, true},
+		"its re-clone has begun, and it still runs":                  {discards, true},
 		"it is re-cloned":                                            {func(w *world) { discards(w.removePod(3)) }, false},
 		"its volume is gone":                                         {func(w *world) { w.removeVolume(3) }, false},
 		"its volume is empty":                                        {func(w *world) { w.provisioning(3, protocol.StepWaiting) }, false},
@@ -74,7 +74,7 @@ func TestWhoIsUnlisted(t *testing.T) {
 	}
 }
 
-func TestAnOutageBringsBackARemovedInstanceThatIsStillAdmitted(t *testing.T) {
+func TestOutageBringsBackARemovedInstanceThatIsStillAdmitted(t *testing.T) {
 	w := healthy(t).offline(1, 2).removePod(3)
 	w.Cluster.Spec.Instances, w.status().InstanceNames = 2, names(1, 2)
 	equal(t, "Pod created", acts(w.step(), core.CreatePod, 3), true)
@@ -82,7 +82,7 @@ func TestAnOutageBringsBackARemovedInstanceThatIsStillAdmitted(t *testing.T) {
 	equal(t, "target", w.pending().To, "c1-3")
 }
 
-func TestAnOutageCancelsARecloneThatHasDeletedNothing(t *testing.T) {
+func TestOutageCancelsARecloneThatHasDeletedNothing(t *testing.T) {
 	w := healthy(t).offline(1, 2).removePod(3)
 	w.status().Reinit = []api.ReinitStatus{{Instance: name(3), PodUID: "pod-c1-3", Claims: []api.DiscardedClaim{{Name: name(3), UID: "pvc-c1-3"}}}}
 	d := w.step()
@@ -94,9 +94,9 @@ func TestAnOutageCancelsARecloneThatHasDeletedNothing(t *testing.T) {
 func TestErrantTransactionsMarkAnInstanceUntilThePrimaryHasThem(t *testing.T) {
 	w := healthy(t).offline(3).view("1:4", 1, 1, 2).holds(3, "g:1-100,3:1-2")
 	w.i(3).Report.Role.Errant = set("3:1-2")
-	tells(t, w.step(), api.EventDiverged, "c1-3")
+	wantEvent(t, w.step(), api.EventDiverged, "c1-3")
 	w.offline(3).settles()
-	w.silence(3).step()
+	w.disconnect(3).step()
 	equal(t, "diverged", w.status().DivergedInstances, names(3))
 	w.offline(3).holds(3, "g:1-100,3:1-2").holds(1, "g:1-100,3:1-2").step()
 	equal(t, "diverged", w.status().DivergedInstances, nil)

@@ -14,10 +14,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestAGroupRestartsByItselfAfterACompleteOutage(t *testing.T) {
+func TestGroupRestartsByItselfAfterACompleteOutage(t *testing.T) {
 	w := outage(t)
 	attempt := w.pending().Attempt
-	w.shows(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1, c1-2, c1-3")
+	w.wantPhase(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1, c1-2, c1-3")
 	equal(t, "member", w.group().Members[0], api.GroupMember{Instance: "c1-1", State: api.MemberOffline})
 
 	w.holds(2, "g:1-101").answer(1, 2).step()
@@ -27,8 +27,8 @@ func TestAGroupRestartsByItselfAfterACompleteOutage(t *testing.T) {
 	equal(t, "queried", w.Fresh, true)
 	equal(t, "target", []string{w.pending().To, w.pending().Attempt}, []string{"c1-2", attempt})
 	equal(t, "restart", w.group().Restart, nil)
-	tells(t, d, api.EventGroupBootstrap, "c1-2")
-	w.shows(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "c1-2")
+	wantEvent(t, d, api.EventGroupBootstrap, "c1-2")
+	w.wantPhase(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "c1-2")
 	w.settles()
 
 	w.view("2:1", 2, 2).step()
@@ -39,7 +39,7 @@ func TestAGroupRestartsByItselfAfterACompleteOutage(t *testing.T) {
 	equal(t, "recoveries", len(w.group().Recoveries), 0)
 }
 
-func TestTheSamePrimaryAgainIsANewGenerationAndNoFailover(t *testing.T) {
+func TestRestartWithTheSamePrimaryIsANewGenerationButNoFailover(t *testing.T) {
 	w := outage(t).answer(1, 2, 3)
 	w.step()
 	d := w.view("2:1", 1, 1).step()
@@ -48,19 +48,19 @@ func TestTheSamePrimaryAgainIsANewGenerationAndNoFailover(t *testing.T) {
 	equal(t, "last failover", w.status().LastFailoverTarget, "")
 }
 
-func TestABootstrapStartsOnlyWhenNoGroupIsLeft(t *testing.T) {
+func TestBootstrapStartsOnlyWhenNoGroupIsLeft(t *testing.T) {
 	for title, c := range map[string]struct {
 		change func(*world)
 		starts bool
 	}{
-		"one runs, the others are silent": {func(w *world) { w.silence(1, 2).offline(3) }, true},
-		"one was expelled":                {func(w *world) { w.silence(1, 2).offline(3).i(3).Report.MySQL.Group.State = api.MemberError }, true},
-		"none runs":                       {func(w *world) { w.silence(1, 2, 3) }, false},
-		"the others were not asked":       {func(w *world) { w.forget(1, 2).offline(3) }, false},
-		"a peer has a majority":           {func(w *world) { w.silence(1, 2).offline(3).i(3).Report.Membership.MajorityAt = name(1) }, false},
-		"one is in a minority":            {func(w *world) { w.silence(1).offline(2).suspect(1, 2) }, false},
+		"one runs, the others are unreachable": {func(w *world) { w.disconnect(1, 2).offline(3) }, true},
+		"one was expelled":                     {func(w *world) { w.disconnect(1, 2).offline(3).i(3).Report.MySQL.Group.State = api.MemberError }, true},
+		"none runs":                            {func(w *world) { w.disconnect(1, 2, 3) }, false},
+		"the others were not queried":          {func(w *world) { w.forget(1, 2).offline(3) }, false},
+		"a peer has a majority":                {func(w *world) { w.disconnect(1, 2).offline(3).i(3).Report.Membership.MajorityAt = name(1) }, false},
+		"one is in a minority":                 {func(w *world) { w.disconnect(1).offline(2).suspect(1, 2) }, false},
 		"one stays in a minority": {func(w *world) {
-			w.silence(1, 2).suspect(1, 2).step()
+			w.disconnect(1, 2).suspect(1, 2).step()
 			w.after(quorum.MinorityTimeout)
 		}, true},
 		"a switchover was running": {func(w *world) {
@@ -77,7 +77,7 @@ func TestABootstrapStartsOnlyWhenNoGroupIsLeft(t *testing.T) {
 	}
 }
 
-func TestTheChoiceOfTheTarget(t *testing.T) {
+func TestBootstrapTarget(t *testing.T) {
 	prefer := func(w *world, n int) { w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{PreferredPrimary: names(n)} }
 	diverge := func(w *world, n int, errant string) {
 		w.status().DivergedInstances, w.status().Divergence = names(n), []api.Divergence{{Instance: name(n), GTIDSet: set(errant).String()}}
@@ -106,7 +106,7 @@ func TestTheChoiceOfTheTarget(t *testing.T) {
 			w.answer(1, 2, 3).step()
 			equal(t, "target", w.pending().To, c.want)
 			if c.want == "" {
-				w.shows(api.PhaseBlocked, api.ReasonNoSafeCandidate, "kubectl cnmsql accept-loss c1")
+				w.wantPhase(api.PhaseBlocked, api.ReasonNoSafeCandidate, "kubectl cnmsql accept-loss c1")
 			}
 			w.settles()
 		})
@@ -119,27 +119,27 @@ func TestEveryAdmittedInstanceIsAwaited(t *testing.T) {
 		// atOnce is in the message if the Cluster is Blocked without delay.
 		atOnce string
 	}{
-		"it is silent":                  {func(w *world) { w.silence(2) }, ""},
-		"it has no Pod":                 {func(w *world) { w.removePod(2) }, ""},
-		"it has not answered":           {func(w *world) { w.offline(2) }, ""},
-		"it answers another attempt":    {func(w *world) { w.i(2).Report.Membership.Bootstrap.Attempt = "earlier" }, ""},
-		"its server was not read":       {func(w *world) { w.i(2).Report.MySQL = nil }, ""},
-		"it is stopping":                {func(w *world) { w.i(2).Pod.Terminating = true }, ""},
-		"it is in a group all the same": {func(w *world) { w.sees(2, "1:3", 1, 1, 2, 3).suspect(1, 3).answer(2) }, ""},
-		"it is fenced":                  {func(w *world) { w.status().FencedInstances = names(2) }, "fence off c1 c1-2"},
-		"its volume is gone":            {func(w *world) { w.removeVolume(2) }, "c1-2 (its data is gone)"},
-		"its volume is empty":           {func(w *world) { w.provisioning(2, protocol.StepWaiting) }, "c1-2 (its data is gone)"},
+		"it is unreachable":          {func(w *world) { w.disconnect(2) }, ""},
+		"it has no Pod":              {func(w *world) { w.removePod(2) }, ""},
+		"it has not answered":        {func(w *world) { w.offline(2) }, ""},
+		"it answers another attempt": {func(w *world) { w.i(2).Report.Membership.Bootstrap.Attempt = "earlier" }, ""},
+		"its server was not read":    {func(w *world) { w.i(2).Report.MySQL = nil }, ""},
+		"it is stopping":             {func(w *world) { w.i(2).Pod.Terminating = true }, ""},
+		"it is still in a group":     {func(w *world) { w.sees(2, "1:3", 1, 1, 2, 3).suspect(1, 3).answer(2) }, ""},
+		"it is fenced":               {func(w *world) { w.status().FencedInstances = names(2) }, "fence off c1 c1-2"},
+		"its volume is gone":         {func(w *world) { w.removeVolume(2) }, "c1-2 (its data is gone)"},
+		"its volume is empty":        {func(w *world) { w.provisioning(2, protocol.StepWaiting) }, "c1-2 (its data is gone)"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := outage(t).answer(1, 2, 3)
 			c.change(w)
 			d := w.step()
 			if c.atOnce == "" {
-				w.shows(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-2")
+				w.wantPhase(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-2")
 				d = w.after(quorum.StartTimeout).step()
 			}
-			w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "c1-2", c.atOnce, "kubectl cnmsql group recover c1")
-			tells(t, d, api.EventQuorumLost, "c1-2")
+			w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "c1-2", c.atOnce, "kubectl cnmsql group recover c1")
+			wantEvent(t, d, api.EventQuorumLost, "c1-2")
 			equal(t, "restart", w.group().Restart, &api.GroupRestart{
 				Attempt: w.pending().Attempt, Awaited: names(2), Candidate: "c1-1", GTIDSet: set("g:1-100").String(),
 			})
@@ -149,34 +149,34 @@ func TestEveryAdmittedInstanceIsAwaited(t *testing.T) {
 	}
 }
 
-func TestAQuorumIsLostOnlyWhileAnInstanceIsMissing(t *testing.T) {
-	w := healthy(t).silence(1, 2, 3)
+func TestQuorumIsLostOnlyWhileAnInstanceIsMissing(t *testing.T) {
+	w := healthy(t).disconnect(1, 2, 3)
 	w.step()
 	w.after(snapshot.ReturnTimeout).step()
-	w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1, c1-2, c1-3")
+	w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1, c1-2, c1-3")
 
 	w.offline(1, 2, 3).step()
-	w.shows(api.PhaseFailingOver, api.ReasonNoAgreedView)
+	w.wantPhase(api.PhaseFailingOver, api.ReasonNoAgreedView)
 	w.answer(1, 2, 3).step()
 
 	// The target withdraws its answer while it starts the group.
 	w.offline(1).after(2 * time.Second).step()
-	w.shows(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "c1-1")
+	w.wantPhase(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "c1-1")
 	equal(t, "restart", w.group().Restart, nil)
 	w.after(quorum.StartTimeout).step()
-	w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1")
+	w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1")
 }
 
-func TestAnInstanceThatWasNeverAdmittedIsNotAwaited(t *testing.T) {
+func TestInstanceThatWasNeverAdmittedIsNotAwaited(t *testing.T) {
 	w := outage(t).add(4).provisioning(4, protocol.StepCloning)
 	w.status().InstanceNames = names(1, 2, 3, 4)
 	w.answer(1, 2, 3).step()
 	equal(t, "target", w.pending().To, "c1-1")
 }
 
-func TestALivingGroupEndsTheAttempt(t *testing.T) {
+func TestRunningGroupAbortsTheBootstrap(t *testing.T) {
 	for title, change := range map[string]func(*world){
-		"an instance refuses":   func(w *world) { w.says(3, protocol.BootstrapRefused) },
+		"an instance refuses":   func(w *world) { w.answerWith(3, protocol.BootstrapRefused) },
 		"a peer has a majority": func(w *world) { w.i(3).Report.Membership.MajorityAt = name(1) },
 		"the group reports":     func(w *world) { w.view("1:4", 1, 1, 2) },
 	} {
@@ -192,13 +192,13 @@ func TestALivingGroupEndsTheAttempt(t *testing.T) {
 	}
 }
 
-func TestAFailedTargetMustAnswerTheNextAttempt(t *testing.T) {
+func TestFailedTargetMustAnswerTheNextAttempt(t *testing.T) {
 	for _, outcome := range []protocol.BootstrapOutcome{protocol.BootstrapSpent, protocol.BootstrapRefused} {
 		t.Run(string(outcome), func(t *testing.T) {
 			w := outage(t).answer(1, 2, 3)
 			w.step()
 			first := w.pending().Attempt
-			w.says(1, outcome).step()
+			w.answerWith(1, outcome).step()
 			equal(t, "attempt before the pause", w.pending().Attempt, first)
 
 			w.after(quorum.RetryPause).step()
@@ -218,13 +218,13 @@ func TestOnlyTheTargetCanEndItsAttempt(t *testing.T) {
 		change  func(*world)
 		awaited []string
 	}{
-		"another goes silent":        {func(w *world) { w.silence(2) }, nil},
-		"another sees the new group": {func(w *world) { w.says(2, protocol.BootstrapRefused) }, nil},
-		"another starts a group":     {func(w *world) { w.view("5:1", 2, 2) }, nil},
+		"another becomes unreachable": {func(w *world) { w.disconnect(2) }, nil},
+		"another sees the new group":  {func(w *world) { w.answerWith(2, protocol.BootstrapRefused) }, nil},
+		"another starts a group":      {func(w *world) { w.view("5:1", 2, 2) }, nil},
 		"the target is coming ONLINE": {func(w *world) {
-			w.view("2:1", 1, 1).says(1, protocol.BootstrapRefused).i(1).Report.MySQL.Group.State = api.MemberRecovering
+			w.view("2:1", 1, 1).answerWith(1, protocol.BootstrapRefused).i(1).Report.MySQL.Group.State = api.MemberRecovering
 		}, nil},
-		"the target goes silent": {func(w *world) { w.silence(1) }, names(1)},
+		"the target becomes unreachable": {func(w *world) { w.disconnect(1) }, names(1)},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := outage(t).answer(1, 2, 3)
@@ -235,7 +235,7 @@ func TestOnlyTheTargetCanEndItsAttempt(t *testing.T) {
 			equal(t, "transition", w.pending(), before)
 			if c.awaited != nil {
 				equal(t, "awaited", w.group().Restart.Awaited, c.awaited)
-				w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1")
+				w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1")
 			}
 		})
 	}
@@ -249,13 +249,13 @@ func TestWakingUpIsNoLostQuorum(t *testing.T) {
 	w.removePod(2).offline(3).step()
 	equal(t, "transition while stopping", w.pending().Kind, "")
 	w.removePod(3).step()
-	w.shows(api.PhaseHibernated, api.ReasonHibernated)
+	w.wantPhase(api.PhaseHibernated, api.ReasonHibernated)
 	equal(t, "quorum", w.group().HasQuorum, false)
 
 	w.after(time.Hour).annotate(api.AnnotationHibernation, "off").step()
 	w.after(time.Minute).add(3).step()
 	w.after(5 * time.Minute).answer(3).step()
-	w.shows(api.PhaseProvisioning, api.ReasonNoAgreedView, "c1-1, c1-2")
+	w.wantPhase(api.PhaseProvisioning, api.ReasonNoAgreedView, "c1-1, c1-2")
 	w.add(1).add(2).holds(2, "g:1-101").answer(1, 2).step()
 	d := w.view("2:1", 2, 2).step()
 	equal(t, "cause", d.Promoted.Cause, api.CauseBootstrap)
@@ -270,10 +270,10 @@ func TestHibernationDropsABootstrapOnceNoTargetCanRunIt(t *testing.T) {
 	equal(t, "target while its Pod runs", w.pending().To, "c1-2")
 	w.removePod(2).step()
 	equal(t, "transition", w.status().PrimaryTransition, nil)
-	w.shows(api.PhaseHibernated, api.ReasonHibernated)
+	w.wantPhase(api.PhaseHibernated, api.ReasonHibernated)
 }
 
-func TestTheOnlyInstance(t *testing.T) {
+func TestOnlyInstance(t *testing.T) {
 	single := func(t *testing.T) *world {
 		t.Helper()
 		w := healthy(t)
@@ -284,7 +284,7 @@ func TestTheOnlyInstance(t *testing.T) {
 	t.Run("restarts without a lost quorum", func(t *testing.T) {
 		w := single(t).removePod(1)
 		w.step()
-		w.shows(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1")
+		w.wantPhase(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1")
 		w.after(20 * time.Second).add(1).step()
 		w.holds(1, "g:1-100,1:1").answer(1).step()
 		equal(t, "target", w.pending().To, "c1-1")
@@ -292,7 +292,7 @@ func TestTheOnlyInstance(t *testing.T) {
 	t.Run("gets no empty volume", func(t *testing.T) {
 		w := single(t).removeVolume(1)
 		d := w.step()
-		w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "recreate it from a backup")
+		w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "recreate it from a backup")
 		equal(t, "volume created", acts(d, core.CreateVolumes, 1), false)
 	})
 }

@@ -25,12 +25,12 @@ func (w *world) loseStatus() *world {
 	return w
 }
 
-func TestALostExclusionIsRestoredBesideARunningGroup(t *testing.T) {
+func TestLostExclusionIsRestoredBesideARunningGroup(t *testing.T) {
 	r := recovery(0, "g:1-90")
-	w := healthy(t).silence(1, 2).view("2:1", 3, 3).holds(3, "g:1-200").records(3, r).loseStatus()
+	w := healthy(t).disconnect(1, 2).view("2:1", 3, 3).holds(3, "g:1-200").records(3, r).loseStatus()
 	w.step()
 	equal(t, "recoveries", w.group().Recoveries, []api.GroupRecovery{r})
-	equal(t, "excluded while silent", w.excluded(), nil)
+	equal(t, "excluded while unreachable", w.excluded(), nil)
 
 	w.offline(1, 2).records(1).holds(2, "g:1-90").records(2).step()
 	equal(t, "excluded", w.group().Excluded, []api.ExcludedMember{{Instance: name(1), GTIDSet: r.GTIDSet}})
@@ -39,7 +39,7 @@ func TestALostExclusionIsRestoredBesideARunningGroup(t *testing.T) {
 	w.settles()
 }
 
-func TestALostStatusDoesNotRestartTheGroupFromWhatARecoveryGaveUp(t *testing.T) {
+func TestLostStatusDoesNotRestartTheGroupFromWhatARecoveryGaveUp(t *testing.T) {
 	earlier, later := recovery(time.Hour, "g:1-80"), recovery(0, "g:1-90")
 	for title, first := range map[string][]api.GroupRecovery{"it missed the recovery": nil, "it is from an earlier recovery": {earlier}} {
 		t.Run(title, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestALostStatusDoesNotRestartTheGroupFromWhatARecoveryGaveUp(t *testing.T) 
 	}
 }
 
-func TestAVolumeWithoutAHistoryIsNotExcluded(t *testing.T) {
+func TestVolumeWithoutAHistoryIsNotExcluded(t *testing.T) {
 	w := healthy(t).offline(1).view("2:2", 3, 2, 3).records(3, recovery(0, "g:1-90")).loseStatus()
 	w.step()
 	equal(t, "excluded", w.excluded(), nil)

@@ -15,12 +15,12 @@ func TestOnlyAnAgreedViewIsMirrored(t *testing.T) {
 		view    string
 	}{
 		"all report a new primary":       {func(w *world) { w.view("1:3", 2, 1, 2, 3) }, 2, "1:3"},
-		"the survivors elect":            {func(w *world) { w.silence(1).view("1:4", 2, 2, 3) }, 2, "1:4"},
+		"the survivors elect":            {func(w *world) { w.disconnect(1).view("1:4", 2, 2, 3) }, 2, "1:4"},
 		"the old primary is behind":      {func(w *world) { w.view("1:4", 2, 2, 3) }, 2, "1:4"},
-		"one report of two":              {func(w *world) { w.silence(1).sees(2, "1:4", 2, 2, 3) }, 1, "1:3"},
+		"one report of two":              {func(w *world) { w.disconnect(1).sees(2, "1:4", 2, 2, 3) }, 1, "1:3"},
 		"one report of three":            {func(w *world) { w.sees(2, "1:3", 2, 1, 2, 3) }, 1, "1:3"},
-		"a majority without its primary": {func(w *world) { w.view("1:3", 2, 1, 2, 3).silence(2) }, 1, "1:3"},
-		"the same primary in two views":  {func(w *world) { w.silence(1).sees(2, "1:4", 2, 2, 3).sees(3, "1:5", 2, 2, 3) }, 1, "1:3"},
+		"a majority without its primary": {func(w *world) { w.view("1:3", 2, 1, 2, 3).disconnect(2) }, 1, "1:3"},
+		"the same primary in two views":  {func(w *world) { w.disconnect(1).sees(2, "1:4", 2, 2, 3).sees(3, "1:5", 2, 2, 3) }, 1, "1:3"},
 		"an earlier view":                {func(w *world) { w.view("1:2", 2, 1, 2, 3) }, 1, "1:3"},
 		"the later of two agreed views":  {func(w *world) { w.sees(3, "1:10", 3, 3) }, 3, "1:10"},
 		"the primary has no majority":    {func(w *world) { w.view("1:3", 2, 1, 2, 3).suspect(1, 3) }, 1, "1:3"},
@@ -28,12 +28,12 @@ func TestOnlyAnAgreedViewIsMirrored(t *testing.T) {
 			w.view("1:3", 2, 1, 2, 3).i(2).Report.MySQL.Group.State = api.MemberRecovering
 		}, 1, "1:3"},
 		"a vote from another group": {func(w *world) {
-			w.silence(1).view("1:4", 2, 2, 3).i(3).Report.MySQL.Group.Name = uuid(7)
+			w.disconnect(1).view("1:4", 2, 2, 3).i(3).Report.MySQL.Group.Name = uuid(7)
 		}, 1, "1:3"},
-		"a group started by hand beside ours":       {func(w *world) { w.view("1:4", 1, 1, 2).view("2:1", 3, 3) }, 1, "1:4"},
-		"a group started by hand, others silent":    {func(w *world) { w.silence(1, 2).view("2:1", 3, 3) }, 1, "1:3"},
-		"a group started by hand that lacks writes": {func(w *world) { w.offline(1, 2).view("2:1", 3, 3).holds(3, "g:1-90") }, 1, "1:3"},
-		"a group started by hand that has all":      {func(w *world) { w.offline(1, 2).view("2:1", 3, 3) }, 3, "2:1"},
+		"a group started by hand beside ours":         {func(w *world) { w.view("1:4", 1, 1, 2).view("2:1", 3, 3) }, 1, "1:4"},
+		"a group started by hand, others unreachable": {func(w *world) { w.disconnect(1, 2).view("2:1", 3, 3) }, 1, "1:3"},
+		"a group started by hand that lacks writes":   {func(w *world) { w.offline(1, 2).view("2:1", 3, 3).holds(3, "g:1-90") }, 1, "1:3"},
+		"a group started by hand that has all":        {func(w *world) { w.offline(1, 2).view("2:1", 3, 3) }, 3, "2:1"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := healthy(t)
@@ -46,10 +46,10 @@ func TestOnlyAnAgreedViewIsMirrored(t *testing.T) {
 	}
 }
 
-func TestAFailoverIsMirroredInOneWriteWithoutQueries(t *testing.T) {
-	w := healthy(t).silence(1).suspect(1)
+func TestFailoverIsMirroredInOneWriteWithoutQueries(t *testing.T) {
+	w := healthy(t).disconnect(1).suspect(1)
 	w.step()
-	w.shows(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1")
+	w.wantPhase(api.PhaseFailingOver, api.ReasonNoAgreedView, "c1-1")
 	equal(t, "quorum during the election", w.group().HasQuorum, true)
 
 	d := w.after(2*time.Second).view("1:4", 2, 2, 3).holds(2, "g:1-120").step()
@@ -67,7 +67,7 @@ func TestAFailoverIsMirroredInOneWriteWithoutQueries(t *testing.T) {
 	equal(t, "maxima", []int32{w.group().ObservedViewMax, w.group().ObservedOnlineMax}, []int32{3, 3})
 	equal(t, "admitted", w.group().Admitted, names(1, 2, 3))
 	equal(t, "annotation", w.Cluster.Annotations[api.AnnotationLastFailoverTarget], "c1-2")
-	tells(t, d, api.EventPromoted, "c1-2 is the primary (failover, generation 4)")
+	wantEvent(t, d, api.EventPromoted, "c1-2 is the primary (failover, generation 4)")
 	w.settles()
 }
 
@@ -77,9 +77,9 @@ func TestOnlyAnUnplannedChangeIsRecordedAsAFailover(t *testing.T) {
 		cause  api.TransitionCause
 		record string
 	}{
-		"the primary is lost": {func(w *world) { w.silence(1).view("1:4", 2, 2, 3) }, api.CauseFailed, "c1-2"},
+		"the primary is lost": {func(w *world) { w.disconnect(1).view("1:4", 2, 2, 3) }, api.CauseFailed, "c1-2"},
 		"its Pod terminates on a lost node": {func(w *world) {
-			w.silence(1).view("1:4", 2, 2, 3).i(1).Pod.Terminating = true
+			w.disconnect(1).view("1:4", 2, 2, 3).i(1).Pod.Terminating = true
 		}, api.CauseFailed, "c1-2"},
 		"it stops":     {func(w *world) { w.offline(1).view("1:4", 2, 2, 3).i(1).Report.Stopping = true }, api.CauseStopping, ""},
 		"it is fenced": {func(w *world) { w.offline(1).view("1:4", 2, 2, 3).status().FencedInstances = names(1) }, api.CauseFenced, ""},
@@ -107,15 +107,15 @@ func TestOnlyAnUnplannedChangeIsRecordedAsAFailover(t *testing.T) {
 	}
 }
 
-func TestAnIdleGroupCausesNoWrites(t *testing.T) {
+func TestIdleGroupCausesNoWrites(t *testing.T) {
 	w := healthy(t)
-	w.shows(api.PhaseReady, api.ReasonHealthy)
+	w.wantPhase(api.PhaseReady, api.ReasonHealthy)
 	equal(t, "name", w.group().GroupName, groupName)
 	w.settles()
 	w.after(time.Hour).settles()
 }
 
-func TestAnOperatorRestartChangesNothing(t *testing.T) {
+func TestOperatorRestartChangesNothing(t *testing.T) {
 	for title, start := range map[string]func(*testing.T) *world{"healthy": healthy, "waiting for instances": stranded} {
 		t.Run(title, func(t *testing.T) {
 			w := start(t)
@@ -134,12 +134,12 @@ func TestQuorumIsClearedOnlyOnEvidence(t *testing.T) {
 		change func(*world)
 		quorum bool
 	}{
-		"the views differ for a moment":         {func(w *world) { w.sees(1, "1:4", 1, 1, 2).silence(3) }, true},
-		"the first report is from an outsider":  {func(w *world) { w.forget(1, 2).offline(3) }, true},
-		"only the operator cannot reach them":   {func(w *world) { w.silence(1, 2, 3).i(1).Pod.Ready = true }, true},
-		"an outsider reaches a majority":        {func(w *world) { w.silence(1, 2).offline(3).i(3).Report.Membership.MajorityAt = name(1) }, true},
-		"a survivor has lost the majority":      {func(w *world) { w.silence(1, 2).suspect(1, 2).i(1).Pod.Ready = true }, false},
-		"no instance answers and none is Ready": {func(w *world) { w.silence(1, 2, 3) }, false},
+		"the views differ for a moment":         {func(w *world) { w.sees(1, "1:4", 1, 1, 2).disconnect(3) }, true},
+		"the first report is from a non-member": {func(w *world) { w.forget(1, 2).offline(3) }, true},
+		"only the operator cannot reach them":   {func(w *world) { w.disconnect(1, 2, 3).i(1).Pod.Ready = true }, true},
+		"a non-member reaches a majority":       {func(w *world) { w.disconnect(1, 2).offline(3).i(3).Report.Membership.MajorityAt = name(1) }, true},
+		"a survivor has lost the majority":      {func(w *world) { w.disconnect(1, 2).suspect(1, 2).i(1).Pod.Ready = true }, false},
+		"no instance answers and none is Ready": {func(w *world) { w.disconnect(1, 2, 3) }, false},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := healthy(t)
@@ -152,14 +152,14 @@ func TestQuorumIsClearedOnlyOnEvidence(t *testing.T) {
 	}
 }
 
-func TestTheProtocolFollowsOnceAllRunOneVersion(t *testing.T) {
+func TestProtocolFollowsOnceAllRunOneVersion(t *testing.T) {
 	upgrade := func(m *protocol.GroupMember) { m.Version = "9.7.0" }
 	w := healthy(t)
 	equal(t, "protocol", w.group().CommunicationProtocol, "8.0.27")
 	w.row(1, upgrade).row(2, upgrade).step()
 	equal(t, "with two versions", w.group().CommunicationProtocolTarget, "8.4.6")
 	w.offline(3).view("1:4", 1, 1, 2).row(1, upgrade).row(2, upgrade).step()
-	equal(t, "with one away", w.group().CommunicationProtocolTarget, "8.4.6")
+	equal(t, "with one down", w.group().CommunicationProtocolTarget, "8.4.6")
 	w.view("1:5", 1, 1, 2, 3).row(1, upgrade).row(2, upgrade).row(3, upgrade).step()
 	equal(t, "with one version", w.group().CommunicationProtocolTarget, "9.7.0")
 }

@@ -20,8 +20,8 @@ func TestRecoverSetsTheTargetAndTheExclusionsInOneWrite(t *testing.T) {
 	equal(t, "excluded", w.group().Excluded, []api.ExcludedMember{{Instance: "c1-1", GTIDSet: base}, {Instance: "c1-2", GTIDSet: base}})
 	equal(t, "recovery", w.group().Recoveries[0].GTIDSet, base)
 	equal(t, "annotation", w.annotated(api.AnnotationGroupRecover), false)
-	tells(t, d, api.EventGroupRecovered, "c1-3 restarts the group without c1-1, c1-2")
-	w.shows(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "without c1-1, c1-2")
+	wantEvent(t, d, api.EventGroupRecovered, "c1-3 restarts the group without c1-1, c1-2")
+	w.wantPhase(api.PhaseFailingOver, api.ReasonGroupBootstrapping, "without c1-1, c1-2")
 	w.settles()
 
 	d = w.view("2:1", 3, 3).step()
@@ -44,7 +44,7 @@ func TestRecoverIsRefused(t *testing.T) {
 		"a server runs":              {func(w *world) { w.offline(2) }, "the server of c1-2 is running"},
 		"a peer has a majority":      {func(w *world) { w.i(3).Report.Membership.MajorityAt = name(1) }, "c1-1 has a majority"},
 		"the group is back":          {func(w *world) { w.view("1:4", 1, 1, 2) }, "the group has quorum"},
-		"no instance has answered":   {func(w *world) { w.silence(3).recoverWithout(1, 2, 3) }, "no instance can start the group"},
+		"no instance has answered":   {func(w *world) { w.disconnect(3).recoverWithout(1, 2, 3) }, "no instance can start the group"},
 		"the survivor has diverged": {func(w *world) {
 			w.status().DivergedInstances, w.status().Divergence = names(3), []api.Divergence{{Instance: name(3), GTIDSet: set("3:1").String()}}
 		}, "no instance can start the group: c1-3 has diverged"},
@@ -52,7 +52,7 @@ func TestRecoverIsRefused(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			w := stranded(t).recoverWithout(1, 2)
 			c.change(w)
-			tells(t, w.step(), api.EventGroupRecoverRefused, c.why)
+			wantEvent(t, w.step(), api.EventGroupRecoverRefused, c.why)
 			equal(t, "annotation", w.annotated(api.AnnotationGroupRecover), false)
 			equal(t, "target", w.pending().To, "")
 			equal(t, "excluded", w.excluded(), nil)
@@ -67,10 +67,10 @@ func TestRecoverIsRefusedWithoutABootstrap(t *testing.T) {
 	for why, w := range map[string]*world{
 		"does not use Group Replication":  async,
 		"has quorum":                      healthy(t),
-		"is not waiting for any instance": healthy(t).silence(1, 2, 3),
+		"is not waiting for any instance": healthy(t).disconnect(1, 2, 3),
 	} {
 		d := w.annotate(api.AnnotationGroupRecover, "attempt=c1-1").decide()
-		tells(t, d, api.EventGroupRecoverRefused, why)
+		wantEvent(t, d, api.EventGroupRecoverRefused, why)
 		last := d.Actions[len(d.Actions)-1]
 		equal(t, "action", []any{last.Kind, last.Value}, []any{core.ClearGroupRecover, "attempt=c1-1"})
 	}
@@ -78,25 +78,25 @@ func TestRecoverIsRefusedWithoutABootstrap(t *testing.T) {
 
 func TestRecoverIsNotNeededOnceAllHaveAnswered(t *testing.T) {
 	w := stranded(t).recoverWithout(1, 2).offline(1, 2).answer(1, 2)
-	tells(t, w.step(), api.EventGroupRecoverRefused, "not waiting")
+	wantEvent(t, w.step(), api.EventGroupRecoverRefused, "not waiting")
 	equal(t, "target", w.pending().To, "c1-1")
 	equal(t, "excluded", w.excluded(), nil)
 }
 
-func TestARequestOutlastsAnOperatorRestart(t *testing.T) {
+func TestRequestOutlastsAnOperatorRestart(t *testing.T) {
 	w := stranded(t).recoverWithout(1, 2).forget(1, 2, 3)
 	w.step()
 	equal(t, "annotation", w.annotated(api.AnnotationGroupRecover), true)
-	w.offline(1, 2, 3).silence(1, 2).answer(3).step()
+	w.offline(1, 2, 3).disconnect(1, 2).answer(3).step()
 	equal(t, "target", w.pending().To, "c1-3")
 }
 
-func TestARequestThatWasFollowedButNotRemovedIsHarmless(t *testing.T) {
+func TestAppliedRequestThatWasNotRemovedIsHarmless(t *testing.T) {
 	for title, meanwhile := range map[string]func(*world){
-		"nothing happens":        func(*world) {},
-		"the group starts":       func(w *world) { w.view("2:1", 3, 3) },
-		"the target goes silent": func(w *world) { w.silence(3) },
-		"the target fails":       func(w *world) { w.says(3, protocol.BootstrapSpent).after(quorum.RetryPause) },
+		"nothing happens":                func(*world) {},
+		"the group starts":               func(w *world) { w.view("2:1", 3, 3) },
+		"the target becomes unreachable": func(w *world) { w.disconnect(3) },
+		"the target fails":               func(w *world) { w.answerWith(3, protocol.BootstrapSpent).after(quorum.RetryPause) },
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := stranded(t).recoverWithout(1, 2)
@@ -111,10 +111,10 @@ func TestARequestThatWasFollowedButNotRemovedIsHarmless(t *testing.T) {
 	}
 }
 
-func TestRecoverReplacesASilentTarget(t *testing.T) {
+func TestRecoverReplacesAnUnreachableTarget(t *testing.T) {
 	w := outage(t).answer(1, 2, 3)
 	w.step()
-	w.silence(1).recoverWithout(1).step()
+	w.disconnect(1).recoverWithout(1).step()
 	equal(t, "target", w.pending().To, "c1-2")
 	equal(t, "excluded", w.excluded(), names(1))
 	w.view("2:1", 1, 1).step()
@@ -131,7 +131,7 @@ func TestRecoverExcludesACloneThatWasNotAdmittedYet(t *testing.T) {
 	equal(t, "admitted", w.group().Admitted, names(1, 2, 3))
 }
 
-func TestAnExcludedInstanceIsComparedWithItsRecord(t *testing.T) {
+func TestExcludedInstanceIsComparedWithItsRecord(t *testing.T) {
 	for title, c := range map[string]struct {
 		change func(*world)
 		joins  bool
@@ -145,7 +145,7 @@ func TestAnExcludedInstanceIsComparedWithItsRecord(t *testing.T) {
 		}, false, "g:91"},
 		"it is still in the old group": {func(w *world) { w.view("1:4", 1, 1, 2).holds(1, "g:1-90").holds(2, "g:1-90") }, false, ""},
 		"its record is unreadable":     {func(w *world) { w.offline(1).holds(1, "g:1-5").group().Excluded[0].GTIDSet = "?" }, false, "g:1-5"},
-		"it stays silent":              {func(*world) {}, false, ""},
+		"it stays unreachable":         {func(*world) {}, false, ""},
 	} {
 		t.Run(title, func(t *testing.T) {
 			w := recovered(t)
@@ -164,13 +164,13 @@ func TestAnExcludedInstanceIsComparedWithItsRecord(t *testing.T) {
 	}
 }
 
-func TestTheOldGroupIsNotMirroredWhileTheRecoveredOneIsDown(t *testing.T) {
-	w := recovered(t).silence(3).view("1:9", 2, 1, 2)
+func TestOldGroupIsNotMirroredWhileTheRecoveredOneIsDown(t *testing.T) {
+	w := recovered(t).disconnect(3).view("1:9", 2, 1, 2)
 	w.step()
 	equal(t, "primary", w.status().CurrentPrimary, "c1-3")
 }
 
-func TestARecloneEndsAnExclusion(t *testing.T) {
+func TestRecloneEndsAnExclusion(t *testing.T) {
 	w := recovered(t).offline(1)
 	w.step()
 	w.provisioning(1, protocol.StepLocking).step()
@@ -183,7 +183,7 @@ func TestARecloneEndsAnExclusion(t *testing.T) {
 	equal(t, "admitted", w.group().Admits("c1-1"), true)
 }
 
-func TestALaterBootstrapSkipsTheExcludedAndNarrowsTheirRecords(t *testing.T) {
+func TestLaterBootstrapSkipsTheExcludedAndNarrowsTheirRecords(t *testing.T) {
 	w := recovered(t).offline(3).holds(3, "g:1-70")
 	w.step()
 	w.answer(3).step()
@@ -199,17 +199,17 @@ func split(t *testing.T) *world {
 	return w
 }
 
-func TestAnAcceptedLossMarksThoseThatHoldMore(t *testing.T) {
+func TestAcceptedLossMarksThoseThatHoldMore(t *testing.T) {
 	w := split(t)
 	loss, problem := core.LossOf(w.Snapshot, "c1-1")
 	equal(t, "loss", loss.Lost.String()+problem, set("g:102").String())
 
-	tells(t, w.acceptLoss(1, "g:102").step(), api.EventLossAccepted, "c1-1")
+	wantEvent(t, w.acceptLoss(1, "g:102").step(), api.EventLossAccepted, "c1-1")
 	equal(t, "target", w.pending().To, "c1-1")
 	equal(t, "annotation", w.annotated(api.AnnotationAcceptLoss), false)
 
 	d := w.acceptLoss(1, "g:102").step()
-	equal(t, "refusal of a request that was followed", event(d, api.EventAcceptLossRefused), "")
+	equal(t, "refusal of a request that was applied", event(d, api.EventAcceptLossRefused), "")
 
 	w.view("2:1", 1, 1).holds(1, "g:1-200").step()
 	w.settles()
@@ -222,24 +222,24 @@ func TestAcceptLossIsRefused(t *testing.T) {
 		w   *world
 		why string
 	}{
-		"malformed":              {split(t).annotate(api.AnnotationAcceptLoss, "c1-1"), "must be <instance>="},
-		"no such instance":       {split(t).acceptLoss(9, ""), "there is no instance"},
-		"a larger loss":          {split(t).acceptLoss(3, "g:101"), "would exceed the accepted set by " + set("g:102").String()},
-		"a silent instance":      {split(t).silence(3).acceptLoss(3, "g:101-102"), "has not reported"},
-		"a healthy group":        {healthy(t).acceptLoss(2, ""), "has quorum"},
-		"a case for a recovery":  {stranded(t).acceptLoss(3, ""), "group recover"},
-		"a restart without loss": {outage(t).answer(1, 2, 3).acceptLoss(3, ""), "c1-1 is starting the group"},
+		"malformed":               {split(t).annotate(api.AnnotationAcceptLoss, "c1-1"), "must be <instance>="},
+		"no such instance":        {split(t).acceptLoss(9, ""), "there is no instance"},
+		"a larger loss":           {split(t).acceptLoss(3, "g:101"), "would exceed the accepted set by " + set("g:102").String()},
+		"an unreachable instance": {split(t).disconnect(3).acceptLoss(3, "g:101-102"), "has not reported"},
+		"a healthy group":         {healthy(t).acceptLoss(2, ""), "has quorum"},
+		"a case for a recovery":   {stranded(t).acceptLoss(3, ""), "group recover"},
+		"a restart without loss":  {outage(t).answer(1, 2, 3).acceptLoss(3, ""), "c1-1 is starting the group"},
 	} {
 		t.Run(title, func(t *testing.T) {
-			tells(t, c.w.step(), api.EventAcceptLossRefused, c.why)
+			wantEvent(t, c.w.step(), api.EventAcceptLossRefused, c.why)
 			equal(t, "annotation", c.w.annotated(api.AnnotationAcceptLoss), false)
 			equal(t, "excluded", c.w.excluded(), nil)
 		})
 	}
 }
 
-func TestADivergedInstanceIsTheLastResort(t *testing.T) {
-	w := recovered(t).silence(3).offline(1)
+func TestDivergedInstanceIsTheLastResort(t *testing.T) {
+	w := recovered(t).disconnect(3).offline(1)
 	w.step()
 	w.answer(1).after(time.Minute).step()
 	equal(t, "candidate", w.group().Restart.Candidate, "")

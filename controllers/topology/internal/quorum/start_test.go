@@ -21,12 +21,12 @@ func starting(t *testing.T) *world {
 	return w.add(1).provisioning(1, protocol.StepInitialising)
 }
 
-func TestTheFirstStart(t *testing.T) {
+func TestFirstStart(t *testing.T) {
 	w := starting(t)
 	w.step()
 	equal(t, "target", w.pending().To, "c1-1")
 	equal(t, "group", w.group(), &api.GroupReplicationStatus{GroupName: groupName, Admitted: names(1)})
-	w.shows(api.PhaseProvisioning, api.ReasonProvisioning, "c1-1")
+	w.wantPhase(api.PhaseProvisioning, api.ReasonProvisioning, "c1-1")
 
 	d := w.view("1:1", 1, 1).step()
 	equal(t, "primary", []any{w.status().CurrentPrimary, w.status().CurrentPrimaryGeneration, w.group().Bootstrapped}, []any{"c1-1", int64(1), true})
@@ -36,32 +36,32 @@ func TestTheFirstStart(t *testing.T) {
 	equal(t, "instances", w.status().InstanceNames, names(1, 2))
 }
 
-func TestAFailedFirstStartIsRetriedOnTheSameInstance(t *testing.T) {
+func TestFailedFirstStartIsRetriedOnTheSameInstance(t *testing.T) {
 	w := starting(t)
 	first := w.pending().Attempt
-	w.offline(1).says(1, protocol.BootstrapSpent).after(quorum.RetryPause).step()
+	w.offline(1).answerWith(1, protocol.BootstrapSpent).after(quorum.RetryPause).step()
 	if next := w.pending(); next.Attempt == first || next.To != "c1-1" {
 		t.Errorf("transition %+v", next)
 	}
 }
 
-func TestAnInvalidSpecFixesNoGroupName(t *testing.T) {
+func TestInvalidSpecRecordsNoGroupName(t *testing.T) {
 	w := empty(t)
 	w.SpecProblem = "groupName is no UUID"
 	w.step()
-	w.shows(api.PhaseBlocked, api.ReasonInvalid)
+	w.wantPhase(api.PhaseBlocked, api.ReasonInvalid)
 	equal(t, "group", w.group(), &api.GroupReplicationStatus{})
 }
 
-func TestARecoveryFromABackupThatCannotProceedIsBlocked(t *testing.T) {
+func TestRecoveryFromABackupThatCannotProceedIsBlocked(t *testing.T) {
 	w := starting(t)
 	meta.SetStatusCondition(&w.status().Conditions, metav1.Condition{Type: api.ConditionRecovered, Status: metav1.ConditionFalse, Reason: "NoSuchBackup", Message: "b1"})
 	w.step()
-	w.shows(api.PhaseBlocked, "NoSuchBackup", "recovery cannot proceed: b1")
+	w.wantPhase(api.PhaseBlocked, "NoSuchBackup", "recovery cannot proceed: b1")
 }
 
-func TestALostStatusIsRestoredFromARunningGroup(t *testing.T) {
-	w := healthy(t).silence(1).view("1:4", 2, 2, 3)
+func TestLostStatusIsRestoredFromARunningGroup(t *testing.T) {
+	w := healthy(t).disconnect(1).view("1:4", 2, 2, 3)
 	w.Cluster.Status = api.ClusterStatus{}
 	d := w.step()
 	equal(t, "primary", w.status().CurrentPrimary, "c1-2")
@@ -70,7 +70,7 @@ func TestALostStatusIsRestoredFromARunningGroup(t *testing.T) {
 	equal(t, "admitted", w.group().Admitted, names(1, 2, 3))
 }
 
-func TestALostStatusAwaitsEveryVolume(t *testing.T) {
+func TestLostStatusAwaitsEveryVolume(t *testing.T) {
 	w := healthy(t).offline(1, 2).removePod(3)
 	w.Cluster.Status = api.ClusterStatus{}
 	equal(t, "Pod created", acts(w.step(), core.CreatePod, 3), true)
@@ -82,8 +82,8 @@ func TestALostStatusAwaitsEveryVolume(t *testing.T) {
 	equal(t, "primary", w.status().CurrentPrimary, "c1-3")
 }
 
-func TestALostAdmittedListIsRebuilt(t *testing.T) {
-	w := healthy(t).silence(1, 2).offline(3)
+func TestLostAdmittedListIsRebuilt(t *testing.T) {
+	w := healthy(t).disconnect(1, 2).offline(3)
 	w.status().GroupReplication = nil
 	w.step()
 	w.answer(3).step()
@@ -102,7 +102,7 @@ func TestNoEmptyPrimaryIsCreated(t *testing.T) {
 			w := empty(t)
 			change(w)
 			w.step()
-			w.shows(api.PhaseBlocked, api.ReasonBootstrapRefused)
+			w.wantPhase(api.PhaseBlocked, api.ReasonBootstrapRefused)
 			equal(t, "transition", w.status().PrimaryTransition, nil)
 		})
 	}
@@ -122,7 +122,7 @@ func TestAdoptionAwaitsTheRecordedPrimaryEvenWithoutItsVolume(t *testing.T) {
 	w.i(2).Volumes[0].Ours, w.i(3).Volumes[0].Ours = true, true
 	w.step()
 	w.answer(2, 3).step()
-	w.shows(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1 (its data is gone)", "group recover")
+	w.wantPhase(api.PhaseBlocked, api.ReasonQuorumLost, "c1-1 (its data is gone)", "group recover")
 
 	w.recoverWithout(1).step()
 	w.view("7:1", 2, 2).step()

@@ -95,7 +95,7 @@ func outage(t *testing.T) *world {
 // stranded is an outage in which only c1-3 answers, and lacks ten transactions.
 func stranded(t *testing.T) *world {
 	t.Helper()
-	w := outage(t).silence(1, 2).holds(3, "g:1-90").answer(3)
+	w := outage(t).disconnect(1, 2).holds(3, "g:1-90").answer(3)
 	w.step()
 	return w
 }
@@ -201,8 +201,8 @@ func (w *world) holds(n int, executed string) *world {
 	return w
 }
 
-// silence makes instances unreachable and not Ready.
-func (w *world) silence(ordinals ...int) *world {
+// disconnect makes instances unreachable and not Ready.
+func (w *world) disconnect(ordinals ...int) *world {
 	for _, n := range ordinals {
 		w.i(n).Report, w.i(n).Pod.Ready = nil, false
 	}
@@ -238,12 +238,12 @@ func (w *world) provisioning(n int, step string) *world {
 // answer makes instances answer the pending bootstrap with what they hold.
 func (w *world) answer(ordinals ...int) *world {
 	for _, n := range ordinals {
-		w.says(n, protocol.BootstrapStopped)
+		w.answerWith(n, protocol.BootstrapStopped)
 	}
 	return w
 }
 
-func (w *world) says(n int, outcome protocol.BootstrapOutcome) *world {
+func (w *world) answerWith(n int, outcome protocol.BootstrapOutcome) *world {
 	r := w.i(n).Report
 	r.Membership.Bootstrap = &protocol.BootstrapAnswer{Attempt: w.pending().Attempt, Outcome: outcome, Held: r.MySQL.Held()}
 	return w
@@ -332,8 +332,8 @@ func (w *world) settles() {
 	}
 }
 
-// shows checks the phase, the reason of the condition Ready, and parts of the message.
-func (w *world) shows(phase api.Phase, reason string, parts ...string) {
+// wantPhase checks the phase, the reason of the condition Ready, and parts of the message.
+func (w *world) wantPhase(phase api.Phase, reason string, parts ...string) {
 	w.t.Helper()
 	st := w.status()
 	got := meta.FindStatusCondition(st.Conditions, api.ConditionReady).Reason
@@ -359,7 +359,7 @@ func event(d core.Decision, reason string) string {
 	return ""
 }
 
-func tells(t *testing.T, d core.Decision, reason, part string) {
+func wantEvent(t *testing.T, d core.Decision, reason, part string) {
 	t.Helper()
 	if got := event(d, reason); got == "" || !strings.Contains(got, part) {
 		t.Errorf("no event %s with %q in %v", reason, part, d.Events)
