@@ -79,8 +79,8 @@ func TestOnlyValidationNamesMariaDB(t *testing.T) {
 	inspect(t, []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"}, func(path string, n ast.Node) {
 		selector, _ := n.(*ast.SelectorExpr)
 		named := flavorName(n) == "MariaDB" || selector != nil && selector.Sel.Name == "FlavorMariaDB"
-		// The simulator is test code.
-		if named && !strings.HasPrefix(path, "instance/flavor/") && !strings.HasPrefix(path, "webhooks/validate/") && !strings.HasPrefix(path, "controllers/topology/sim/") {
+		support := strings.HasPrefix(path, "controllers/topology/sim/") || strings.HasPrefix(path, "controllers/topology/internal/ruletest/")
+		if named && !strings.HasPrefix(path, "instance/flavor/") && !strings.HasPrefix(path, "webhooks/validate/") && !support {
 			t.Errorf("%s names the MariaDB flavor: add a field to flavor.Dialect instead", path)
 		}
 	})

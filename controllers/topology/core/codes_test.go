@@ -1,4 +1,4 @@
-package core
+package core_test
 
 import (
 	"slices"
@@ -7,7 +7,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
+	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 )
 
 // Users search logs for these codes, so none may be renamed.
@@ -20,13 +22,13 @@ func TestRuleCodesAreStable(t *testing.T) {
 		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks
 		NeededForMajority`)
 	var got []string
-	for _, r := range PrimaryRules {
+	for _, r := range core.PrimaryRules {
 		got = append(got, r.Code)
 		if r.Does == "" || len(r.Does) > 110 {
 			t.Errorf("%s needs a description of one line, has %q", r.Code, r.Does)
 		}
 	}
-	for _, r := range ReinitRules {
+	for _, r := range core.ReinitRules {
 		got = append(got, r.Code)
 	}
 	if !slices.Equal(got, want) {
@@ -35,18 +37,18 @@ func TestRuleCodesAreStable(t *testing.T) {
 }
 
 func TestDecisionAndExplanationCarryTheRuleCode(t *testing.T) {
-	for _, s := range situations {
-		d := Decide(s.world().Snapshot)
-		if n := slices.IndexFunc(PrimaryRules, func(r Rule) bool { return r.Name == d.Rule }); n >= 0 && PrimaryRules[n].Code != d.Code {
-			t.Errorf("rule %q has the code %q, want %q", d.Rule, d.Code, PrimaryRules[n].Code)
+	for _, s := range Situations {
+		d := s.World().Decide()
+		if n := slices.IndexFunc(core.PrimaryRules, func(r core.Rule) bool { return r.Name == d.Rule }); n >= 0 && core.PrimaryRules[n].Code != d.Code {
+			t.Errorf("rule %q has the code %q, want %q", d.Rule, d.Code, core.PrimaryRules[n].Code)
 		}
-		if o := explain.Explain(s.world().Snapshot).Decision; o.Code == "" || o.Code != d.Code {
+		if o := explain.Explain(s.World().Snapshot).Decision; o.Code == "" || o.Code != d.Code {
 			t.Errorf("rule %q is explained with the code %q, want %q", d.Rule, o.Code, d.Code)
 		}
 	}
-	w := sound()
-	w.Cluster.DeletionTimestamp = &metav1.Time{Time: now}
-	if d := Decide(w.Snapshot); d.Code != "ClusterDeleting" {
+	w := Healthy()
+	w.Cluster.DeletionTimestamp = &metav1.Time{Time: Now}
+	if d := w.Decide(); d.Code != "ClusterDeleting" {
 		t.Errorf("a Cluster that is being deleted has the code %q", d.Code)
 	}
 }

@@ -1,4 +1,4 @@
-package core
+package core_test
 
 import (
 	"fmt"
@@ -8,34 +8,85 @@ import (
 	"pgregory.net/rapid"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
+
+// disturb is what happens between two passes.
+func disturb(t *rapid.T, w *World) {
+	name := rapid.SampledFrom([]string{"c1-1", "c1-2", "c1-3"}).Draw(t, "instance")
+	i := w.Instance(name)
+	switch rapid.SampledFrom([]string{"nothing", "requests", "requests two", "withdraws", "ends", "fails", "promotes", "diverges", "is back"}).Draw(t, "what") {
+	case "requests":
+		w.Reinit(name)
+	case "requests two":
+		w.Reinit("c1-2," + name)
+	case "withdraws":
+		w.RemoveAnnotation(api.AnnotationReinit)
+	case "ends":
+		w.FinishDeletions(int(i.Ordinal))
+	case "fails":
+		if i.Pod != nil {
+			w.Unreachable(int(i.Ordinal)).ExpireLease()
+		}
+	case "promotes":
+		w.Cluster.Status.TargetPrimary = name
+	case "diverges":
+		if i.Running() && name != "c1-1" {
+			w.Holds(int(i.Ordinal), "1:1-100, 3:1", "")
+		}
+	case "is back":
+		if i.Pod != nil && !i.Pod.Terminating {
+			volumes := i.Volumes
+			*i = *Healthy().Inst(int(i.Ordinal))
+			i.Volumes = volumes
+		}
+	}
+}
+
+// carryOut applies a decision, or only its first steps, as if the operator then died.
+func carryOut(t *rapid.T, w *World, d core.Decision) {
+	if rapid.Bool().Draw(t, "dies before the commit") {
+		return
+	}
+	d.Status.DeepCopyInto(&w.Cluster.Status)
+	all := slices.Concat(d.First, d.Actions)
+	for _, a := range all[:rapid.IntRange(0, len(all)).Draw(t, "actions")] {
+		w.Apply(core.Decision{Status: w.Cluster.Status, Actions: []core.Action{a}})
+		if a.Kind == core.CreateVolumes {
+			i := w.Instance(a.Instance)
+			i.Volumes = []snapshot.Volume{{Name: i.Name, UID: fmt.Sprintf("%s-%d", i.Name, rapid.Uint32().Draw(t, "UID")), Ours: true}}
+		}
+	}
+}
 
 // Whatever happens, and wherever the operator dies, it deletes only the PVCs that an instance had when its reinit
 // request was accepted, and never the primary's.
 func TestOnlyRequestedPVCsAreEverDeleted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := sound().claims()
+		w := Healthy().OwnPVCs()
 		requested := map[string]bool{} // UIDs of the PVCs that may be deleted
 		for range 25 {
 			disturb(t, w)
-			for _, name := range api.ParseReinit(w.asked()) {
+			for _, name := range api.ParseReinit(w.ReinitRequest()) {
 				if i := w.Instance(name); i != nil && name != w.Cluster.Status.CurrentPrimary {
 					for _, v := range i.Volumes {
 						requested[v.UID] = true
 					}
 				}
 			}
-			d := Decide(w.Snapshot)
+			d := w.Decide()
 			if d.Refresh {
 				w.Fresh = true
-				d = Decide(w.Snapshot)
+				d = w.Decide()
 			}
-			check := func(a Action) {
-				if a.Kind != DeleteVolume {
+			check := func(a core.Action) {
+				if a.Kind != core.DeleteVolume {
 					return
 				}
 				if !requested[a.VolumeUID] || a.Instance == d.Status.CurrentPrimary || !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
-					t.Fatalf("%s %s (%s), annotation %q, primary %s, status.reinit %+v", a.Kind, a.Volume, a.VolumeUID, w.asked(), d.Status.CurrentPrimary, d.Status.Reinit)
+					t.Fatalf("%s %s (%s), annotation %q, primary %s, status.reinit %+v", a.Kind, a.Volume, a.VolumeUID, w.ReinitRequest(), d.Status.CurrentPrimary, d.Status.Reinit)
 				}
 			}
 			for _, a := range slices.Concat(d.First, d.Actions) {
@@ -44,52 +95,4 @@ func TestOnlyRequestedPVCsAreEverDeleted(t *testing.T) {
 			carryOut(t, w, d)
 		}
 	})
-}
-
-// disturb is what happens between two passes.
-func disturb(t *rapid.T, w *world) {
-	name := rapid.SampledFrom([]string{"c1-1", "c1-2", "c1-3"}).Draw(t, "instance")
-	i := w.Instance(name)
-	switch rapid.SampledFrom([]string{"nothing", "requests", "requests two", "withdraws", "ends", "fails", "promotes", "diverges", "is back"}).Draw(t, "what") {
-	case "requests":
-		w.reinit(name)
-	case "requests two":
-		w.reinit("c1-2," + name)
-	case "withdraws":
-		w.without(api.AnnotationReinit)
-	case "ends":
-		w.ended(int(i.Ordinal))
-	case "fails":
-		if i.Pod != nil {
-			w.silence(int(i.Ordinal)).free()
-		}
-	case "promotes":
-		w.Cluster.Status.TargetPrimary = name
-	case "diverges":
-		if i.Running() && name != "c1-1" {
-			w.held(int(i.Ordinal), "1:1-100, 3:1", "")
-		}
-	case "is back":
-		if i.Pod != nil && !i.Pod.Terminating {
-			volumes := i.Volumes
-			*i = *sound().i(int(i.Ordinal))
-			i.Volumes = volumes
-		}
-	}
-}
-
-// carryOut applies a decision, or only its first steps, as if the operator then died.
-func carryOut(t *rapid.T, w *world, d Decision) {
-	if rapid.Bool().Draw(t, "dies before the commit") {
-		return
-	}
-	d.Status.DeepCopyInto(&w.Cluster.Status)
-	all := slices.Concat(d.First, d.Actions)
-	for _, a := range all[:rapid.IntRange(0, len(all)).Draw(t, "actions")] {
-		w.then(Decision{Status: w.Cluster.Status, Actions: []Action{a}})
-		if a.Kind == CreateVolumes {
-			i := w.Instance(a.Instance)
-			i.Volumes = []Volume{{Name: i.Name, UID: fmt.Sprintf("%s-%d", i.Name, rapid.Uint32().Draw(t, "UID")), Ours: true}}
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package core
+package core_test
 
 import (
 	"encoding/json"
@@ -15,7 +15,23 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 )
+
+// stored is a Cluster in the form that the API server validates.
+func stored(t *testing.T, c *api.Cluster) map[string]any {
+	t.Helper()
+	c.Spec.Storage.Size.Set(1 << 30)
+	raw, err := json.Marshal(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out := map[string]any{}
+	if err := k8sjson.Unmarshal(raw, &out); err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
 
 // If the API server rejects a status, the operator decides the same status forever and carries out no action.
 func TestCRDAcceptsEveryDecidedStatus(t *testing.T) {
@@ -40,12 +56,12 @@ func TestCRDAcceptsEveryDecidedStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	rules := cel.NewValidator(whole, true, celconfig.PerCallLimit)
-	for _, s := range situations {
-		t.Run(s.name, func(t *testing.T) {
-			w := s.world()
+	for _, s := range Situations {
+		t.Run(s.Name, func(t *testing.T) {
+			w := s.World()
 			before := w.Cluster.DeepCopy()
 			after := before.DeepCopy()
-			after.Status = Decide(w.Snapshot).Status
+			after.Status = w.Decide().Status
 			old, now := stored(t, before), stored(t, after)
 			errs, _ := rules.Validate(t.Context(), nil, whole, now, old, celconfig.RuntimeCELCostBudget)
 			if errs = append(errs, validation.ValidateCustomResource(nil, now, values)...); len(errs) > 0 {
@@ -53,19 +69,4 @@ func TestCRDAcceptsEveryDecidedStatus(t *testing.T) {
 			}
 		})
 	}
-}
-
-// stored is a Cluster in the form that the API server validates.
-func stored(t *testing.T, c *api.Cluster) map[string]any {
-	t.Helper()
-	c.Spec.Storage.Size.Set(1 << 30)
-	raw, err := json.Marshal(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out := map[string]any{}
-	if err := k8sjson.Unmarshal(raw, &out); err != nil {
-		t.Fatal(err)
-	}
-	return out
 }

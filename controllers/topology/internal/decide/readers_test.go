@@ -47,8 +47,8 @@ func TestFewFilesReadTheReplicationMode(t *testing.T) {
 	root := os.DirFS("../../../..")
 	for _, dir := range []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"} {
 		err := fs.WalkDir(root, dir, func(path string, _ fs.DirEntry, err error) error {
-			// The simulator is test code.
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "controllers/topology/sim/") {
+			support := strings.HasPrefix(path, "controllers/topology/sim/") || strings.HasPrefix(path, "controllers/topology/internal/ruletest/")
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || support {
 				return err
 			}
 			text, err := fs.ReadFile(root, path)
