@@ -8,9 +8,6 @@ import (
 	"text/template"
 )
 
-// runbook is the URL of the page that has a section for each alert.
-const runbook = "https://cnmsql.co/operator/docs/troubleshooting.md#"
-
 // sections returns the text under each alert's heading on a page of the manual.
 func sections(t *testing.T, page string) map[string]string {
 	t.Helper()
@@ -22,7 +19,7 @@ func sections(t *testing.T, page string) map[string]string {
 	return out
 }
 
-func TestEachAlertSaysAllThatIsNeededAndHasASection(t *testing.T) {
+func TestEachAlertIsCompleteAndHasASection(t *testing.T) {
 	known := knownMetrics(t)
 	left := sections(t, "troubleshooting.md")
 	seen := map[string]bool{}
@@ -31,17 +28,14 @@ func TestEachAlertSaysAllThatIsNeededAndHasASection(t *testing.T) {
 			name := rule.Alert
 			t.Run(name, func(t *testing.T) {
 				if seen[name] || !strings.HasPrefix(name, "Cnmsql") {
-					t.Error("the name")
+					t.Error("the name must be unique and start with Cnmsql")
 				}
 				seen[name] = true
 				if rule.For == nil {
-					t.Error("it does not say for how long")
+					t.Error("the field for is missing")
 				}
 				if severity := rule.Labels["severity"]; !slices.Contains([]string{"critical", "warning", "info"}, severity) {
 					t.Errorf("severity %q", severity)
-				}
-				if got, want := rule.Annotations["runbook_url"], runbook+strings.ToLower(name); got != want {
-					t.Errorf("runbook_url %s, want %s", got, want)
 				}
 				e := parse(t, rule.Expr.String())
 				known.check(t, e)
@@ -63,7 +57,19 @@ func TestEachAlertSaysAllThatIsNeededAndHasASection(t *testing.T) {
 	}
 }
 
-// render is a text of an alert that has these labels.
+func TestRunbookLinksPointToHeadingsInTheRepository(t *testing.T) {
+	rules, _ := loadAlerts(t)
+	for _, rule := range rules {
+		link := rule.Annotations["runbook_url"]
+		path, anchor, _ := strings.Cut(link, "#")
+		// GitHub's anchor for a heading of one word is that word in lower case.
+		if anchor != strings.ToLower(rule.Alert) || !strings.Contains(string(read(t, "../"+path)), "# "+rule.Alert+"\n") {
+			t.Errorf("%s does not point to a heading %s", link, rule.Alert)
+		}
+	}
+}
+
+// render checks that an annotation's template uses only the given labels.
 func render(t *testing.T, text string, labels []string) {
 	t.Helper()
 	values := map[string]string{}

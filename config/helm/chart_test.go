@@ -216,6 +216,10 @@ func TestEachValueHasAnEffect(t *testing.T) {
 		{"serviceAccountAnnotations: {a: b}", "ServiceAccount cnmsql-system/cnmsql-operator", "annotations:\n    a: b"},
 		{"networkPolicy: {enabled: true, monitoringNamespaces: [m]}", "NetworkPolicy cnmsql-system/cnmsql-operator", "kubernetes.io/metadata.name: m"},
 		{"monitoring: {enabled: true, labels: {release: kps}}", "PodMonitor cnmsql-system/cnmsql-instances", "release: kps"},
+		{
+			"monitoring: {enabled: true, runbookBaseURL: 'https://example.com/v1/'}", "PrometheusRule cnmsql-system/cnmsql-alerts",
+			"runbook_url: https://example.com/v1/docs/troubleshooting.md#cnmsqlserverdown",
+		},
 		{"{monitoring: {enabled: true}, watchNamespaces: [shop]}", "PodMonitor cnmsql-system/cnmsql-instances", "matchNames:\n    - shop"},
 	} {
 		raw, err := yaml.Marshal(rendered(t, tc.values, "cnmsql-system")[tc.object])

@@ -71,3 +71,6 @@ monitoring:
   enabled: false
   # Extra labels that your Prometheus selects them by. For kube-prometheus-stack, set release: <its release name>.
   labels: {}
+  # Prefix of the alerts' runbook links, which are paths in the source repository, such as
+  # https://github.com/OWNER/NAME/blob/v0.1.0. A released chart sets it.
+  runbookBaseURL: ""

@@ -4,6 +4,13 @@
 {{- if and (eq $o.kind "PodMonitor") $.Values.watchNamespaces }}
 {{- $_ := set $o.spec "namespaceSelector" (dict "matchNames" $.Values.watchNamespaces) }}
 {{- end }}
+{{- with $base := trimSuffix "/" (default "" $.Values.monitoring.runbookBaseURL) }}
+{{- range $o.spec.groups }}
+{{- range .rules }}
+{{- $_ := set .annotations "runbook_url" (printf "%s/%s" $base .annotations.runbook_url) }}
+{{- end }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: {{ $o.apiVersion }}
 kind: {{ $o.kind }}
