@@ -15,6 +15,11 @@ LOAD    :=
 # Of make build-installer: which folder of config, and which of config/components (high-availability network-policy).
 OVERLAY    ?= default
 COMPONENTS ?=
+# make release; see docs/releasing.md. REGISTRY and REPOSITORY are read from the command line only.
+REGISTRY   :=
+REPOSITORY :=
+# make release and make krew. The image is built for the Linux platforms.
+PLATFORMS  ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64
 # Of make sim and make chaos.
 SEED      ?= 1
 SCHEDULES ?= 1000000
@@ -50,6 +55,10 @@ endif
 FUZZTIME  ?= 1m
 CHECKS    ?= 20000
 
+BIN      := bin
+DIST     := dist
+PROGRAMS := operator instance kubectl-cnmsql
+
 LAB     := e2e/lab/lab
 TOOL    := go tool -modfile=go.tools.mod
 # The compiler trades memory for time.
@@ -62,7 +71,7 @@ LDFLAGS := -s -w -X cnmsql.co/operator/cmd/internal/program.version=$(VERSION)
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath -buildvcs=false,$(GOFLAGS)) -trimpath -buildvcs=false
 # The modules of this repository that a person works on; the lab's components have their own.
-MODULES := . e2e e2e/lab config/helm compat/apidiff
+MODULES := . e2e e2e/lab config/helm config/release compat/apidiff
 
 .PHONY: help
 help: ## Show this list
@@ -134,9 +143,9 @@ lint: drift apidiff ## Check formatting, generated files, API compatibility, and
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 
 ##@ Test it
-.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
 test: ## Lint, unit, envtest and real-server tests, a short simulation, the demo and one e2e path per feature (what .ci/run calls)
-	@BESIDE="test-mysql lint test-unit test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb) test-envtest
+	@BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb) test-envtest
 
 test-all: ## make test with the slow tests and the whole e2e suite (FEATURE=backup: that feature's real-server and e2e tests only)
 	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers $(if $(filter mariadb,$(FEATURE)),test-mariadb,test-mysql) e2e,$(MAKE) test)
@@ -153,6 +162,9 @@ test-cgroup2: ## One lab node and one Pod on Debian's kernel with cgroup v2 only
 
 test-unit: ## Tests that need no set-up (go test ./...)
 	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS= go test -short -timeout 1h ./...); done
+
+test-alerts: ## Test the alert rules with promtool
+	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool go test ./config -run '^TestAlertsInPrometheus$$'
 
 # Not beside the lab: an API server that only gets idle processor time fails its own requests.
 test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Reconcilers on envtest, with the lab's API server (or on KUBEBUILDER_ASSETS)
@@ -239,28 +251,36 @@ bench: ## Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./api/... ./controllers/... ./instance/...
 
 ##@ Build it
-.PHONY: build image build-installer helm krew
+.PHONY: build image build-installer helm krew release release-push
 build: ## The programs, into bin/
-	@mkdir -p bin
+	@mkdir -p $(BIN)
 	@$(TELL) "compiling the programs; the first time for some minutes" \
-	  $(GO_BUILD) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/operator ./cmd/instance ./cmd/kubectl-cnmsql
+	  $(GO_BUILD) -ldflags '$(LDFLAGS)' -o $(BIN)/ $(addprefix ./cmd/,$(PROGRAMS))
 
 image: build ## The operator's image as an archive, bin/operator.tar (with Docker: docker build .)
 	@$(LAB) image --user 65532:65532 --label org.opencontainers.image.version=$(VERSION) \
 	  bin/operator.tar $(IMG) /operator /operator=bin/operator /instance=bin/instance
 
 build-installer: manifests ## Everything in one file with the image IMG, dist/install.yaml (OVERLAY= COMPONENTS=)
-	@rm -rf dist/config && mkdir -p dist && cp -r config dist/config
-	@cd dist/config/manager && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit set image operator=$(IMG)
-	@for c in $(COMPONENTS); do (cd dist/config/$(OVERLAY) && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit add component ../components/$$c); done
-	@$(TOOL) kustomize build dist/config/$(OVERLAY) > dist/install.yaml
-	@rm -r dist/config && echo "dist/install.yaml installs $(IMG)"
+	@rm -rf $(DIST)/config && mkdir -p $(DIST) && cp -r config $(DIST)/config
+	@cd $(DIST)/config/manager && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit set image operator=$(IMG)
+	@for c in $(COMPONENTS); do (cd $(DIST)/config/$(OVERLAY) && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit add component ../components/$$c); done
+	@$(TOOL) kustomize build $(DIST)/config/$(OVERLAY) > $(DIST)/install.yaml
+	@rm -r $(DIST)/config && echo "$(DIST)/install.yaml installs $(IMG)"
 
 helm: manifests ## The chart with the image IMG, into dist/
-	@mkdir -p dist && cd config/helm && go run ./package -version "$(VERSION)" -image "$(IMG)" -out $(CURDIR)/dist cnmsql
+	@mkdir -p $(DIST) && cd config/helm && go run ./package -version "$(VERSION)" -image "$(IMG)" -repository "$(REPOSITORY)" -out $(abspath $(DIST)) cnmsql
 
 krew: ## The plugin for every platform and the krew manifest, into dist/krew (URL= where the archives will be)
-	@config/krew/package dist/krew "$(VERSION)" "$(or $(URL),https://cnmsql.co/releases/$(VERSION))" linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+	@HOMEPAGE="$(REPOSITORY)" config/krew/package $(DIST)/krew "$(VERSION)" \
+	  "$(or $(URL),$(or $(REPOSITORY),https://repository.invalid)/releases/download/$(VERSION))" $(PLATFORMS)
+
+release-variables = VERSION='$(VERSION)' REGISTRY='$(REGISTRY)' REPOSITORY='$(REPOSITORY)' PLATFORMS='$(PLATFORMS)' DIST='$(abspath $(DIST))'
+release: ## Build a release into dist/VERSION (VERSION= REGISTRY=)
+	@$(release-variables) config/release/build
+
+release-push: ## Push a release's image and chart (VERSION= REGISTRY=)
+	@$(release-variables) config/release/push
 
 ##@ Run it
 .PHONY: lab-up lab-down install uninstall deploy undeploy
@@ -275,7 +295,7 @@ install: $(filter bin/kubectl,$(KUBECTL)) ## The CRDs alone, into the cluster of
 	@$(KUBECTL) apply -k config/crd
 
 deploy: build-installer $(filter bin/kubectl,$(KUBECTL)) ## CRDs and operator with the image IMG, into the cluster of KUBECONFIG
-	@$(KUBECTL) apply -f dist/install.yaml
+	@$(KUBECTL) apply -f $(DIST)/install.yaml
 
 undeploy: $(filter bin/kubectl,$(KUBECTL)) ## Take the operator out again; Clusters go on, without anybody who fails over
 	@$(KUBECTL) delete --ignore-not-found -k config/operator

@@ -1,11 +1,11 @@
-// Command package makes the chart's archive for one image of the operator.
+// Command package builds the chart's archive for a given operator image.
 package main
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/Masterminds/semver/v3"
@@ -15,59 +15,73 @@ import (
 )
 
 func main() {
-	version := flag.String("version", "", "`version` of the operator, as git describe tells it")
-	image := flag.String("image", "", "`image` of the operator, with its tag")
-	out := flag.String("out", ".", "`folder` for the archive")
+	var r release
+	flag.StringVar(&r.version, "version", "", "`version` of the operator, as git describe prints it")
+	flag.StringVar(&r.image, "image", "", "`image` of the operator, with its tag")
+	flag.StringVar(&r.repository, "repository", "", "`URL` of the source repository on GitHub, for links")
+	out := flag.String("out", ".", "`directory` for the archive")
 	flag.Parse()
-	if err := run(flag.Arg(0), *version, *image, *out); err != nil {
+	if err := run(flag.Arg(0), r, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "package:", err)
 		os.Exit(1)
 	}
 }
 
-func run(directory, version, image, out string) error {
+// release is what the archive is built for. The repository may be empty.
+type release struct{ version, image, repository string }
+
+func run(directory string, r release, out string) error {
 	c, err := loader.LoadDir(directory)
 	if err != nil {
 		return fmt.Errorf("loading the chart: %w", err)
 	}
-	if err := stamp(c, version, image); err != nil {
+	if err := r.applyTo(c); err != nil {
 		return err
 	}
 	file, err := chartutil.Save(c, out)
 	if err != nil {
 		return fmt.Errorf("writing the archive: %w", err)
 	}
-	_, err = fmt.Fprintln(os.Stdout, file, "installs", image)
+	_, err = fmt.Fprintln(os.Stdout, file, "installs", r.image)
 	return err
 }
 
-// stamp gives the chart its version, and the image that it installs by default. A version of git that is none to Helm
-// becomes a prerelease of nothing.
-func stamp(c *chart.Chart, version, image string) error {
-	repository, tag, tagged := cutTag(image)
+// applyTo sets the chart's version, default image and links. Helm requires a semantic version, so any other becomes a
+// prerelease of 0.0.0.
+func (r release) applyTo(c *chart.Chart) error {
+	image, tag, tagged := cutTag(r.image)
 	if !tagged {
-		return fmt.Errorf("the image %q has no tag: name it as repository:tag", image)
+		return fmt.Errorf("the image %q has no tag: name it as repository:tag", r.image)
 	}
-	v, err := semver.StrictNewVersion(strings.TrimPrefix(version, "v"))
+	v, err := semver.StrictNewVersion(strings.TrimPrefix(r.version, "v"))
 	if err != nil {
-		if v, err = semver.StrictNewVersion("0.0.0-git-" + version); err != nil {
-			return fmt.Errorf("version %q: %w", version, err)
+		if v, err = semver.StrictNewVersion("0.0.0-git-" + r.version); err != nil {
+			return fmt.Errorf("version %q: %w", r.version, err)
 		}
 	}
 	c.Metadata.Version, c.Metadata.AppVersion = v.String(), tag
-	const field = "repository: "
-	given, _ := c.Values["image"].(map[string]any)
-	before, _ := given["repository"].(string)
+	if r.repository != "" {
+		c.Metadata.Home, c.Metadata.Sources = r.repository, []string{r.repository}
+		if err := setDefault(c, "runbookBaseURL", r.repository+"/blob/"+r.version); err != nil {
+			return err
+		}
+	}
+	return setDefault(c, "repository", image)
+}
+
+// setDefault replaces the value of a key that occurs once in values.yaml. It edits the text to keep the comments.
+func setDefault(c *chart.Chart, key, value string) error {
+	line := regexp.MustCompile(`(?m)^( *` + key + `:) .*$`)
 	for _, f := range c.Raw {
-		if f.Name == chartutil.ValuesfileName && strings.Count(string(f.Data), field+before+"\n") == 1 {
-			f.Data = []byte(strings.Replace(string(f.Data), field+before+"\n", field+repository+"\n", 1))
+		if f.Name == chartutil.ValuesfileName && len(line.FindAll(f.Data, -1)) == 1 {
+			f.Data = line.ReplaceAll(f.Data, []byte("$1 "+value))
 			return nil
 		}
 	}
-	return errors.New("values.yaml does not name the image where it is to be replaced")
+	return fmt.Errorf("values.yaml must have the key %s exactly once", key)
 }
 
-// cutTag takes the tag off an image; a colon before a slash is that of a registry's port.
+// cutTag splits an image into its repository and tag. A colon before a slash belongs to the registry's port.
 func cutTag(image string) (repository, tag string, tagged bool) {
 	i := strings.LastIndex(image, ":")
 	if i < 0 || strings.Contains(image[i:], "/") || strings.Contains(image, "@") {

@@ -10,7 +10,7 @@ import (
 func TestTheArchiveInstallsItsImage(t *testing.T) {
 	for version, want := range map[string]string{"v1.2.3": "1.2.3", "v1.2.3-4-gabc": "1.2.3-4-gabc", "2ec7e1b-dirty": "0.0.0-git-2ec7e1b-dirty", "0123456": "0.0.0-git-0123456"} {
 		out := t.TempDir()
-		if err := run("../cnmsql", version, "registry:5000/x/operator:v7", out); err != nil {
+		if err := run("../cnmsql", release{version: version, image: "registry:5000/x/operator:v7"}, out); err != nil {
 			t.Fatal(err)
 		}
 		c, err := loader.LoadFile(filepath.Join(out, "cnmsql-"+want+".tgz"))
@@ -24,10 +24,26 @@ func TestTheArchiveInstallsItsImage(t *testing.T) {
 	}
 }
 
-func TestAnImageWithoutATagIsRefused(t *testing.T) {
+func TestRunbookLinksPointToTheReleasedVersion(t *testing.T) {
+	const repository = "https://repository.invalid/owner/name"
+	out := t.TempDir()
+	if err := run("../cnmsql", release{version: "v1.2.3", image: "operator:v1.2.3", repository: repository}, out); err != nil {
+		t.Fatal(err)
+	}
+	c, err := loader.LoadFile(filepath.Join(out, "cnmsql-1.2.3.tgz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	monitoring, _ := c.Values["monitoring"].(map[string]any)
+	if monitoring["runbookBaseURL"] != repository+"/blob/v1.2.3" || c.Metadata.Home != repository {
+		t.Errorf("%+v, %v", c.Metadata, monitoring)
+	}
+}
+
+func TestImageWithoutTagIsRejected(t *testing.T) {
 	for _, image := range []string{"", "operator", "registry:5000/operator", "operator:", "operator@sha256:00"} {
-		if err := run("../cnmsql", "v1.0.0", image, t.TempDir()); err == nil {
-			t.Errorf("taken: %q", image)
+		if err := run("../cnmsql", release{version: "v1.0.0", image: image}, t.TempDir()); err == nil {
+			t.Errorf("accepted: %q", image)
 		}
 	}
 }
