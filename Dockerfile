@@ -1,4 +1,5 @@
-# The operator's image, for people with Docker: docker build -t REGISTRY/operator:TAG .
+# The operator's image: docker build -t REGISTRY/cnmsql-operator:TAG .
+# make release builds an image with the same content without Docker.
 FROM --platform=$BUILDPLATFORM golang:1.26 AS build
 ARG TARGETOS TARGETARCH VERSION=dev
 WORKDIR /src

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/dynamic/fake"
 )
 
-// cluster holds ClusterRoles.
+// cluster is a fake API server that holds ClusterRoles.
 type cluster []runtime.Object
 
 func (c cluster) GetClientFor(string, string) (dynamic.NamespaceableResourceInterface, bool, error) {
@@ -22,7 +22,7 @@ func (c cluster) GetClientFor(string, string) (dynamic.NamespaceableResourceInte
 	return fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), kinds, c...).Resource(roles), false, nil
 }
 
-// clusterRole is one that an installation has made; release is the namespace of a release of Helm, empty for kustomize.
+// clusterRole returns an installed ClusterRole. release is the namespace of its Helm release, or empty for kustomize.
 func clusterRole(name, release string) *unstructured.Unstructured {
 	r := &unstructured.Unstructured{}
 	r.SetGroupVersionKind(schema.GroupVersionKind{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"})
@@ -34,7 +34,7 @@ func clusterRole(name, release string) *unstructured.Unstructured {
 	return r
 }
 
-func TestNoOperatorIsInstalledBesideOneForAllNamespaces(t *testing.T) {
+func TestClusterWideOperatorMustBeTheOnlyOne(t *testing.T) {
 	foreign := clusterRole("x-cnmsql-operator", "x")
 	foreign.SetLabels(nil)
 	for _, tc := range []struct {

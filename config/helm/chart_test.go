@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// objects are by kind, namespace and name.
+// objects are keyed by kind, namespace and name.
 type objects map[string]map[string]any
 
 func (o objects) add(t *testing.T, raw []byte) {
@@ -44,7 +44,7 @@ func (o objects) add(t *testing.T, raw []byte) {
 	o[key] = object
 }
 
-// chartWith loads the chart and its values with these.
+// chartWith loads the chart and merges the given values into its defaults.
 func chartWith(t *testing.T, values, namespace string) (*chart.Chart, chartutil.Values, error) {
 	t.Helper()
 	c, err := loader.LoadDir("cnmsql")
@@ -59,10 +59,10 @@ func chartWith(t *testing.T, values, namespace string) (*chart.Chart, chartutil.
 	return c, all, err
 }
 
-// document ends one and begins another.
+// document matches the separator of YAML documents.
 var document = regexp.MustCompile(`(?m)^---\n`)
 
-// rendered is what helm install sends.
+// rendered returns the objects that helm install creates.
 func rendered(t *testing.T, values, namespace string) objects {
 	t.Helper()
 	c, all, err := chartWith(t, values, namespace)
@@ -84,7 +84,7 @@ func rendered(t *testing.T, values, namespace string) objects {
 	return out
 }
 
-// kustomized is what kubectl apply -k sends for overlays of config, with components.
+// kustomized returns the objects that kubectl apply -k creates for the given overlays and components.
 func kustomized(t *testing.T, resources, components []string) objects {
 	t.Helper()
 	disk := filesys.MakeFsInMemory()
@@ -123,9 +123,9 @@ func kustomized(t *testing.T, resources, components []string) objects {
 	return out
 }
 
-// alike takes away what tells who installed an object: labels, the annotation that keeps the CRD, the namespace (which
-// helm makes itself, with --create-namespace).
-func (o objects) alike() objects {
+// normalized removes the expected differences between Helm and kustomize: labels, the annotation that keeps the CRDs, and
+// the Namespace, which Helm creates with --create-namespace.
+func (o objects) normalized() objects {
 	for key, object := range o {
 		if object["kind"] == "Namespace" {
 			delete(o, key)
@@ -153,7 +153,7 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 		name, values, namespace string
 		resources, components   []string
 	}{
-		{name: "as it is", resources: []string{"../default"}},
+		{name: "defaults", resources: []string{"../default"}},
 		{name: "without the CRD", values: "crds: {install: false}", resources: []string{"../operator"}},
 		{name: "two operators", values: "replicas: 2", resources: []string{"../default"}, components: []string{"../components/high-availability"}},
 		{name: "a network policy", values: "networkPolicy: {enabled: true}", resources: []string{"../default"}, components: []string{"../components/network-policy"}},
@@ -163,7 +163,7 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 			resources: []string{"../namespaced"},
 		},
 		{
-			name: "for some, and more", namespace: "cnmsql-shop",
+			name: "for some namespaces, with components", namespace: "cnmsql-shop",
 			values:    "{watchNamespaces: [shop, till], crds: {install: false}, replicas: 2, networkPolicy: {enabled: true}}",
 			resources: []string{"../namespaced"}, components: []string{"../components/high-availability", "../components/network-policy"},
 		},
@@ -176,7 +176,7 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 			if tc.namespace == "" {
 				tc.namespace = "cnmsql-system"
 			}
-			want, got := kustomized(t, tc.resources, tc.components).alike(), rendered(t, tc.values, tc.namespace).alike()
+			want, got := kustomized(t, tc.resources, tc.components).normalized(), rendered(t, tc.values, tc.namespace).normalized()
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("kustomize (-) and helm (+):\n%s", diff)
 			}
@@ -184,7 +184,7 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 	}
 }
 
-// Uninstalling a release must not take Clusters with it, nor another release their CRD.
+// Uninstalling a release must keep the CRD: Clusters and other releases depend on it.
 func TestTheCRDStaysAndIsUpgraded(t *testing.T) {
 	crd := rendered(t, "", "cnmsql-system")["CustomResourceDefinition /clusters.mysql.cnmsql.co"]
 	meta, _ := crd["metadata"].(map[string]any)
@@ -193,7 +193,7 @@ func TestTheCRDStaysAndIsUpgraded(t *testing.T) {
 		t.Errorf("annotations %v", annotations)
 	}
 	if c, _, err := chartWith(t, "", "x"); err != nil || len(c.CRDObjects()) > 0 {
-		t.Errorf("what is in crds/ is never upgraded: %v", err)
+		t.Errorf("Helm never upgrades the files in crds/: %v", err)
 	}
 }
 
@@ -229,8 +229,8 @@ func TestEachValueHasAnEffect(t *testing.T) {
 	}
 }
 
-// What is switched off leaves nothing behind that needs it.
-func TestWhatIsSwitchedOffIsGone(t *testing.T) {
+// Disabling a feature also removes everything that refers to it.
+func TestDisabledFeaturesAreNotRendered(t *testing.T) {
 	for values, gone := range map[string]string{
 		"webhook: {enabled: false}":                      "webhook",
 		"policies: {enabled: false}":                     "ValidatingAdmissionPolicy",
@@ -245,18 +245,18 @@ func TestWhatIsSwitchedOffIsGone(t *testing.T) {
 	}
 }
 
-func TestMisspeltValuesAreRefused(t *testing.T) {
+func TestInvalidValuesAreRejected(t *testing.T) {
 	for _, values := range []string{
 		"watchNamespace: [shop]", "watchNamespaces: shop", "watchNamespaces: [Shop]", "replicas: two", "logLevel: loud", "image: {name: x}",
 		"webhook: {failurePolicy: fail}", "crds: false", "goMemoryLimit: 256Mi", "networkPolicy: {enabled: true, monitoringNamespaces: []}",
 	} {
 		if _, _, err := chartWith(t, values, "cnmsql-system"); err == nil {
-			t.Errorf("taken: %s", values)
+			t.Errorf("accepted: %s", values)
 		}
 	}
 }
 
-func TestHelmFindsNothingToSayAgainstTheChart(t *testing.T) {
+func TestChartPassesHelmLint(t *testing.T) {
 	for _, m := range lint.All("cnmsql", nil, "cnmsql-system", false).Messages {
 		if m.Severity > support.InfoSev {
 			t.Error(m)
@@ -264,8 +264,7 @@ func TestHelmFindsNothingToSayAgainstTheChart(t *testing.T) {
 	}
 }
 
-// Every value is explained where it stands.
-func TestEveryValueHasAPlaceInTheSchema(t *testing.T) {
+func TestSchemaCoversEveryValue(t *testing.T) {
 	c, _, err := chartWith(t, "", "x")
 	if err != nil {
 		t.Fatal(err)

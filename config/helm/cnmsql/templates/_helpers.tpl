@@ -1,5 +1,5 @@
-{{/* Names do not depend on the release: of all objects in a namespace there is one set, and a second release in the same
-namespace is refused by Helm. What is in no namespace begins with the operator's, unless it is the one operator for all. */}}
+{{/* Names do not depend on the release's name, so Helm rejects a second release in the same namespace. With
+watchNamespaces, the names of cluster-scoped objects start with the operator's namespace. */}}
 {{- define "cnmsql.prefix" -}}
 {{- if .Values.watchNamespaces }}{{ .Release.Namespace }}-{{ end }}cnmsql-
 {{- end }}
