@@ -1,0 +1,52 @@
+# Runs a command for the other workflows. The lab needs Debian, root, and the host's cgroups, and GitHub has no Debian
+# runner, so the command runs in a privileged container.
+name: Run on Debian
+on:
+  workflow_call:
+    inputs:
+      name: {type: string, required: true, description: Names the uploaded logs}
+      command: {type: string, required: true}
+      timeout-minutes: {type: number, default: 90}
+permissions:
+  contents: read
+jobs:
+  run:
+    name: ${{ inputs.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.timeout-minutes }}
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        fetch-depth: 0 # the compatibility checks build earlier commits
+        persist-credentials: false
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+        init-shell: none
+    - uses: actions/cache@v4
+      with:
+        path: ${{ runner.temp }}/go
+        key: debian-go-${{ hashFiles('**/go.sum', 'go.tools.sum') }}
+        restore-keys: debian-go-
+    - name: Prepare the runner
+      run: .github/prepare-runner
+    - name: Run
+      env:
+        COMMAND: ${{ inputs.command }}
+      # The lab's state and cache are volumes, because containerd cannot put overlayfs on the container's overlayfs.
+      run: |
+        docker run --rm --init --privileged --cgroupns=host --env CI=true --env DEBIAN_FRONTEND=noninteractive \
+          --env GOCACHE=/cache/build --env GOMODCACHE=/cache/modules --volume "$RUNNER_TEMP/go:/cache" \
+          --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" --volume /lib/modules:/lib/modules:ro \
+          --volume /var/tmp --volume /root/.cache --volume "$PWD:/src" --workdir /src \
+          golang:1.26-bookworm bash -ec "git config --global safe.directory /src; apt-get update -q; $COMMAND"
+    - name: Give the runner access to the files that root wrote
+      if: always()
+      run: sudo chown -R "$(id -u)" . "$RUNNER_TEMP"
+    - uses: actions/upload-artifact@v4
+      if: failure()
+      with:
+        name: logs-${{ inputs.name }}
+        path: dist
+        if-no-files-found: ignore
+        retention-days: 14

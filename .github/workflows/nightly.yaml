@@ -1,0 +1,28 @@
+name: Nightly
+on:
+  schedule:
+  - cron: 17 2 * * *
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  extended:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+        - name: test-all
+          command: make test-all
+        - name: e2e-mariadb
+          command: make e2e FLAVOR=mariadb
+        - name: oldest-kubernetes
+          command: make test-lab KUBERNETES_VERSION=1.33
+        - name: chaos
+          command: make chaos DURATION=30m ARCHIVE=1 SEED=${{ github.run_number }}
+        - name: simulators
+          command: make sim; make sim MODE=groupReplication; make sim-recovery
+    uses: ./.github/workflows/debian.yaml
+    with:
+      name: ${{ matrix.name }}
+      command: ${{ matrix.command }}
+      timeout-minutes: 350
