@@ -42,7 +42,7 @@ func TestClusterWideOperatorMustBeTheOnlyOne(t *testing.T) {
 		installed    metav1.Object
 		want         string
 	}{
-		{"all, beside somebody else's role", "", foreign, ""},
+		{"all, beside an unrelated role", "", foreign, ""},
 		{"all, again", "", clusterRole("cnmsql-operator", "here"), ""},
 		{"all, beside some", "", clusterRole("till-cnmsql-operator", "till"), "installed in till"},
 		{"some, again", "watchNamespaces: [shop]", clusterRole("here-cnmsql-operator", "here"), ""},
