@@ -265,9 +265,10 @@ image: build ## Build the operator's image for the lab, bin/operator.tar
 
 build-installer: manifests ## Write dist/install.yaml (IMG= OVERLAY= COMPONENTS=)
 	@rm -rf $(DIST)/config && mkdir -p $(DIST) && cp -r config $(DIST)/config
-	@cd $(DIST)/config/manager && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit set image operator=$(IMG)
-	@for c in $(COMPONENTS); do (cd $(DIST)/config/$(OVERLAY) && go tool -modfile=$(CURDIR)/go.tools.mod kustomize edit add component ../components/$$c); done
-	@$(TOOL) kustomize build $(DIST)/config/$(OVERLAY) > $(DIST)/install.yaml
+	@kustomize=$$($(TOOL) -n kustomize) && cd $(DIST)/config && \
+	(cd manager && "$$kustomize" edit set image operator=$(IMG)) && \
+	for c in $(COMPONENTS); do (cd $(OVERLAY) && "$$kustomize" edit add component ../components/$$c) || exit; done && \
+	"$$kustomize" build $(OVERLAY) > ../install.yaml
 	@rm -r $(DIST)/config && echo "$(DIST)/install.yaml installs $(IMG)"
 
 helm: manifests ## Package the chart into dist/ (IMG=)
