@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/config/reload"
 )
 
@@ -25,7 +24,7 @@ func (m *manager) newReloader() *reload.Reloader {
 
 func (m *manager) settledInRole() bool {
 	c, r := m.watcher.Cluster(), m.reporter.Report()
-	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL != nil && supervisor.Settled(r.MySQL)
+	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL.Settled()
 }
 
 func reloadRequest(c *api.Cluster) string { return c.Annotations[api.AnnotationReload] }

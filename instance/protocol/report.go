@@ -332,6 +332,12 @@ type MySQL struct {
 // Writable reports whether an ordinary client may write.
 func (m *MySQL) Writable() bool { return m != nil && !m.ReadOnly && !m.SuperReadOnly }
 
+// Settled reports whether the server is a writable primary, a connected replica or an ONLINE group member. No
+// replication threads are about to start then.
+func (m *MySQL) Settled() bool {
+	return m != nil && (m.Writable() || m.Replication != nil && m.Replication.Connected || m.Group.Serves())
+}
+
 // Closed reports whether nobody writes, and nobody's commit is still to come. Either variable alone says less: while
 // SET GLOBAL super_read_only = ON waits for statements that run, it shows as ON already.
 func (m *MySQL) Closed() bool { return m != nil && m.ReadOnly && m.SuperReadOnly }

@@ -194,7 +194,7 @@ func (p *Purger) holdings(ctx context.Context, c *api.Cluster, server archiver.S
 		}
 		// Executed, not received: a replica discards its relay log when it changes its source.
 		m := reports[at].MySQL
-		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: Settled(m)}
+		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: m.Settled()}
 	}
 	return peers
 }

@@ -7,7 +7,6 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // applyRetention sets the variables that differ in the running server, and reports whether none is left to set.
@@ -28,17 +27,11 @@ func (p *Purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention)
 		return true, nil
 	}
 	m, err := p.Read(ctx)
-	if err != nil || !Settled(m) {
+	if err != nil || !m.Settled() {
 		return false, err
 	}
 	err = p.setGlobal(ctx, "max_binlog_size", want.MaxSize)
 	return err == nil, err
-}
-
-// Settled reports whether the server is a writable primary, a connected replica or an ONLINE group member. No
-// replication threads are about to start then.
-func Settled(m *protocol.MySQL) bool {
-	return m.Writable() || m.Replication != nil && m.Replication.Connected || m.Group.Serves()
 }
 
 func (p *Purger) setGlobal(ctx context.Context, name string, value uint64) error {
