@@ -9,7 +9,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -52,7 +51,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 			return fmt.Errorf("recording the promotion: %w", err)
 		}
 		if why := role.Claimable(l.o.Name, m.intent, intentOf(cluster, l.o.Name), d, l.o.Keeper.Remaining()); why != "" {
-			return fmt.Errorf("%w: %s", loop.ErrStale, why)
+			return fmt.Errorf("%w: %s", errStale, why)
 		}
 		if err = l.writeClaim(ctx, cluster.DeepCopy(), m, d); !apierrors.IsConflict(err) {
 			break
@@ -62,7 +61,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	case err == nil:
 		return nil
 	case apierrors.IsConflict(err):
-		return fmt.Errorf("%w: %w", loop.ErrStale, err)
+		return fmt.Errorf("%w: %w", errStale, err)
 	}
 	// Whether it was stored is seen in the object.
 	_, _ = l.o.Watcher.Live(ctx)

@@ -18,7 +18,6 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
-	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -59,10 +58,10 @@ type LoopOptions struct {
 }
 
 // Loop runs this instance's role under asynchronous and semi-sync replication. It supplies the decisions (package role)
-// and their steps; package loop paces and retries them.
+// and their steps; a runner paces and retries them.
 type Loop struct {
 	o      LoopOptions
-	runner *loop.Loop
+	runner *runner
 
 	peers *role.Peers
 	// timeline resolved the GTID sets in peers.
@@ -95,7 +94,7 @@ type Loop struct {
 // NewLoop returns a Loop that is not running yet.
 func NewLoop(o LoopOptions) *Loop {
 	l := &Loop{o: o}
-	l.runner = loop.New(l.steps, o.Clock, o.Log)
+	l.runner = newRunner(l.steps, o.Clock, o.Log)
 	return l
 }
 
@@ -118,9 +117,9 @@ type moment struct {
 	reported *protocol.MySQL
 }
 
-// steps implements loop.Steps: it observes, decides and publishes before each step.
-func (l *Loop) steps(ctx context.Context) iter.Seq2[loop.Step, error] {
-	return func(yield func(loop.Step, error) bool) {
+// steps implements tasks: it observes, decides and publishes before each step.
+func (l *Loop) steps(ctx context.Context) iter.Seq2[task, error] {
+	return func(yield func(task, error) bool) {
 		var ahead <-chan live
 		for {
 			m := l.observe(ctx)
@@ -128,7 +127,7 @@ func (l *Loop) steps(ctx context.Context) iter.Seq2[loop.Step, error] {
 			if ctx.Err() != nil {
 				return
 			}
-			step := loop.Step{Name: string(d.Step.Kind), Why: d.Why}
+			step := task{Name: string(d.Step.Kind), Why: d.Why}
 			if err != nil {
 				yield(step, err)
 				return

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -466,7 +465,7 @@ func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
 		w.server.mu.Lock()
 		delete(w.server.errs, "open writes")
 		w.server.mu.Unlock()
-		if err := w.loop.open(context.Background()); !errors.Is(err, loop.ErrStale) {
+		if err := w.loop.open(context.Background()); !errors.Is(err, errStale) {
 			t.Errorf("error %v", err)
 		}
 		time.Sleep(10 * time.Second)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -20,7 +19,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.SourceSemiSync:
 		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
 			// SetSemiSync may have granted a number since this was decided.
-			return fmt.Errorf("%w: semi-sync was enabled again", loop.ErrStale)
+			return fmt.Errorf("%w: semi-sync was enabled again", errStale)
 		}
 		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:

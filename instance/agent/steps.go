@@ -8,7 +8,6 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/loop"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/role"
@@ -40,7 +39,7 @@ func (l *Loop) Pause(ctx context.Context) (resume func(), err error) {
 // carryOut runs one step, unless mysqld has stopped since the decision.
 func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
 	if m.facts.ServerRunning && !l.o.Instance.Running() {
-		return fmt.Errorf("%w: mysqld has exited or is about to stop", loop.ErrStale)
+		return fmt.Errorf("%w: mysqld has exited or is about to stop", errStale)
 	}
 	l.waitKey = ""
 	if err := l.do(ctx, m, d); err != nil {
@@ -139,7 +138,7 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	err := l.demote(asked, s.Reads)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
-		return fmt.Errorf("%w: the primary transition was cancelled", loop.ErrStale)
+		return fmt.Errorf("%w: the primary transition was cancelled", errStale)
 	}
 	return err
 }
@@ -191,7 +190,7 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 	}
 	err = l.o.Server.Follow(ctx, source, d.Step.Executed.Position())
 	if errors.Is(err, mysql.ErrReceivedMore) {
-		return fmt.Errorf("%w: %w", loop.ErrStale, err)
+		return fmt.Errorf("%w: %w", errStale, err)
 	}
 	return err
 }
@@ -200,7 +199,7 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 func (l *Loop) open(ctx context.Context) error {
 	left := l.o.Keeper.Remaining()
 	if left <= pace.OpenTimeout {
-		return fmt.Errorf("%w: the primary lease is valid for only %s", loop.ErrStale, left.Round(time.Millisecond))
+		return fmt.Errorf("%w: the primary lease is valid for only %s", errStale, left.Round(time.Millisecond))
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.OpenTimeout)
 	defer cancel()

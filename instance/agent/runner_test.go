@@ -1,4 +1,4 @@
-package loop
+package agent
 
 import (
 	"context"
@@ -16,18 +16,18 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// start runs a Loop whose every decision is this step.
-func start(t *testing.T, step Step) *Loop {
-	l := New(func(context.Context) iter.Seq2[Step, error] {
-		return func(yield func(Step, error) bool) {
+// startRunner runs a runner whose every decision is this step.
+func startRunner(t *testing.T, step task) *runner {
+	r := newRunner(func(context.Context) iter.Seq2[task, error] {
+		return func(yield func(task, error) bool) {
 			for yield(step, nil) {
 				continue
 			}
 		}
 	}, agenttest.NewClock(), logr.Discard())
-	agenttest.Background(t, l.Run)
+	agenttest.Background(t, r.Run)
 	synctest.Wait()
-	return l
+	return r
 }
 
 func TestRetryPausesDoubleUpToTheLimit(t *testing.T) {
@@ -36,12 +36,12 @@ func TestRetryPausesDoubleUpToTheLimit(t *testing.T) {
 		first time.Duration
 	}{
 		"a failed step":    {errors.New("failed"), pace.FirstRepeat},
-		"a stale decision": {fmt.Errorf("%w: changed", ErrStale), time.Millisecond},
+		"a stale decision": {fmt.Errorf("%w: changed", errStale), time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tries := make(chan time.Time, 100)
-				start(t, Step{Run: func(context.Context) error { tries <- time.Now(); return c.err }})
+				startRunner(t, task{Run: func(context.Context) error { tries <- time.Now(); return c.err }})
 				last, want := <-tries, c.first
 				for range 20 {
 					at := <-tries
@@ -58,16 +58,16 @@ func TestRetryPausesDoubleUpToTheLimit(t *testing.T) {
 func TestAPassIsBoundedAndLockBlocksTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var done atomic.Int64
-		l := start(t, Step{Run: func(context.Context) error { return nil }, Done: func() { done.Add(1) }})
-		if err := l.Lock(t.Context()); err != nil {
+		r := startRunner(t, task{Run: func(context.Context) error { return nil }, Done: func() { done.Add(1) }})
+		if err := r.Lock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		l.Wake()
+		r.Wake()
 		synctest.Wait()
 		if n := done.Load(); n != pace.MaxSteps {
 			t.Fatalf("%d steps, want one pass of %d", n, pace.MaxSteps)
 		}
-		l.Unlock()
+		r.Unlock()
 		synctest.Wait()
 		if n := done.Load(); n != 2*pace.MaxSteps {
 			t.Fatalf("%d steps after Unlock, want two passes of %d", n, pace.MaxSteps)
