@@ -30,7 +30,7 @@ func (m *manager) newAccountKeeper() *builtin.Keeper {
 
 // prepare implements mysqld.SupervisorOptions.Prepare.
 func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
-	command, err := m.configurer.prepare(ctx)
+	command, err := m.configurer.Prepare(ctx)
 	if err == nil {
 		err = m.checkVersion(ctx)
 	}

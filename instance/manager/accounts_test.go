@@ -54,7 +54,7 @@ func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 	two.await("a replica", 120*time.Second, acknowledging("c-1"))
 	one.await("semi-synchronous", 30*time.Second, waitingForAcknowledgements)
 
-	c.client("mysql", one.Paths.socket(), "root", "root-secret", dump)
+	c.client("mysql", one.paths().Socket(), "root", "root-secret", dump)
 	r := one.await("repaired", 60*time.Second, func(r protocol.Report) bool {
 		return len(r.Accounts.Repaired) == 2 && len(r.Accounts.Problems) == 0
 	})
@@ -76,7 +76,7 @@ func TestAClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 	one.supervisor.Kill()
 	one.await("down", 30*time.Second, func(r protocol.Report) bool { return r.MySQL == nil })
 	one.await("the primary again", 60*time.Second, writable)
-	c.client("mysql", one.Paths.socket(), api.AccountControl, "control-secret", []byte(`FLUSH PRIVILEGES;
+	c.client("mysql", one.paths().Socket(), api.AccountControl, "control-secret", []byte(`FLUSH PRIVILEGES;
 ALTER USER root@localhost IDENTIFIED WITH caching_sha2_password BY 'root-secret';
 CREATE USER IF NOT EXISTS app IDENTIFIED BY 'app-secret';
 GRANT ALL ON app.* TO app;`))
@@ -84,13 +84,13 @@ GRANT ALL ON app.* TO app;`))
 	two.await("caught up", 60*time.Second, func(r protocol.Report) bool {
 		return following("c-1")(r) && r.MySQL.Executed.Equal(executed) && len(r.Accounts.Problems) == 0
 	})
-	if got := c.client("mysql", two.Paths.socket(), "root", "root-secret", []byte("SELECT id FROM shop.t"), "-N"); string(got) != "7\n" {
+	if got := c.client("mysql", two.paths().Socket(), "root", "root-secret", []byte("SELECT id FROM shop.t"), "-N"); string(got) != "7\n" {
 		t.Errorf("the replica has %q", got)
 	}
-	c.client("mysql", one.Paths.socket(), "app", "app-secret", []byte("CREATE TABLE app.t (id INT PRIMARY KEY)"))
+	c.client("mysql", one.paths().Socket(), "app", "app-secret", []byte("CREATE TABLE app.t (id INT PRIMARY KEY)"))
 
 	// The damage is done just before a crash, so that only the repair at start is left.
-	c.client("mysql", one.Paths.socket(), "root", "root-secret", []byte("DROP USER cnmsql_control@localhost"))
+	c.client("mysql", one.paths().Socket(), "root", "root-secret", []byte("DROP USER cnmsql_control@localhost"))
 	one.supervisor.Kill()
 	one.await("down", 30*time.Second, func(r protocol.Report) bool { return r.MySQL == nil })
 	one.await("the primary after a repair", 90*time.Second, writable)

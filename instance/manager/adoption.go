@@ -8,7 +8,7 @@ import (
 
 // adoption returns what this Pod's own Cluster has adopted; nothing while the Cluster is unknown.
 func (m *manager) adoption(ctx context.Context) provision.Adoption {
-	c, err := m.configurer.known(ctx)
+	c, err := m.configurer.AwaitCluster(ctx)
 	if err != nil || string(c.UID) != m.ClusterUID {
 		return provision.Adoption{}
 	}

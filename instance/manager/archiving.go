@@ -2,10 +2,6 @@ package manager
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -14,7 +10,6 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
-	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -36,7 +31,7 @@ func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 			defer cancel()
 			return client.Cluster(ctx)
 		},
-		BinlogDir: func() string { return m.configurer.layout().Binlog },
+		BinlogDir: func() string { return m.configurer.Layout().Binlog },
 		Version:   func() string { return m.reporter.Report().Server.Version },
 		Changed:   func() { m.reporter.Wake() },
 	}
@@ -46,7 +41,7 @@ func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 	}
 	m.purger = &supervisor.Purger{
 		Source: m.archiving, Execute: m.server.Execute, Peers: others,
-		ReadRetention: m.readRetention, Configure: m.configurer.setArchiving, Log: m.log.WithName("purge"),
+		ReadRetention: m.readRetention, Configure: m.configurer.SetArchiving, Log: m.log.WithName("purge"),
 		ServerSince: func() time.Time {
 			if !m.instance.Running() {
 				return time.Time{}
@@ -63,7 +58,7 @@ func (m *manager) readRetention(ctx context.Context) (r mycnf.BinlogRetention, e
 
 // loadRecovered reads Report.Recovered, once the data is complete.
 func (m *manager) loadRecovered() {
-	recovered, err := provision.ReadRecovered(m.configurer.layout().State)
+	recovered, err := provision.ReadRecovered(m.configurer.Layout().State)
 	if err != nil {
 		m.log.Error(err, "the report lacks the outcome of the recovery")
 	}
@@ -73,49 +68,4 @@ func (m *manager) loadRecovered() {
 // backupReport is the part of the report that concerns backups.
 func (m *manager) backupReport() (*protocol.Archive, *protocol.Recovered) {
 	return m.archiving.Status(), m.recovered.Load()
-}
-
-// The archiving section of my.cnf follows the Cluster at once and is in no hash: its options are also set in the
-// running server, so they never call for a restart.
-
-// withoutArchiving is the my.cnf that is hashed and compared.
-func withoutArchiving(text string) string { return mycnf.WithArchiving(text, mycnf.Archiving{}) }
-
-// setArchiving updates the section in an existing my.cnf. It reports whether the file has ever had the section while
-// this process ran.
-func (c *configurer) setArchiving(a mycnf.Archiving) (bool, error) {
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	before, err := os.ReadFile(c.file())
-	if err == nil {
-		err = c.replace(string(before), mycnf.WithArchiving(string(before), a))
-	}
-	if err != nil {
-		return false, fmt.Errorf("updating my.cnf: %w", err)
-	}
-	return c.archived, nil
-}
-
-// write stores my.cnf with the Cluster's archiving section, or with the previous one if the Cluster is unknown.
-func (c *configurer) write(text string) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	stored, err := os.ReadFile(c.file())
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	before := string(stored)
-	if cluster := c.cluster(); cluster != nil {
-		return c.replace(before, mycnf.WithArchiving(text, supervisor.Options(cluster)))
-	}
-	return c.replace(before, text+before[len(withoutArchiving(before)):])
-}
-
-// replace writes my.cnf if it changes. c.writing is held.
-func (c *configurer) replace(before, after string) error {
-	c.archived = c.archived || before != withoutArchiving(before) || after != withoutArchiving(after)
-	if before == after {
-		return nil
-	}
-	return file.Replace(c.file(), []byte(after), 0o640)
 }

@@ -76,7 +76,7 @@ func (m *member) waitsForSettings(r protocol.Report) bool {
 
 func (m *member) awaitRetention(want string) {
 	m.c.t.Helper()
-	db, err := sql.Open("mysql", api.AccountControl+":control-secret@unix("+m.Paths.socket()+")/")
+	db, err := sql.Open("mysql", api.AccountControl+":control-secret@unix("+m.paths().Socket()+")/")
 	m.c.must(err)
 	defer db.Close()
 	m.await("set to "+want, time.Minute, func(protocol.Report) bool {
@@ -114,7 +114,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	c := newCluster(t, false)
 	r, m := c.archiveTo(), c.bootstrap()
 	cnf := func() string {
-		text, err := os.ReadFile(m.configurer.file())
+		text, err := os.ReadFile(m.configurer.File())
 		c.must(err)
 		return string(text)
 	}

@@ -112,7 +112,7 @@ func (a *async) addRoutes(c *server.Control) {
 
 // donor is the primary.
 func (a *async) donor(ctx context.Context) (string, error) {
-	c, err := await(ctx, a.m.data.cluster, a.m.data.foreignPrimary)
+	c, err := kube.Await(ctx, a.m.data.cluster, a.m.data.foreignPrimary)
 	if err != nil {
 		return "", fmt.Errorf("waiting for a primary to clone: %w", err)
 	}

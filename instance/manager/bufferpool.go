@@ -13,7 +13,7 @@ func (m *manager) newBufferPoolKeeper() *bufferpool.Keeper {
 			if m.reporter.NoRoom() {
 				return nil
 			}
-			return m.configurer.reloader.Set(ctx, statement, "innodb_buffer_pool_dump_now")
+			return m.configurer.Reloader.Set(ctx, statement, "innodb_buffer_pool_dump_now")
 		},
 	})
 }

@@ -2,18 +2,12 @@ package manager
 
 import (
 	"cmp"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/control/certs"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // Config is everything that the manager is told from outside.
@@ -50,6 +44,8 @@ type Config struct {
 // port is that of an instance's mysqld.
 func (c Config) port(instance string) uint16 { return cmp.Or(c.ports[instance], api.PortMySQL) }
 
+func (c Config) paths() config.Paths { return config.Paths(c.Paths) }
+
 func (c Config) usesGroup() bool { return c.Mode == api.ReplicationGroup }
 
 // Paths are where things are in the container.
@@ -63,35 +59,4 @@ type Paths struct {
 	ServerTLS, MySQLTLS, Replication, Trust, Credentials string
 	// Store is where the Secret with the settings of the backup stores is mounted.
 	Store string
-}
-
-// trusted is where the authorities are that the server trusts, or the file with one kind of them.
-func (p Paths) trusted(file string) string { return filepath.Join(p.Run, "trusted", file) }
-
-// replicationTLS is what the server needs to log in to another instance.
-func (p Paths) replicationTLS() mycnf.TLS {
-	return mycnf.TLS{
-		CA: p.trusted(certs.TrustedServers), Cert: filepath.Join(p.Replication, "tls.crt"), Key: filepath.Join(p.Replication, "tls.key"),
-	}
-}
-
-func (p Paths) socket() string { return filepath.Join(p.Run, "mysql.sock") }
-
-// layout is where things are on the volumes; a second volume holds the binary logs.
-func (p Paths) layout() provision.Layout {
-	l := provision.Layout{
-		State:  filepath.Join(p.Data, "cnmsql"),
-		Data:   filepath.Join(p.Data, "data"),
-		Binlog: filepath.Join(p.Data, "binlog"),
-	}
-	if p.binlogVolume() {
-		l.Binlog = filepath.Join(p.Binlog, "log")
-	}
-	return l
-}
-
-// binlogVolume reports whether the binary logs have a volume of their own. One that gives an error is there.
-func (p Paths) binlogVolume() bool {
-	_, err := os.Stat(p.Binlog)
-	return !errors.Is(err, fs.ErrNotExist)
 }

@@ -8,26 +8,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/accounts/rotation"
+	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 )
-
-// lookAgain is how often a start that waits for the Cluster looks at what was last seen of it.
-const lookAgain = 100 * time.Millisecond
-
-// await waits until the Cluster as last seen fulfils want.
-func await(ctx context.Context, cluster func() *api.Cluster, want func(*api.Cluster) bool) (*api.Cluster, error) {
-	for {
-		if c := cluster(); want(c) {
-			return c, nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(lookAgain):
-		}
-	}
-}
 
 // data answers what provisioning asks of the Cluster and of the mounted Secrets.
 type data struct {
@@ -41,13 +26,13 @@ type data struct {
 // Cluster that never had one, else from the current primary.
 func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 	var origin provision.Origin
-	_, err := await(ctx, d.cluster, func(c *api.Cluster) bool {
+	_, err := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool {
 		if c == nil {
 			return false
 		}
 		t := c.Status.PrimaryTransition
 		switch {
-		case !hadData(c) && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
+		case !kube.HadData(c) && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
 			origin = provision.InitDB
 			if c.Recovery() != nil {
 				origin = provision.Recover
@@ -60,12 +45,6 @@ func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 		return true
 	})
 	return origin, err
-}
-
-// hadData reports whether the Cluster ever had a primary or a group.
-func hadData(c *api.Cluster) bool {
-	g := c.Status.GroupReplication
-	return c.Established() || g != nil && g.Bootstrapped
 }
 
 // maxStart is how long a server may take to accept connections.
@@ -89,7 +68,7 @@ func (d *data) source(instance string) (mysql.Source, error) {
 	if err = errors.Join(userErr, err); err != nil {
 		return mysql.Source{}, err
 	}
-	tls := d.Paths.replicationTLS()
+	tls := d.paths().ReplicationTLS()
 	return mysql.Source{Host: host, Port: d.port(instance), User: user, Password: password, CA: tls.CA, Cert: tls.Cert, Key: tls.Key}, nil
 }
 
@@ -102,13 +81,13 @@ func (d *data) account(name string) (user, password string, err error) {
 }
 
 func (d *data) accounts(ctx context.Context) (provision.Accounts, error) {
-	c, err := await(ctx, d.cluster, func(c *api.Cluster) bool { return c != nil })
+	c, err := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool { return c != nil })
 	if err != nil {
 		return provision.Accounts{}, err
 	}
 	a := provision.Accounts{RootEverywhere: c.Spec.EnableSuperuserAccess, ReplicationSubject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
 	a.Root, err = d.secrets.value("root", api.SecretKeyPassword)
-	if hadData(c) && (err != nil || a.Root == "") {
+	if kube.HadData(c) && (err != nil || a.Root == "") {
 		// This server becomes a clone of the primary, and root's password is that one's then.
 		a.Root, err = rand.Text(), nil
 	}
@@ -123,7 +102,7 @@ func (d *data) accounts(ctx context.Context) (provision.Accounts, error) {
 }
 
 func (d *data) database(ctx context.Context) (provision.Database, error) {
-	c, err := await(ctx, d.cluster, func(c *api.Cluster) bool { return c != nil })
+	c, err := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool { return c != nil })
 	if err != nil {
 		return provision.Database{}, err
 	}
@@ -146,4 +125,12 @@ func (d *data) database(ctx context.Context) (provision.Database, error) {
 	}
 	out.Owner = provision.Account{User: user, Password: password}
 	return out, nil
+}
+
+// progress implements provision.Plan.Progress.
+func (m *manager) progress(p *protocol.Provision) {
+	if p != nil && (p.Step == protocol.StepInitialising || p.Step == protocol.StepCloning) {
+		m.configurer.SetCloned(p.Step == protocol.StepCloning)
+	}
+	m.instance.Progress(p)
 }

@@ -49,7 +49,7 @@ func TestAMariaDBClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 		})
 	}
 
-	c.client("mysql", one.Paths.socket(), "root", "root-secret", dump)
+	c.client("mysql", one.paths().Socket(), "root", "root-secret", dump)
 	for _, m := range []*member{one, two} {
 		r := m.await("repaired, with root reported", 45*time.Second, func(r protocol.Report) bool {
 			return len(r.Accounts.Repaired) > 0 && len(r.Accounts.Problems) == 0 &&
@@ -66,11 +66,11 @@ func TestAMariaDBClusterSurvivesADumpOfAllDatabases(t *testing.T) {
 	}
 	one.await("the primary again", 60*time.Second, waitingForAcknowledgements)
 	two.await("a replica again", 60*time.Second, acknowledging("c-1"))
-	c.client("mysql", one.Paths.socket(), "root", "foreign", []byte(`ALTER USER root@localhost IDENTIFIED BY 'root-secret';
+	c.client("mysql", one.paths().Socket(), "root", "foreign", []byte(`ALTER USER root@localhost IDENTIFIED BY 'root-secret';
 CREATE USER IF NOT EXISTS app IDENTIFIED BY 'app-secret';
 GRANT ALL ON app.* TO app;
 REVOKE READ_ONLY ADMIN ON *.* FROM root@localhost;`))
-	c.client("mysql", one.Paths.socket(), "app", "app-secret", []byte("CREATE TABLE app.t (id INT PRIMARY KEY)"))
+	c.client("mysql", one.paths().Socket(), "app", "app-secret", []byte("CREATE TABLE app.t (id INT PRIMARY KEY)"))
 	caughtUp()
 	for _, m := range []*member{one, two} {
 		m.await("without problems", 30*time.Second, func(r protocol.Report) bool {
@@ -78,7 +78,7 @@ REVOKE READ_ONLY ADMIN ON *.* FROM root@localhost;`))
 		})
 		// The binary log has ENGINE=MyISAM, so the applier has to enforce InnoDB as well.
 		query := "SELECT id, engine FROM shop.t, information_schema.tables WHERE table_schema = 'shop'"
-		got := c.client("mysql", m.Paths.socket(), "root", "root-secret", []byte(query), "-N")
+		got := c.client("mysql", m.paths().Socket(), "root", "root-secret", []byte(query), "-N")
 		g.Expect(string(got)).To(gomega.Equal("7\tInnoDB\n"), m.Instance)
 	}
 }

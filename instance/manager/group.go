@@ -18,7 +18,6 @@ import (
 	grouploop "cnmsql.co/operator/instance/internal/group/loop"
 	groupsql "cnmsql.co/operator/instance/internal/group/sql"
 	membership "cnmsql.co/operator/instance/member"
-	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
@@ -53,7 +52,7 @@ func newGroup(m *manager, client kube.API, others peers.Asker) *group {
 	m.reporter = report.New(o)
 	g.Loop = grouploop.New(grouploop.Options{
 		Name: m.Instance, Instance: m.instance, Server: sql, Watcher: m.watcher, Peers: others, Stopping: &m.stopping,
-		Clock: clock.Boot{}, StateDir: m.configurer.layout().State, StaleLogin: m.data.keyring.MemberStale, NoRoom: m.reporter.NoRoom,
+		Clock: clock.Boot{}, StateDir: m.configurer.Layout().State, StaleLogin: m.data.keyring.MemberStale, NoRoom: m.reporter.NoRoom,
 		Seed: func(instance string) string {
 			return net.JoinHostPort(api.InstanceHost(m.Namespace, instance), strconv.Itoa(int(m.port(instance))))
 		},
@@ -114,18 +113,6 @@ func (m *manager) outsideGroup() func() (string, bool) {
 		r := m.reporter.Report()
 		password, err := m.data.keyring.Member()
 		return password, err == nil && m.data.keyring.Received() && r.Group() != nil && !r.Group().Joined()
-	}
-}
-
-// groupInput is the group's part of my.cnf.
-func (c *configurer) groupInput(cluster *api.Cluster) mycnf.Group {
-	if !cluster.UsesGroup() {
-		return mycnf.Group{}
-	}
-	s := cluster.GroupSettings()
-	return mycnf.Group{
-		Name: s.GroupName, Consistency: string(s.Consistency), ExitStateAction: string(s.ExitStateAction),
-		AutoRejoinTries: *s.AutoRejoinTries, TLS: c.Paths.replicationTLS(),
 	}
 }
 

@@ -16,7 +16,7 @@ func (g *testGroup) migratesItsSchema() {
 	// Each statement has a new session, which takes the variable's present value.
 	asApp := func(statement string) error {
 		app := mysql.Open(mysql.Options{
-			Socket: g.primary.Paths.socket(), User: "app", Password: func() (string, error) { return "app-secret", nil }, ServerSession: true,
+			Socket: g.primary.paths().Socket(), User: "app", Password: func() (string, error) { return "app-secret", nil }, ServerSession: true,
 		})
 		defer app.Close()
 		return app.Execute(g.t.Context(), statement)

@@ -28,6 +28,6 @@ func (m *manager) newLagMeter(others peers.Asker) lagMeter {
 	}
 	return lag.New(lag.Options{
 		Cluster: m.watcher.Cluster, Report: m.reporter.Report, Peers: others,
-		File: filepath.Join(m.Paths.layout().State, "lag.json"), Clock: clock.Boot{}, Log: log,
+		File: filepath.Join(m.paths().Layout().State, "lag.json"), Clock: clock.Boot{}, Log: log,
 	})
 }

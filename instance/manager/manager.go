@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/backup/storecheck"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/internal/config/bufferpool"
 	"cnmsql.co/operator/instance/internal/config/drift"
 	"cnmsql.co/operator/instance/internal/config/timezone/loader"
@@ -55,7 +56,7 @@ type manager struct {
 	accounts     *builtin.Keeper
 	declared     *declared.Applier
 	queries      *customqueries.Runner
-	configurer   *configurer
+	configurer   *config.Configurer
 	settings     *drift.Watcher
 	timeZones    *loader.Loader
 	bufferPool   *bufferpool.Keeper
@@ -114,9 +115,12 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
 	m.data.keyring = rotation.NewKeyring(c.Instance, m.data.secrets.value)
-	m.configurer = &configurer{Config: c, reaper: reaper, cluster: cluster, changed: func() { m.reporter.Wake() }, log: log}
+	m.configurer = &config.Configurer{Options: config.Options{
+		Instance: c.Instance, Port: c.port(c.Instance), MemoryLimit: c.MemoryLimit, Paths: c.paths(), Dialect: c.Dialect,
+		Mysqld: c.Mysqld, Reaper: reaper, Cluster: cluster, Changed: func() { m.reporter.Wake() }, Log: log,
+	}}
 	m.server = mysql.Open(mysql.Options{
-		Dialect: c.Dialect, Socket: c.Paths.socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
+		Dialect: c.Dialect, Socket: c.paths().Socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password: m.data.controlPassword, OtherPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinControl) },
 		RowsOnly:  c.usesGroup(),
 		Kill:      func() { m.supervisor.Kill() },
@@ -131,12 +135,12 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
 	})
-	m.settings, m.configurer.reloader = m.newSettingsWatcher(), m.newReloader()
+	m.settings, m.configurer.Reloader = m.newSettingsWatcher(), m.newReloader()
 	m.timeZones, m.bufferPool = m.newTimeZoneLoader(), m.newBufferPoolKeeper()
 	m.assembleUpgrade()
 	m.instance = agent.NewInstance(m.supervisor, m.wake)
 	m.certificates = certs.New(certs.Options{
-		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.Paths.trusted(""),
+		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.paths().Trusted(""),
 		Reload: m.reloadTLS, Changed: func() { m.reporter.Wake() }, Log: log.WithName("certificates"),
 	})
 	others := peers.New(m.certificates, func(instance string) string {
@@ -160,8 +164,10 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 func (m *manager) newWatcher(client kube.API, leases kube.LeaseObserver) *kube.Watcher {
 	return kube.NewWatcher(client, clock.Boot{}, leases, func() {
 		m.wake()
-		m.configurer.retryOn(m.instance)
-		m.configurer.reloader.Wake()
+		if m.configurer.WorthRetrying() {
+			m.instance.Retry()
+		}
+		m.configurer.Reloader.Wake()
 	}, m.log.WithName("watcher"))
 }
 
@@ -170,7 +176,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 	return report.Options{
 		Instance: m.Instance, PodUID: m.PodUID, ClusterUID: m.ClusterUID, Boot: m.boot, Version: m.Version,
 		Server: m.instance, Stopping: m.stopping.Requested, Reader: reader, Watcher: m.watcher, Clock: clock.Boot{},
-		Configuration: m.configurer.configuration, Volumes: m.Paths.volumes(), Certificates: m.certificates.InUse,
+		Configuration: m.configurer.Configuration, Volumes: volumes(m.paths()), Certificates: m.certificates.InUse,
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
@@ -235,7 +241,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run)
+			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {
@@ -283,10 +289,10 @@ func (m *manager) provision(ctx context.Context) {
 	defer cancel()
 	defer context.AfterFunc(m.abandoned, cancel)()
 	volume, err := provision.Ensure(ctx, provision.Plan{
-		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.Paths.layout(),
-		Fenced: m.configurer.fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
+		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.paths().Layout(),
+		Fenced: m.configurer.Fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
 		Copy: m.copies.join(), Adoption: m.adoption,
-		Command: m.configurer.prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
+		Command: m.configurer.Prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.progress, Log: m.log.WithName("provision"),
 	})
 	if err != nil {

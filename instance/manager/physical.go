@@ -38,10 +38,10 @@ func (m *manager) newCopies(client *http.Client) *copies {
 	}
 	log := m.log.WithName("copy")
 	c := &copies{m: m, client: client, tools: mariabackup.Tools{Dialect: m.Dialect, Reaper: m.reaper, Program: m.Program, Log: log}}
-	c.tools.DataDir = func() string { return m.configurer.layout().Data }
+	c.tools.DataDir = func() string { return m.configurer.Layout().Data }
 	c.Donor = mariabackup.Donor{
 		Version: c.runningVersion, Stream: c.stream, Log: log,
-		Size: func() int64 { return mariabackup.Size(m.configurer.layout().Data) },
+		Size: func() int64 { return mariabackup.Size(m.configurer.Layout().Data) },
 		Waiting: func() bool {
 			s := m.reporter.Report().MySQL
 			return s != nil && s.SemiSync.Waiting > 0
@@ -95,7 +95,7 @@ func commitsWouldWait(m *protocol.MySQL, waited time.Duration) bool {
 
 // version is that of the server in the image.
 func (c *copies) version(ctx context.Context) (flavor.Version, error) {
-	found, err := c.m.configurer.imageServer(ctx)
+	found, err := c.m.configurer.ImageServer(ctx)
 	return found.Version, err
 }
 
@@ -108,7 +108,7 @@ func (c *copies) runningVersion(ctx context.Context) (flavor.Version, error) {
 
 func (c *copies) login() (mariabackup.Login, error) {
 	password, err := c.m.data.controlPassword()
-	return mariabackup.Login{Socket: c.m.Paths.socket(), User: api.AccountControl, Password: password}, err
+	return mariabackup.Login{Socket: c.m.paths().Socket(), User: api.AccountControl, Password: password}, err
 }
 
 func (c *copies) stream(ctx context.Context, out io.Writer) error {
@@ -131,7 +131,7 @@ func (c *copies) join() func(context.Context, mysql.Source, func(protocol.Provis
 		}
 		base := "https://" + net.JoinHostPort(donor.Host, strconv.Itoa(api.PortControl))
 		return mariabackup.Joiner{
-			Tools: c.tools, Dir: c.m.configurer.layout().Data, Progress: progress, PrepareLimit: c.m.data.maxStart(),
+			Tools: c.tools, Dir: c.m.configurer.Layout().Data, Progress: progress, PrepareLimit: c.m.data.maxStart(),
 			Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
 				return mariabackup.Fetch(ctx, c.client, base, version)
 			},
@@ -148,8 +148,8 @@ func (c *copies) upgrade(ctx context.Context, command mysqld.Command) error {
 	if err != nil {
 		return err
 	}
-	dir := c.m.configurer.layout().Data
-	if stage := c.m.configurer.stage(); stage == provision.Initialising || stage == provision.Joining {
+	dir := c.m.configurer.Layout().Data
+	if stage := c.m.configurer.Stage(); stage == provision.Initialising || stage == provision.Joining {
 		return mariabackup.RecordVersion(dir, version) // the data was just created by this series
 	}
 	return c.tools.Upgrade(ctx, command, dir, c.m.Paths.Run, version)

@@ -45,7 +45,7 @@ func TestACopyFinishesAlthoughCommitsWaitForTheJoiner(t *testing.T) {
 	t.Parallel()
 	g, c := gomega.NewWithT(t), newCluster(t, false)
 	one := c.bootstrap()
-	c.client("mysql", one.Paths.socket(), "root", "root-secret", []byte("CREATE DATABASE data; CREATE TABLE data.t (id INT PRIMARY KEY)"))
+	c.client("mysql", one.paths().Socket(), "root", "root-secret", []byte("CREATE DATABASE data; CREATE TABLE data.t (id INT PRIMARY KEY)"))
 	one.keepWriting()
 
 	two := c.start(2)

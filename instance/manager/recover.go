@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -23,16 +24,16 @@ func (m *manager) recovery() *provision.Recovery {
 		Expected: func() bool { return awaitsRecovery(m.data.cluster()) },
 		Request:  func(ctx context.Context) (protocol.Recovery, error) { return m.data.recoveryRequest(ctx, file) },
 		Owner:    m.data.recoveryOwner,
-		Server:   func(ctx context.Context) (mycnf.Input, error) { return m.configurer.wanted(ctx, m.data.cluster()) },
+		Server:   func(ctx context.Context) (mycnf.Input, error) { return m.configurer.WantedInput(ctx, m.data.cluster()) },
 		RunDir:   m.Paths.Run,
 	}
 }
 
-func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.Recovery() != nil && !hadData(c) }
+func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.Recovery() != nil && !kube.HadData(c) }
 
 // recoveryRequest waits until the mounted request reflects the spec as last seen. The kubelet updates it with a delay.
 func (d *data) recoveryRequest(ctx context.Context, file string) (request protocol.Recovery, err error) {
-	_, waitErr := await(ctx, d.cluster, func(c *api.Cluster) bool {
+	_, waitErr := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool {
 		if !awaitsRecovery(c) {
 			err = errors.New("the Cluster no longer waits for a recovery")
 			return true

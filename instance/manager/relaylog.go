@@ -19,7 +19,7 @@ func (m *manager) assembleRelayLog(others peers.Asker) {
 	if m.usesGroup() {
 		return
 	}
-	layout := m.configurer.layout()
+	layout := m.configurer.Layout()
 	m.relayLog = relaylog.NewGuard(relaylog.Options{
 		Server: m.server, StateDir: layout.State, DataDir: layout.Data, LogDir: layout.Binlog, Cache: m.pageCache(),
 		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
@@ -95,7 +95,7 @@ func (m *manager) recoveryOptions(ctx context.Context) ([]string, error) {
 
 // answered is called when the server that was started last accepts connections.
 func (m *manager) answered() {
-	m.configurer.answered()
+	m.configurer.Answered()
 	m.versions.Answered()
 	if m.relayLog != nil {
 		m.relayLog.Answered()

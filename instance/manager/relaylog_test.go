@@ -65,7 +65,7 @@ func (p *poweredPair) awaitFlush(background bool) {
 		m.await("flushing as specified", 2*time.Minute, func(r protocol.Report) bool {
 			return r.MySQL != nil && r.MySQL.SemiSync.RelayLogUnsynced == background && r.Server.ConfigHash == r.Server.WantedConfigHash
 		})
-		record := filepath.Join(m.Paths.layout().State, "relay-log.json")
+		record := filepath.Join(m.paths().Layout().State, "relay-log.json")
 		if background && n == replicaNode {
 			p.Expect(record).To(BeAnExistingFile())
 		} else {

@@ -70,7 +70,7 @@ func TestParametersFollowTheInstancesRevision(t *testing.T) {
 	g.Expect(s.ConfigError).To(BeEmpty())
 	g.Expect(s.Outdated()).To(BeFalse())
 	g.Expect(m.variable("wait_timeout")).To(Equal("600"))
-	g.Expect(os.ReadFile(m.configurer.file())).To(ContainSubstring("wait_timeout = 600"))
+	g.Expect(os.ReadFile(m.configurer.File())).To(ContainSubstring("wait_timeout = 600"))
 	m.settings.Refresh()
 	g.Expect(m.readSettings().Deviations).To(BeEmpty())
 

@@ -18,7 +18,7 @@ import (
 func (m *member) asRoot(statements ...string) {
 	m.c.t.Helper()
 	config := driver.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd = "unix", m.Paths.socket(), "root", "root-secret"
+	config.Net, config.Addr, config.User, config.Passwd = "unix", m.paths().Socket(), "root", "root-secret"
 	connector, err := driver.NewConnector(config)
 	m.c.must(err)
 	db := sql.OpenDB(connector)

@@ -17,7 +17,7 @@ func (m *manager) newTimeZoneLoader() *loader.Loader {
 	return loader.New(loader.Options{
 		Server: m.server, Intent: m.timeZoneIntent, Log: m.log.WithName("time-zones"),
 		SetGlobal: func(ctx context.Context, statement string) error {
-			return m.configurer.reloader.Set(ctx, statement, "time_zone")
+			return m.configurer.Reloader.Set(ctx, statement, "time_zone")
 		},
 	})
 }
@@ -44,7 +44,7 @@ func (m *manager) timeZoneIntent() loader.Intent {
 	in.Load = c.Spec.MySQL.LoadTimeZones || in.Wanted != "" || namedTimeZone(c) != ""
 	if in.Wanted != "" {
 		// The settings watcher reports a my.cnf that cannot be read.
-		text, _ := os.ReadFile(m.configurer.file())
+		text, _ := os.ReadFile(m.configurer.File())
 		in.Running = mycnf.NamedTimeZoneIn(string(text))
 	}
 	return in

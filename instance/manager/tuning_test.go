@@ -2,6 +2,8 @@ package manager
 
 import (
 	"database/sql"
+	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -20,27 +22,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestTheVolumeIsMeasuredOncePerPod(t *testing.T) {
-	g, data := NewWithT(t), t.TempDir()
-	container := func(run string) mycnf.Volume {
-		c := &configurer{Config: Config{Paths: Paths{Data: data, Binlog: "/none", Run: run}}}
-		g.Expect(c.pinVolume()).To(Succeed())
-		return c.tuningInput(&api.Cluster{}).Volume
-	}
-	pod := t.TempDir()
-	first := container(pod)
-	g.Expect(first.Size).To(BeNumerically(">", first.Free))
-	redo := filepath.Join(data, "data", "#innodb_redo")
-	g.Expect(os.MkdirAll(redo, 0o750)).To(Succeed())
-	g.Expect(os.WriteFile(filepath.Join(redo, "#ib_redo1"), make([]byte, 8192), 0o600)).To(Succeed())
-	g.Expect(container(pod)).To(Equal(first))
-	g.Expect(container(t.TempDir()).Redo).To(BeEquivalentTo(8192))
-}
-
 // tunedOptions returns the lines of my.cnf that spec.mysql.tuning has added.
 func (m *member) tunedOptions() map[string]string {
 	m.c.t.Helper()
-	text, err := os.ReadFile(m.configurer.file())
+	text, err := os.ReadFile(m.configurer.File())
 	m.c.must(err)
 	_, section, _ := strings.Cut(string(text), "spec.mysql.tuning")
 	section, _, _ = strings.Cut(section, "\n\n")
@@ -72,7 +57,10 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	}
 	two := c.addReplica()
 	// A clone measures its volume with the data on it, so that its redo log does not take the space that the data needs.
-	g.Expect(two.configurer.volume.Load().Redo).To(BeNumerically(">", 0), "measured on an empty volume")
+	var volume mycnf.Volume
+	stored, err := os.ReadFile(filepath.Join(two.Paths.Run, "volume.json"))
+	c.must(errors.Join(err, json.Unmarshal(stored, &volume)))
+	g.Expect(volume.Redo).To(BeNumerically(">", 0), "measured on an empty volume")
 	g.Expect(two.tunedOptions()).To(Equal(options))
 	g.Expect(two.reporter.Fresh(t.Context()).Server.Outdated()).To(BeFalse())
 	for _, m := range []*member{one, two} {
@@ -82,11 +70,11 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	}
 
 	// A killed server loads the periodic dump, which is no change of its settings.
-	dump := filepath.Join(one.configurer.layout().Data, flavor.BufferPoolFile)
+	dump := filepath.Join(one.configurer.Layout().Data, flavor.BufferPoolFile)
 	g.Expect(os.RemoveAll(dump)).To(Succeed())
 	g.Expect(one.ask(flavor.BufferPoolDumpWanted)).To(Equal("1"))
 	g.Eventually(func() (string, error) {
-		return dump, one.configurer.reloader.Set(t.Context(), flavor.DumpBufferPool, "innodb_buffer_pool_dump_now")
+		return dump, one.configurer.Reloader.Set(t.Context(), flavor.DumpBufferPool, "innodb_buffer_pool_dump_now")
 	}, time.Minute, 100*time.Millisecond).Should(BeARegularFile())
 	one.settings.Refresh()
 	g.Eventually(one.settings.Report, time.Minute).Should(And(Not(BeNil()), HaveField("Deviations", BeEmpty())))

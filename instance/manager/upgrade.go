@@ -3,13 +3,12 @@ package manager
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/config/upgrade"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 func (m *manager) assembleUpgrade() {
-	m.versions = &upgrade.Guard{StateDir: func() string { return m.configurer.layout().State }, Log: m.log.WithName("upgrade")}
+	m.versions = &upgrade.Guard{StateDir: func() string { return m.configurer.Layout().State }, Log: m.log.WithName("upgrade")}
 	m.inspector = &upgrade.Inspector{Ask: m.server.Ask, Dialect: m.Dialect, Interval: upgrade.Interval, Wanted: func() bool {
 		c := m.watcher.Cluster()
 		return c != nil && c.Status.Rollout.Open() && c.Status.CurrentPrimary == m.Instance && m.instance.Running()
@@ -24,20 +23,9 @@ func (m *manager) upgradeReport() *protocol.Upgrade {
 
 // checkVersion runs before anything opens the data.
 func (m *manager) checkVersion(ctx context.Context) error {
-	server, err := m.configurer.imageServer(ctx)
+	server, err := m.configurer.ImageServer(ctx)
 	if err != nil {
 		return err
 	}
 	return m.versions.BeforeStart(server)
-}
-
-// imageServer is the server in the image.
-func (c *configurer) imageServer(ctx context.Context) (flavor.Server, error) {
-	c.mu.Lock()
-	known := c.server
-	c.mu.Unlock()
-	if known != nil {
-		return *known, nil
-	}
-	return c.detect(ctx)
 }

@@ -87,7 +87,7 @@ func TestAClusterIsUpgradedThroughEverySeries(t *testing.T) {
 // upgrade replaces a replica's Pod with one of a newer series, while the old Pod still seems to hold the volume (UP-06).
 func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 	c.t.Helper()
-	g, layout := NewWithT(c.t), old.configurer.layout()
+	g, layout := NewWithT(c.t), old.configurer.Layout()
 	old.stop()
 	before, err := provision.ReadState(layout.State)
 	c.must(err)
@@ -125,7 +125,7 @@ func (m *member) refusesItsData(why string) {
 // inOneSession runs statements as root, then disconnects.
 func (m *member) inOneSession(statements ...string) {
 	m.c.t.Helper()
-	db, err := sql.Open("mysql", "root:root-secret@unix("+m.Paths.socket()+")/")
+	db, err := sql.Open("mysql", "root:root-secret@unix("+m.paths().Socket()+")/")
 	m.c.must(err)
 	defer func() { m.c.must(db.Close()) }()
 	db.SetMaxOpenConns(1)

@@ -7,13 +7,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // volumes read the file systems that the server writes to, as far as they can be read.
-func (p Paths) volumes() []func() []protocol.Volume {
+func volumes(p config.Paths) []func() []protocol.Volume {
 	all := []func() []protocol.Volume{func() []protocol.Volume { return volume(protocol.VolumeData, p.Data) }}
-	if p.binlogVolume() {
+	if p.BinlogVolume() {
 		all = append(all, func() []protocol.Volume { return volume(protocol.VolumeBinlog, p.Binlog) })
 	}
 	return all

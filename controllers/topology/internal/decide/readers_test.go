@@ -27,8 +27,7 @@ var modeReaders = strings.Fields(`
 	controllers/topology/internal/decide/mode.go
 	controllers/topology/internal/quorum/recover.go
 	controllers/topology/observe.go
-	instance/manager/configure.go
-	instance/manager/group.go
+	instance/internal/config/input.go
 	plugin/cmd/accept_loss.go
 	plugin/cmd/create.go
 	plugin/cmd/lease.go

@@ -1,4 +1,4 @@
-package manager
+package config
 
 import (
 	"os"
@@ -15,13 +15,13 @@ import (
 )
 
 // configurerOf has a Cluster of this flavor, and an image whose server is the given command.
-func configurerOf(t *testing.T, f flavor.Flavor, command ...string) *configurer {
+func configurerOf(t *testing.T, f flavor.Flavor, command ...string) *Configurer {
 	t.Helper()
 	cluster := &api.Cluster{Spec: api.ClusterSpec{Flavor: api.Flavor(f)}}
 	cluster.Name, cluster.Namespace = "c", "ns"
 	cluster.Default()
 	c := judge(t, func() *api.Cluster { return cluster })
-	c.Paths.Data, c.Paths.Run, c.reaper, c.server = t.TempDir(), t.TempDir(), mysqltest.Reaper(), nil
+	c.Paths.Data, c.Paths.Run, c.Reaper, c.server = t.TempDir(), t.TempDir(), mysqltest.Reaper(), nil
 	c.Mysqld = func(args ...string) mysqld.Command { return mysqld.Command{Args: slices.Concat(command, args)} }
 	var err error
 	if c.Dialect, err = flavor.DialectOf(f); err != nil {
@@ -41,7 +41,7 @@ func TestAnImageOfAnotherFlavorOrAnOldVersionStartsNoServer(t *testing.T) {
 		{flavor.MariaDB, prints("10.6.20-MariaDB"), "use 10.11.9"},
 		{flavor.MariaDB, []string{"no-such-mariadbd"}, "so use a MariaDB image"},
 	} {
-		_, err := configurerOf(t, c.flavor, c.command...).prepare(t.Context())
+		_, err := configurerOf(t, c.flavor, c.command...).Prepare(t.Context())
 		NewWithT(t).Expect(err).To(MatchError(And(HavePrefix("spec.imageName: "), ContainSubstring(c.says))))
 	}
 }
@@ -50,9 +50,9 @@ func TestAVolumeOfAnotherFlavorStartsNoServer(t *testing.T) {
 	g := NewWithT(t)
 	for f, file := range map[flavor.Flavor]string{flavor.MySQL: "aria_log_control", flavor.MariaDB: "mysql.ibd"} {
 		c := configurerOf(t, f, "/bin/false")
-		g.Expect(os.MkdirAll(c.layout().Data, 0o750)).To(Succeed())
-		g.Expect(os.WriteFile(filepath.Join(c.layout().Data, file), nil, 0o600)).To(Succeed())
-		_, err := c.prepare(t.Context())
+		g.Expect(os.MkdirAll(c.Layout().Data, 0o750)).To(Succeed())
+		g.Expect(os.WriteFile(filepath.Join(c.Layout().Data, file), nil, 0o600)).To(Succeed())
+		_, err := c.Prepare(t.Context())
 		g.Expect(err).To(MatchError(HavePrefix("spec.flavor: is " + string(f) + ", but the volume has")))
 	}
 }

@@ -1,4 +1,4 @@
-package manager
+package config
 
 import (
 	"os"
@@ -21,22 +21,24 @@ func TestTmpDirIsOnTheDataVolumeAndEmptyAtEachStart(t *testing.T) {
 	server, err := flavor.Detect("8.4.3")
 	g.Expect(err).NotTo(HaveOccurred())
 	paths := Paths{Data: t.TempDir(), Binlog: "/none", Run: t.TempDir(), MySQLTLS: "/mysql-tls"}
-	c := &configurer{
-		Config:  Config{Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{} }},
-		cluster: func() *api.Cluster { return cluster }, server: &server, log: logr.Discard(),
-	}
-	tmp := filepath.Join(paths.layout().State, "tmp")
-	g.Expect(tmp).To(And(HavePrefix(paths.Data), Not(HavePrefix(paths.layout().Data))))
+	c := &Configurer{
+		Options: Options{
+			Port: api.PortMySQL, Cluster: func() *api.Cluster { return cluster }, Log: logr.Discard(),
+			Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{} },
+		},
+		server: &server}
+	tmp := filepath.Join(paths.Layout().State, "tmp")
+	g.Expect(tmp).To(And(HavePrefix(paths.Data), Not(HavePrefix(paths.Layout().Data))))
 
-	g.Expect(c.prepare(t.Context())).Error().NotTo(HaveOccurred())
-	g.Expect(os.ReadFile(c.file())).To(ContainSubstring("\ntmpdir = " + tmp + "\n"))
+	g.Expect(c.Prepare(t.Context())).Error().NotTo(HaveOccurred())
+	g.Expect(os.ReadFile(c.File())).To(ContainSubstring("\ntmpdir = " + tmp + "\n"))
 
-	lock := filepath.Join(paths.layout().State, "lock")
+	lock := filepath.Join(paths.Layout().State, "lock")
 	g.Expect(os.Mkdir(filepath.Join(tmp, "sort"), 0o750)).To(Succeed())
 	for _, file := range []string{filepath.Join(tmp, "#sql1_1.ibd"), filepath.Join(tmp, "sort", "ib1"), lock} {
 		g.Expect(os.WriteFile(file, []byte("x"), 0o600)).To(Succeed())
 	}
-	g.Expect(c.prepare(t.Context())).Error().NotTo(HaveOccurred())
+	g.Expect(c.Prepare(t.Context())).Error().NotTo(HaveOccurred())
 	g.Expect(os.ReadDir(tmp)).To(BeEmpty())
 	g.Expect(lock).To(BeARegularFile())
 }

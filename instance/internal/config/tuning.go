@@ -1,4 +1,4 @@
-package manager
+package config
 
 import (
 	"encoding/json"
@@ -10,14 +10,14 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 )
 
 // tuningInput returns the input of spec.mysql.tuning. It does not touch the volume, which may hang.
-func (c *configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
+func (c *Configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
 	r := cluster.Spec.Resources
 	t := mycnf.Tuning{
 		V1:       cluster.Spec.MySQL.Tuning == api.TuningV1,
@@ -31,7 +31,7 @@ func (c *configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
 
 // pinVolume measures the data volume once in the life of the Pod, so that a volume that grows or fills up does not
 // change the wanted my.cnf. A restarted container reads the stored result.
-func (c *configurer) pinVolume() error {
+func (c *Configurer) pinVolume() error {
 	path := filepath.Join(c.Paths.Run, "volume.json")
 	if c.awaitsClone() {
 		// The free space is not the redo log's to take. The server that starts on the cloned data measures it.
@@ -43,7 +43,7 @@ func (c *configurer) pinVolume() error {
 	}
 	var v mycnf.Volume
 	if stored, err := os.ReadFile(path); err != nil || json.Unmarshal(stored, &v) != nil {
-		v = measureVolume(c.Paths.Data, filepath.Join(c.layout().Data, flavor.Server{Flavor: c.Dialect.OrDefault().Flavor}.Tunables().RedoFiles))
+		v = measureVolume(c.Paths.Data, filepath.Join(c.Layout().Data, flavor.Server{Flavor: c.Dialect.OrDefault().Flavor}.Tunables().RedoFiles))
 		stored, _ = json.Marshal(v) // numbers can be encoded
 		if err := file.Replace(path, stored, 0o640); err != nil {
 			return fmt.Errorf("recording the size of the data volume: %w", err)
@@ -54,21 +54,16 @@ func (c *configurer) pinVolume() error {
 }
 
 // awaitsClone reports whether the data directory is an empty one that a clone will replace.
-func (c *configurer) awaitsClone() bool {
-	if stage := c.stage(); stage != provision.Initialising && (stage != provision.Joining || c.cloned.Load()) {
+func (c *Configurer) awaitsClone() bool {
+	if stage := c.Stage(); stage != provision.Initialising && (stage != provision.Joining || c.cloned.Load()) {
 		return false
 	}
-	cluster := c.cluster()
-	return cluster != nil && hadData(cluster)
+	cluster := c.Cluster()
+	return cluster != nil && kube.HadData(cluster)
 }
 
-// progress implements provision.Plan.Progress.
-func (m *manager) progress(p *protocol.Provision) {
-	if p != nil && (p.Step == protocol.StepInitialising || p.Step == protocol.StepCloning) {
-		m.configurer.cloned.Store(p.Step == protocol.StepCloning)
-	}
-	m.instance.Progress(p)
-}
+// SetCloned records whether a clone has begun since the data directory was initialized.
+func (c *Configurer) SetCloned(cloned bool) { c.cloned.Store(cloned) }
 
 // measureVolume returns the zero value for a volume that cannot be read, which selects the smallest sizes.
 func measureVolume(mount, redoFiles string) mycnf.Volume {

@@ -1,4 +1,4 @@
-package manager
+package config
 
 import (
 	"errors"
@@ -18,18 +18,21 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// judge is a configurer that writes nothing.
-func judge(t *testing.T, cluster func() *api.Cluster) *configurer {
+// judge is a Configurer that writes nothing.
+func judge(t *testing.T, cluster func() *api.Cluster) *Configurer {
 	t.Helper()
 	server, err := flavor.Detect("8.4.3")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &configurer{
-		Config: Config{Instance: "c-1", Paths: Paths{
-			Data: "/data", Binlog: "/none", Run: "/run", Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials",
-		}},
-		cluster: cluster, server: &server,
+	return &Configurer{
+		Options: Options{
+			Port: api.PortMySQL, Cluster: cluster,
+			Instance: "c-1", Paths: Paths{
+				Data: "/data", Binlog: "/none", Run: "/run", Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials",
+			},
+		},
+		server: &server,
 	}
 }
 
@@ -37,8 +40,8 @@ func TestASpecificationThatNoServerStartsWithIsToldWhileTheServerRuns(t *testing
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1", Generation: 1}, Spec: api.ClusterSpec{Instances: 3}}
 	cluster.Default()
 	c := judge(t, func() *api.Cluster { return cluster })
-	wanted := c.configuration().Wanted
-	if now := c.configuration(); wanted == "" || wanted == protocol.ConfigInvalid || now.Refused != "" {
+	wanted := c.Configuration().Wanted
+	if now := c.Configuration(); wanted == "" || wanted == protocol.ConfigInvalid || now.Refused != "" {
 		t.Fatalf("a valid one: %+v", now)
 	}
 	c.started(wanted)
@@ -48,11 +51,11 @@ func TestASpecificationThatNoServerStartsWithIsToldWhileTheServerRuns(t *testing
 		cluster.Generation++
 	}
 	change("2", map[string]string{"expire_logs_days": "7"})
-	if now := c.configuration(); now.Running != wanted || now.Wanted != protocol.ConfigInvalid || !strings.Contains(now.Refused, "expire_logs_days") || now.Generation != 2 {
+	if now := c.Configuration(); now.Running != wanted || now.Wanted != protocol.ConfigInvalid || !strings.Contains(now.Refused, "expire_logs_days") || now.Generation != 2 {
 		t.Errorf("%+v", now)
 	}
 	change("3", nil)
-	if now := c.configuration(); now.Running != now.Wanted || now.Refused != "" || now.Generation != 3 {
+	if now := c.Configuration(); now.Running != now.Wanted || now.Refused != "" || now.Generation != 3 {
 		t.Errorf("mended: %+v", now)
 	}
 }
@@ -61,15 +64,15 @@ func TestSemiSyncIsSwitchedOnWithoutARestart(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 3}}
 	cluster.Default()
 	c := judge(t, func() *api.Cluster { return cluster })
-	c.started(c.configuration().Wanted)
+	c.started(c.Configuration().Wanted)
 	cluster.ResourceVersion, cluster.Spec.MinSyncReplicas = "2", 1
 	cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
-	if now := c.configuration(); now.Running != now.Wanted {
+	if now := c.Configuration(); now.Running != now.Wanted {
 		t.Errorf("a restart is asked for: %+v", now)
 	}
 	c.trial.runs = true // none is begun here
 	cluster.ResourceVersion, cluster.Spec.MySQL.Parameters = "3", map[string]string{"max_connections": "7"}
-	if now := c.configuration(); now.Running == now.Wanted {
+	if now := c.Configuration(); now.Running == now.Wanted {
 		t.Errorf("what needs a restart is not told: %+v", now)
 	}
 }
@@ -86,18 +89,18 @@ func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := t.TempDir()
-	c := &configurer{
-		Config: Config{
+	c := &Configurer{
+		Options: Options{
+			Port: api.PortMySQL, Cluster: func() *api.Cluster { return cluster }, Log: logr.Discard(),
 			Instance: "c-1", Mysqld: func(...string) mysqld.Command { return mysqld.Command{} },
 			Paths: Paths{Data: "/data", Binlog: "/none", Run: run, Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials"},
 		},
-		cluster: func() *api.Cluster { return cluster }, server: &server, log: logr.Discard(),
-	}
-	if _, err := c.prepare(t.Context()); err == nil {
+		server: &server}
+	if _, err := c.Prepare(t.Context()); err == nil {
 		t.Error("the first server of a Cluster is made without what was asked for")
 	}
 	cluster.Status.CurrentPrimary = "c-1"
-	if _, err := c.prepare(t.Context()); err != nil {
+	if _, err := c.Prepare(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(filepath.Join(run, "my.cnf"))
@@ -109,7 +112,7 @@ func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
 			t.Errorf("%s: %t", setting, got)
 		}
 	}
-	if now := c.configuration(); !strings.Contains(now.Refused, "expire_logs_days") || !strings.Contains(now.Refused, "server_id") {
+	if now := c.Configuration(); !strings.Contains(now.Refused, "expire_logs_days") || !strings.Contains(now.Refused, "server_id") {
 		t.Errorf("nobody is told: %+v", now)
 	}
 }
@@ -123,19 +126,20 @@ func TestAServerIsStartedWithoutTheSocketLockOfAKilledContainer(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := t.TempDir()
-	c := &configurer{
-		Config: Config{
+	c := &Configurer{
+		Options: Options{
+			Port: api.PortMySQL, Cluster: func() *api.Cluster { return cluster },
 			Instance: "c-1", Mysqld: func(...string) mysqld.Command { return mysqld.Command{} },
 			Paths: Paths{Data: "/data", Binlog: "/none", Run: run, Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials"},
 		},
-		cluster: func() *api.Cluster { return cluster }, server: &server,
+		server: &server,
 	}
 	lock := filepath.Join(run, "mysql.sock.lock")
 	if err := os.WriteFile(lock, []byte("1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the second time there is none
-		if _, err := c.prepare(t.Context()); err != nil {
+		if _, err := c.Prepare(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(lock); !errors.Is(err, fs.ErrNotExist) {
@@ -154,16 +158,17 @@ func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 		t.Fatal(err)
 	}
 	paths := Paths{Data: t.TempDir(), Binlog: "/none", Run: t.TempDir(), Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials"}
-	container := func() *configurer {
-		return &configurer{
-			Config:  Config{Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{Args: []string{"/bin/true"}} }},
-			reaper:  mysqltest.Reaper(),
-			cluster: func() *api.Cluster { return cluster }, server: &server, log: logr.Discard(),
-		}
+	container := func() *Configurer {
+		return &Configurer{
+			Options: Options{
+				Port: api.PortMySQL, Reaper: mysqltest.Reaper(), Cluster: func() *api.Cluster { return cluster }, Log: logr.Discard(),
+				Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{Args: []string{"/bin/true"}} },
+			},
+			server: &server}
 	}
-	starts := func(c *configurer, connections string) {
+	starts := func(c *Configurer, connections string) {
 		t.Helper()
-		if _, err := c.prepare(t.Context()); err != nil {
+		if _, err := c.Prepare(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		text, err := os.ReadFile(filepath.Join(paths.Run, "my.cnf"))
@@ -178,13 +183,13 @@ func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 	c := container()
 	starts(c, "111")
 	ask("112")
-	c.answered()
+	c.Answered()
 	starts(c, "112") // its data are not complete, and the specification may be why
 	state := filepath.Join(paths.Data, "cnmsql")
 	if err := errors.Join(os.Mkdir(state, 0o750), os.WriteFile(filepath.Join(state, "state.json"), []byte(`{"state":"complete"}`), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	c.answered()
+	c.Answered()
 	ask("113")
 	starts(c, "112")
 	starts(container(), "112")
@@ -196,7 +201,7 @@ func TestNoDataAreMadeForASpecificationThatNoServerStartsWith(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
 	c := judge(t, func() *api.Cluster { return cluster })
-	c.Paths.Data, c.Paths.Run, c.reaper = t.TempDir(), t.TempDir(), mysqltest.Reaper()
+	c.Paths.Data, c.Paths.Run, c.Reaper = t.TempDir(), t.TempDir(), mysqltest.Reaper()
 	c.Mysqld = func(args ...string) mysqld.Command {
 		const refuses = `! grep '^unknown_' "${1#--defaults-file=}"`
 		return mysqld.Command{Args: append([]string{"/bin/sh", "-c", refuses, "mysqld"}, args...)}
@@ -207,7 +212,7 @@ func TestNoDataAreMadeForASpecificationThatNoServerStartsWith(t *testing.T) {
 	}
 	for _, parameter := range []string{"max_connections", "unknown_one", "unknown_one", "unknown_other", "max_connections"} {
 		cluster.Spec.MySQL.Parameters = map[string]string{parameter: "100"}
-		_, err := c.prepare(t.Context())
+		_, err := c.Prepare(t.Context())
 		if wrong := strings.HasPrefix(parameter, "unknown_"); wrong != (err != nil) || wrong && !strings.Contains(err.Error(), parameter) {
 			t.Errorf("%s: %v", parameter, err)
 		}

@@ -1,4 +1,4 @@
-package manager
+package config
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ type trial struct {
 // server was started yet: so nobody need take a server away to find that out. It returns at once. c.mu is held.
 //
 // The program reads its options and ends (flavor.Programs.Validate): values that only the data show to be wrong are not found.
-func (c *configurer) tryLocked(text string) {
+func (c *Configurer) tryLocked(text string) {
 	if c.now.Running == "" || c.trial.runs {
 		return
 	}
@@ -36,18 +36,18 @@ func (c *configurer) tryLocked(text string) {
 	go func() {
 		refused, err := c.try(context.Background(), text)
 		if err != nil {
-			c.log.Error(err, "cannot validate the new configuration in advance")
+			c.Log.Error(err, "cannot validate the new configuration in advance")
 		}
 		c.mu.Lock()
 		c.trial = trial{of: hash(text), refused: refused}
 		c.version = "" // what is wanted is judged again: it may be something else by now
 		c.mu.Unlock()
-		c.changed()
+		c.Changed()
 	}()
 }
 
 // refusal is an error when the program in the image would not start with this my.cnf, or cannot be asked.
-func (c *configurer) refusal(ctx context.Context, text string) error {
+func (c *Configurer) refusal(ctx context.Context, text string) error {
 	refused, err := c.try(ctx, text)
 	if err == nil && refused != "" {
 		err = fmt.Errorf("mysqld rejected the configuration: %s", refused)
@@ -56,7 +56,7 @@ func (c *configurer) refusal(ctx context.Context, text string) error {
 }
 
 // try is why the program in the image would not start with this my.cnf; empty when it would.
-func (c *configurer) try(ctx context.Context, text string) (refused string, err error) {
+func (c *Configurer) try(ctx context.Context, text string) (refused string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, trialTime)
 	defer cancel()
 	f, err := os.CreateTemp(c.Paths.Run, "wanted-*.cnf")
