@@ -20,7 +20,7 @@ func (s *Server) SetPrimary(ctx context.Context, serverUUID string, grace time.D
 // RaiseProtocol sets the communication protocol to the newest that a server version, such as 8.4.2, speaks. All members
 // must be ONLINE and of that version or later.
 func (s *Server) RaiseProtocol(ctx context.Context, version string) error {
-	defer s.protocol.forget()
+	defer s.protocol.Clear()
 	return s.run(ctx, mysql.StepTimeout, "raising the communication protocol",
 		"SELECT group_replication_set_communication_protocol("+flavor.Quote(version)+")")
 }

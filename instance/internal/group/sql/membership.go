@@ -11,6 +11,9 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
+// blockedLimit bounds a statement that no caller waits for. It is long because abandoning it would not end it.
+const blockedLimit = 10 * time.Minute
+
 const (
 	// changeTimeout bounds the wait for a start or stop. Without a majority, the server takes about 40 s to stop and a
 	// minute to give up joining. A stop also waits for a running attempt to rejoin.

@@ -69,8 +69,8 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 			return nil, fmt.Errorf("reading the group's state: %w", err)
 		}
 		if !m.Group.Joined() {
-			s.view.forget()
-			s.protocol.forget()
+			s.view.Clear()
+			s.protocol.Clear()
 			return m, nil
 		}
 		if s.addView(ctx, m.Group) || tries == readTries {

@@ -1,12 +1,9 @@
 package sql
 
 import (
-	"context"
 	"errors"
 	"reflect"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
@@ -86,34 +83,4 @@ func TestAViewDescribesOnlyItsOwnMembers(t *testing.T) {
 			t.Errorf("%s: got %+v", name, v)
 		}
 	}
-}
-
-func TestABlockedQueryDelaysOneReadAndIsNotRepeated(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var c cache[int]
-		queries, answers := 0, make(chan error, 1)
-		expect := func(when string, maxAge time.Duration, value, wantQueries int, wait time.Duration) {
-			t.Helper()
-			began := time.Now()
-			got := c.get(t.Context(), maxAge, func(context.Context) (int, error) {
-				queries++
-				return queries, <-answers
-			})
-			synctest.Wait()
-			if took := time.Since(began); got != value || queries != wantQueries || took != wait {
-				t.Errorf("%s: value %d after %d queries and %s", when, got, queries, took)
-			}
-		}
-		answers <- nil
-		expect("first", time.Minute, 1, 1, 0)
-		expect("recent", time.Minute, 1, 1, 0)
-		expect("blocked", 0, 1, 2, queryWait)
-		expect("still blocked", 0, 1, 2, 0)
-		answers <- errors.New("lost connection")
-		synctest.Wait()
-		expect("failed", time.Minute, 1, 2, 0)
-		c.forget()
-		answers <- nil
-		expect("forgotten", time.Minute, 3, 3, 0)
-	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"cnmsql.co/operator/instance/internal/cache"
 	"cnmsql.co/operator/instance/mysql"
 )
 
@@ -26,8 +27,8 @@ type Server struct {
 	o Options
 	// changing is held while Group Replication starts or stops.
 	changing *semaphore.Weighted
-	view     cache[view]
-	protocol cache[string]
+	view     cache.Value[view]
+	protocol cache.Value[string]
 }
 
 // New makes no connection.

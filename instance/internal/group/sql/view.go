@@ -9,12 +9,17 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/cache"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // protocolAge is how long the version of the communication protocol is reused.
 const protocolAge = 2 * time.Second
+
+// queryWait is how long Read waits for the view or the protocol before it uses the previous result. Both queries block
+// while Group Replication stops, which can take a minute.
+const queryWait = 200 * time.Millisecond
 
 // readView has one row for each member. The server fills them one at a time, so they may be of two views.
 const readView = `SELECT MEMBER_ID, VIEW_ID,
@@ -37,14 +42,14 @@ func (v view) describes(members []protocol.GroupMember) bool {
 
 // addView completes the state of a member. It returns false, and leaves View empty, if it knows no view of these members.
 func (s *Server) addView(ctx context.Context, g *protocol.Group) bool {
-	v := s.view.get(ctx, 0, s.queryView)
+	v := s.view.Get(ctx, cache.Policy{Wait: queryWait}, s.queryView)
 	if !v.describes(g.Members) {
 		return false
 	}
 	g.View, g.Backlog = v.id, v.backlog
 	// The server answers only while all members are ONLINE.
 	if !slices.ContainsFunc(g.Members, func(m protocol.GroupMember) bool { return m.State != api.MemberOnline }) {
-		g.Protocol = s.protocol.get(ctx, protocolAge, s.queryProtocol)
+		g.Protocol = s.protocol.Get(ctx, cache.Policy{MinInterval: protocolAge, Wait: queryWait}, s.queryProtocol)
 	}
 	return true
 }

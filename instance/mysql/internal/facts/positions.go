@@ -40,7 +40,7 @@ func (f *Reader) positions(ctx context.Context, results [][]map[string]string, s
 		}
 	}
 	// Damaged grant tables must not make the instance unreadable: the last result stands.
-	m.ReadOnlyBypassedBy = f.readOnlyAdmins.get(ctx, grantsLast, f.queryReadOnlyAdmins)
+	m.ReadOnlyBypassedBy = f.readOnlyAdmins.Get(ctx, cachedFor(grantsLast), f.queryReadOnlyAdmins)
 	return m, nil
 }
 
@@ -146,7 +146,7 @@ const forever = time.Duration(1<<63 - 1)
 // when that file is gone.
 func (f *Reader) purged(ctx context.Context) (gtid.Set, error) {
 	// A failed listing is retried by the next call. Until then the last result stands, which is at most too early.
-	oldest := f.oldestLog.get(ctx, forever, f.queryOldestLog)
+	oldest := f.oldestLog.Get(ctx, cachedFor(forever), f.queryOldestLog)
 	if oldest.name == "" {
 		return gtid.Set{}, nil
 	}
@@ -154,7 +154,7 @@ func (f *Reader) purged(ctx context.Context) (gtid.Set, error) {
 	if !errors.Is(err, errNoSuchLog) {
 		return start, err
 	}
-	oldest = f.oldestLog.get(ctx, 0, f.queryOldestLog)
+	oldest = f.oldestLog.Get(ctx, cachedFor(0), f.queryOldestLog)
 	return oldest.start, nil
 }
 

@@ -7,8 +7,10 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/cache"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -21,14 +23,19 @@ type Reader struct {
 	KeepUsers []string
 
 	beats          Beats
-	oldestLog      background[oldestLog]
-	readOnlyAdmins background[[]string]
+	oldestLog      cache.Value[oldestLog]
+	readOnlyAdmins cache.Value[[]string]
+}
+
+// cachedFor returns the policy for a query that can block behind a stalled commit.
+func cachedFor(maxAge time.Duration) cache.Policy {
+	return cache.Policy{MaxAge: maxAge, Wait: 100 * time.Millisecond}
 }
 
 // Forget drops what was cached about the server, which has been started again.
 func (f *Reader) Forget() {
-	f.oldestLog.forget()
-	f.readOnlyAdmins.forget()
+	f.oldestLog.Expire()
+	f.readOnlyAdmins.Expire()
 }
 
 // Read returns the server's state. variables is the statement that lists the variables for SemiSync.
