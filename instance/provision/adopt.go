@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -61,8 +62,8 @@ func (m *maker) awaitAdoption(ctx context.Context) error {
 	for m.adoption(ctx).Pending {
 		m.attempts, m.lastError = 0, ""
 		m.tell(protocol.StepAwaitingAdoption, 0)
-		if err := sleep(ctx, lookAgain); err != nil {
-			return fmt.Errorf("waiting for the adopting Cluster to have a primary: %w", err)
+		if !clock.Sleep(ctx, lookAgain) {
+			return fmt.Errorf("waiting for the adopting Cluster to have a primary: %w", ctx.Err())
 		}
 	}
 	return nil

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -65,7 +65,7 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 }
 
 func (p Plan) newBackoff() wait.Backoff {
-	return wait.Backoff{Duration: p.FirstBackoff, Factor: 2, Cap: p.MaxBackoff, Steps: math.MaxInt}
+	return clock.Backoff(p.FirstBackoff, p.MaxBackoff)
 }
 
 // maker makes the data of one volume.
@@ -133,8 +133,8 @@ func (m *maker) failed(ctx context.Context, err error) error {
 	m.tell(m.step, m.percent)
 	pause := m.backoff.Step()
 	m.p.Log.Error(err, "provisioning failed", "attempt", m.attempts, "retryIn", pause.String())
-	if err := sleep(ctx, pause); err != nil {
-		return fmt.Errorf("provisioning: %w", err)
+	if !clock.Sleep(ctx, pause) {
+		return fmt.Errorf("provisioning: %w", ctx.Err())
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (m *maker) refused(ctx context.Context, r *Refusal) error {
 	m.progress(state)
 	backoff := m.p.newBackoff()
 	for {
-		if err := sleep(ctx, backoff.Step()); err != nil {
+		if !clock.Sleep(ctx, backoff.Step()) {
 			return fmt.Errorf("provisioning: %w", r)
 		}
 		_, err := m.look()
@@ -201,8 +201,8 @@ func (m *maker) once(ctx context.Context) error {
 func (m *maker) awaitUnfenced(ctx context.Context) error {
 	for m.p.Fenced(ctx) {
 		m.tell(protocol.StepFenced, 0)
-		if err := sleep(ctx, lookAgain); err != nil {
-			return fmt.Errorf("waiting for the instance to be unfenced: %w", err)
+		if !clock.Sleep(ctx, lookAgain) {
+			return fmt.Errorf("waiting for the instance to be unfenced: %w", ctx.Err())
 		}
 	}
 	return nil
@@ -264,7 +264,7 @@ func (m *maker) insist(ctx context.Context, step func() error) error {
 			return nil
 		}
 		m.p.Log.Error(err, "the last provisioning step failed; retrying")
-		if sleep(ctx, lookAgain) != nil {
+		if !clock.Sleep(ctx, lookAgain) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}

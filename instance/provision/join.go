@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -156,7 +157,7 @@ func (m *maker) clone(ctx context.Context, donor mysql.Source) error {
 func (m *maker) watchClone(ctx context.Context, end context.CancelCauseFunc) {
 	var last mysql.CloneProgress
 	since := time.Now()
-	for sleep(ctx, progressPoll) == nil {
+	for clock.Sleep(ctx, progressPoll) {
 		now, running, err := m.p.Server.CloneProgress(ctx)
 		if err == nil && running && now != last {
 			last, since = now, time.Now()

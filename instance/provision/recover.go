@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -80,7 +81,7 @@ func (m *maker) recoverRequested(ctx context.Context) (protocol.Recovered, error
 	watched := make(chan struct{})
 	go func() {
 		defer close(watched)
-		for sleep(running, lookAgain) == nil {
+		for clock.Sleep(running, lookAgain) {
 			if errors.Is(m.stillRequested(running, request), errRequestChanged) {
 				abort(errRequestChanged)
 			}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 // lockPoll is how often a lock that another manager holds is tried.
@@ -45,9 +47,9 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 		if first {
 			held()
 		}
-		if err := sleep(ctx, lockPoll); err != nil {
+		if !clock.Sleep(ctx, lockPoll) {
 			_ = f.Close()
-			return nil, fmt.Errorf("waiting for another instance manager to unlock the volume: %w", err)
+			return nil, fmt.Errorf("waiting for another instance manager to unlock the volume: %w", ctx.Err())
 		}
 	}
 }
@@ -109,15 +111,4 @@ func flush(dir string) error {
 		return fmt.Errorf("flushing the volume: %w", err)
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

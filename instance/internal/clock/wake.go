@@ -22,14 +22,15 @@ func (s Signal) Set() {
 	}
 }
 
-// Sleep blocks for d, or until ctx is done.
-func Sleep(ctx context.Context, d time.Duration) {
+// Sleep blocks for d, or until ctx is done. It returns false if ctx is done.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():
 	case <-t.C:
 	}
+	return ctx.Err() == nil
 }
 
 // Wait blocks until the signal is set, d has passed or ctx is done.

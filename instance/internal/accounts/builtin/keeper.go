@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -130,15 +129,5 @@ func (k *Keeper) failed(err error) {
 	if changed {
 		k.o.Log.Error(err, "repairing the internal accounts")
 		k.o.Changed()
-	}
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -40,7 +41,7 @@ func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
 			return ctx.Err()
 		}
 		// A Secret may yet be corrected.
-		if login == nil || !sleep(ctx, k.o.Interval) {
+		if login == nil || !clock.Sleep(ctx, k.o.Interval) {
 			return login
 		}
 	}

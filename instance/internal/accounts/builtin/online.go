@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
 )
 
@@ -46,7 +47,7 @@ type watch struct {
 // Run checks the running server until ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
 	w := &watch{Keeper: k}
-	for sleep(ctx, k.o.Interval) {
+	for clock.Sleep(ctx, k.o.Interval) {
 		k.mu.Lock()
 		start := k.starts
 		k.mu.Unlock()

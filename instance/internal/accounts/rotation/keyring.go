@@ -6,6 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -17,7 +18,7 @@ type Keyring struct {
 	instance string
 	mounted  Mounted
 	now      func() time.Time
-	received chan struct{}
+	received clock.Signal
 
 	mu      sync.Mutex
 	request protocol.Passwords
@@ -30,7 +31,7 @@ type Keyring struct {
 
 // NewKeyring returns the Keyring of an instance.
 func NewKeyring(instance string, mounted Mounted) *Keyring {
-	return &Keyring{instance: instance, mounted: mounted, now: time.Now, received: make(chan struct{}, 1), accepted: map[string]string{}}
+	return &Keyring{instance: instance, mounted: mounted, now: time.Now, received: clock.NewSignal(), accepted: map[string]string{}}
 }
 
 // SetPasswords takes a request of the operator.
@@ -38,10 +39,7 @@ func (k *Keyring) SetPasswords(request protocol.Passwords) {
 	k.mu.Lock()
 	k.request = request
 	k.mu.Unlock()
-	select {
-	case k.received <- struct{}{}:
-	default:
-	}
+	k.received.Set()
 }
 
 func (k *Keyring) lastRequest() protocol.Passwords {

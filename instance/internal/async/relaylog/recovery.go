@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -47,10 +48,8 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 			return g.truncate(c.Status.MariaDBTimeline[known.LastTenure()+1]), nil
 		case role.AwaitSuccessor:
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, successorPoll) {
 			return nil, ctx.Err()
-		case <-time.After(successorPoll):
 		}
 	}
 }

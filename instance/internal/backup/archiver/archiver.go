@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -94,14 +96,15 @@ type Archiver struct {
 
 	failure      *protocol.Failure
 	failingSince time.Time
-	backoff      time.Duration
+	backoff      wait.Backoff
 	reportedAt   time.Time
 }
 
 // New returns an Archiver that has not taken over yet.
 func New(o Options) *Archiver {
 	return &Archiver{
-		o: o, log: Log{Dir: o.BinlogDir, seen: &sightings{}}, backlogLog: Log{Dir: o.BinlogDir},
+		backoff: clock.Backoff(minBackoff, maxBackoff),
+		o:       o, log: Log{Dir: o.BinlogDir, seen: &sightings{}}, backlogLog: Log{Dir: o.BinlogDir},
 		buffer: make([]byte, 0, cmp.Or(o.ChunkSize, chunkSize)),
 	}
 }
@@ -122,7 +125,7 @@ func (a *Archiver) Step(ctx context.Context) time.Duration {
 	case err != nil:
 		return a.backOff(ctx, err)
 	case a.term == nil:
-		a.backoff = 0
+		a.resetBackoff()
 		a.report(ctx, nil)
 		return a.view.poll()
 	}
@@ -130,7 +133,7 @@ func (a *Archiver) Step(ctx context.Context) time.Duration {
 	if len(a.term.toAsk) > 0 && a.view.Server != nil { // A gap is being filled.
 		return 0
 	}
-	a.backoff = 0
+	a.resetBackoff()
 	return a.view.poll()
 }
 
@@ -214,9 +217,10 @@ func (a *Archiver) backOff(ctx context.Context, err error) time.Duration {
 		err = nil
 	}
 	a.report(ctx, err)
-	a.backoff = min(max(2*a.backoff, minBackoff), maxBackoff)
-	return a.backoff
+	return a.backoff.Step()
 }
+
+func (a *Archiver) resetBackoff() { a.backoff = clock.Backoff(minBackoff, maxBackoff) }
 
 // pause reports a failure and backs off. It returns false when ctx has ended.
 func (a *Archiver) pause(ctx context.Context, err error) bool {

@@ -101,7 +101,7 @@ func (a *Archiver) put(ctx context.Context, c format.Chunk, events []byte) error
 	}
 	if a.failure != nil || time.Since(a.reportedAt) >= time.Second {
 		// A long backlog keeps the report current, so that uploaded files can be purged.
-		a.backoff = 0
+		a.resetBackoff()
 		a.measure()
 		a.report(ctx, t.refreshErr)
 	}

@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 )
@@ -55,8 +56,8 @@ func (b *taker) clone(ctx context.Context) error {
 	if err := b.trustDonor(ctx, s); err != nil {
 		return err
 	}
-	failures := 0
-	for pause := time.Second; ; pause = min(2*pause, maxClonePause) {
+	failures, backoff := 0, clock.Backoff(time.Second, maxClonePause)
+	for {
 		err := b.cloneOnce(ctx, s)
 		if err == nil {
 			b.manifest.ConsistentAt = time.Now().UTC()
@@ -69,10 +70,11 @@ func (b *taker) clone(ctx context.Context) error {
 		if final := b.giveUp(err, number, failures); final != nil {
 			return final
 		}
+		pause := backoff.Step()
 		b.work.Log.Info("the clone failed; retrying", "donor", b.job.Donor.Instance, "reason", err.Error(), "in", pause.String())
 		b.progress.Start(protocol.StepWaiting, 0)
-		if err := transfer.Sleep(ctx, pause); err != nil {
-			return err
+		if !clock.Sleep(ctx, pause) {
+			return context.Cause(ctx)
 		}
 	}
 }
@@ -152,8 +154,8 @@ func (b *taker) cloneOnce(ctx context.Context, s *scratch.Server) error {
 func watchClone(ctx context.Context, s *scratch.Server, meter *transfer.Meter) error {
 	var last int64
 	for advanced := time.Now(); time.Since(advanced) < stallTimeout; {
-		if err := transfer.Sleep(ctx, progressPoll); err != nil {
-			return err
+		if !clock.Sleep(ctx, progressPoll) {
+			return context.Cause(ctx)
 		}
 		var total, copied int64
 		err := s.DB.QueryRowContext(ctx, "SELECT COALESCE(SUM(GREATEST(ESTIMATE, DATA)), 0), COALESCE(SUM(DATA), 0)"+

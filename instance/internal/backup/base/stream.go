@@ -21,7 +21,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -43,7 +43,8 @@ func (b *taker) stream(ctx context.Context) error {
 		return err
 	}
 	b.manifest.Method, b.manifest.Timeline = format.MethodMariaDBBackup, b.job.Timeline
-	for failures, pause := 1, time.Second; ; failures, pause = failures+1, min(2*pause, maxClonePause) {
+	backoff := clock.Backoff(time.Second, maxClonePause)
+	for failures := 1; ; failures++ {
 		err := b.streamOnce(ctx, client, version)
 		switch donor := b.job.Donor.Instance; {
 		case err == nil:
@@ -53,10 +54,11 @@ func (b *taker) stream(ctx context.Context) error {
 		case failures >= cloneAttempts, errors.As(err, new(*tls.CertificateVerificationError)):
 			return protocol.Failf(protocol.CauseCloneFailed, "copying %s: %v", donor, err)
 		}
+		pause := backoff.Step()
 		b.work.Log.Info("the copy failed; retrying", "donor", b.job.Donor.Instance, "reason", err.Error(), "in", pause.String())
 		b.progress.Start(protocol.StepWaiting, 0)
-		if err := transfer.Sleep(ctx, pause); err != nil {
-			return err
+		if !clock.Sleep(ctx, pause) {
+			return context.Cause(ctx)
 		}
 	}
 }
@@ -99,8 +101,8 @@ func (b *taker) fetch(ctx context.Context, client *http.Client, version flavor.V
 		if !errors.Is(err, mariabackup.ErrBusy) {
 			return download, err
 		}
-		if err := transfer.Sleep(ctx, progressPoll); err != nil {
-			return nil, err
+		if !clock.Sleep(ctx, progressPoll) {
+			return nil, context.Cause(ctx)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -60,10 +61,8 @@ func (j Joiner) download(ctx context.Context) error {
 	d, err := j.Fetch(ctx)
 	for errors.Is(err, ErrBusy) {
 		received.add(0) // waiting for a turn is no stall
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, busyPause) {
 			return context.Cause(ctx)
-		case <-time.After(busyPause):
 		}
 		d, err = j.Fetch(ctx)
 	}

@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 // listingDelay is the longest pause before a listing is repeated. The pauses double, so a backup waits twice as long
@@ -18,7 +19,7 @@ const listingDelay = 4 * time.Second
 
 func awaitListing(ctx context.Context, check func() error) error {
 	for pause := listingDelay / 16; ; pause *= 2 {
-		if err := transfer.Retry(ctx, check); !errors.Is(err, store.ErrUnlisted) || pause > listingDelay || transfer.Sleep(ctx, pause) != nil {
+		if err := transfer.Retry(ctx, check); !errors.Is(err, store.ErrUnlisted) || pause > listingDelay || !clock.Sleep(ctx, pause) {
 			return err
 		}
 	}

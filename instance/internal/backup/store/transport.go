@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -55,10 +56,8 @@ func (t *transport) retry(ctx context.Context, attempt func() error) error {
 		if i == len(t.backoff) || protocol.CauseOf(err) != protocol.CauseStoreUnreachable {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, t.backoff[i]) {
 			return errors.Join(err, ctx.Err())
-		case <-time.After(t.backoff[i]):
 		}
 	}
 }

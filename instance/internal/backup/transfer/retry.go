@@ -53,7 +53,7 @@ func retry(ctx context.Context, limit time.Duration, outage func(why string), at
 			outage(err.Error())
 		}
 		pause := backoff.Step()
-		if Sleep(ctx, pause) != nil {
+		if !clock.Sleep(ctx, pause) {
 			return err
 		}
 		waited += pause

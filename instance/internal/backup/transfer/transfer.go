@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"context"
 	"errors"
 	"sync"
 	"syscall"
@@ -58,16 +57,6 @@ func (m *Meter) send() {
 	}
 	m.reported = time.Now()
 	m.report(p)
-}
-
-// Sleep waits, or returns why the context ended.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // VolumeFull gives an error of a full local volume its cause, and names the field that sets the volume's size.

@@ -11,6 +11,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -35,22 +36,22 @@ type Watcher struct {
 
 	report atomic.Pointer[protocol.Settings]
 	once   sync.Once
-	wake   chan struct{}
+	wake   clock.Signal
 
 	mu sync.Mutex
 	// reloaded are the variables of the reloads since the last reading; nil if there was none.
 	reloaded []string
 }
 
-func (w *Watcher) wakeups() chan struct{} {
-	w.once.Do(func() { w.wake = make(chan struct{}, 1) })
+func (w *Watcher) wakeups() clock.Signal {
+	w.once.Do(func() { w.wake = clock.NewSignal() })
 	return w.wake
 }
 
 // Refresh discards the latest result and reads again at once.
 func (w *Watcher) Refresh() {
 	w.report.Store(nil)
-	w.readSoon()
+	w.wakeups().Set()
 }
 
 // Reloaded reports that my.cnf has been replaced, and that these variables were set to match it.
@@ -58,7 +59,7 @@ func (w *Watcher) Reloaded(variables []string) {
 	w.mu.Lock()
 	w.reloaded = append(append([]string{}, w.reloaded...), variables...)
 	w.mu.Unlock()
-	w.readSoon()
+	w.wakeups().Set()
 }
 
 // forgetReloaded removes what a reload has outdated. It precedes a reading, which might otherwise be older than the
@@ -73,13 +74,6 @@ func (w *Watcher) forgetReloaded(p *process) {
 		delete(p.baseline, name)
 	}
 	w.reloaded = nil
-}
-
-func (w *Watcher) readSoon() {
-	select {
-	case w.wakeups() <- struct{}{}:
-	default:
-	}
 }
 
 // Report returns the latest result, or nil if the running server has not been read. Callers must not modify it.

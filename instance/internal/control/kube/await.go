@@ -17,7 +17,7 @@ func Await(ctx context.Context, cluster func() *api.Cluster, want func(*api.Clus
 		if c := cluster(); want(c) {
 			return c, nil
 		}
-		if clock.Sleep(ctx, awaitPoll); ctx.Err() != nil {
+		if !clock.Sleep(ctx, awaitPoll) {
 			return nil, ctx.Err()
 		}
 	}

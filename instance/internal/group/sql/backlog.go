@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
 )
 
@@ -66,10 +67,8 @@ func (s *Server) applyBacklog(ctx context.Context) error {
 // awaitApplier returns when the applier has nothing left to do.
 func (s *Server) awaitApplier(ctx context.Context) error {
 	for idle := 0; idle < 2; { // the parts of one row are read at different moments
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, backlogPoll) {
 			return ctx.Err()
-		case <-time.After(backlogPoll):
 		}
 		rows, err := mysql.Rows(ctx, s.o.SQL, readApplier)
 		switch {

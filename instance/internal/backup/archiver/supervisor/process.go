@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"math"
 	"net"
 	"os"
 	"os/signal"
@@ -18,10 +17,10 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
@@ -43,7 +42,7 @@ type archiverSettings struct{ Socket, ClusterUID, BinlogDir, DestinationFile str
 
 // RunArchiver is the process that Process.Command starts. It returns when ctx ends or after its final upload.
 func RunArchiver(ctx context.Context, log logr.Logger) error {
-	signals, wake := make(chan os.Signal, 1), make(chan struct{}, 1)
+	signals, wake := make(chan os.Signal, 1), clock.NewSignal()
 	signal.Notify(signals, syscall.SIGUSR1)
 	defer signal.Stop(signals)
 	var s archiverSettings
@@ -53,7 +52,7 @@ func RunArchiver(ctx context.Context, log logr.Logger) error {
 	go func() {
 		select {
 		case <-signals:
-			wake <- struct{}{}
+			wake.Set()
 		case <-ctx.Done():
 		}
 	}()
@@ -88,9 +87,9 @@ func (p *Process) Running() *mysqld.Process { return p.running.Load() }
 
 // Run supervises until ctx ends. No failure of the archiver ends the manager.
 func (p *Process) Run(ctx context.Context) error {
-	first := wait.Backoff{Duration: archiverCheckEvery, Factor: 2, Cap: maxArchiverBackoff, Steps: math.MaxInt}
+	first := clock.Backoff(archiverCheckEvery, maxArchiverBackoff)
 	backoff := first
-	for p.Command != nil && pause(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
+	for p.Command != nil && clock.Sleep(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
 		c := p.Cluster()
 		generation := p.generation(c)
 		if generation == 0 || !p.Writable() {
@@ -250,15 +249,4 @@ func listenPrivately(ctx context.Context, path string) (net.Listener, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
-}
-
-// pause returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
-	return ctx.Err() == nil
 }

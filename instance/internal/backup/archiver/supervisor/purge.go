@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -54,7 +55,7 @@ func (p *Purger) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.
 	go func() {
 		failing := false
-		for pause(ctx, purgeCheckEvery) {
+		for clock.Sleep(ctx, purgeCheckEvery) {
 			err := p.round(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
 				p.Log.Error(err, "managing the binary log files")
