@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// rival is another instance that takes the role whenever the rules of the lease let it, and gives it back.
+// rival is another instance that becomes the primary whenever the lease rules allow it, and then hands the role back.
 type rival struct {
 	w      *world
 	random *rand.Rand
@@ -29,7 +29,7 @@ type rival struct {
 	state lease.State
 }
 
-// vouch answers like any other instance that sees the lease at once.
+// vouch answers a confirmation request like an instance that sees each change of the Lease at once.
 func (r *rival) vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -38,7 +38,7 @@ func (r *rival) vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 	return protocol.VouchAnswer(a)
 }
 
-// may tells whether the rules let it take the lease now.
+// may reports whether the rules allow the rival to acquire the lease now.
 func (r *rival) may() (heldBy string, may bool) {
 	a := r.w.api
 	a.Mu.Lock()
@@ -51,7 +51,7 @@ func (r *rival) may() (heldBy string, may bool) {
 	return record.Holder, r.state.MayAcquire(now)
 }
 
-// run watches the Lease as a candidate does, without any fault of its own: it is the hardest rival.
+// run watches the Lease as a candidate does. It suffers no faults, which makes it the worst-case rival.
 func (r *rival) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		clock.Sleep(ctx, 20*time.Millisecond)
@@ -64,7 +64,7 @@ func (r *rival) run(ctx context.Context) error {
 	return nil
 }
 
-// take is an acquisition, a promotion, a time as the primary, and a hand-over back.
+// take acquires the lease, promotes the rival, serves as the primary for a while and hands the role back.
 func (r *rival) take(ctx context.Context) {
 	a := r.w.api
 	a.Hold("c-3/1")
@@ -92,7 +92,7 @@ func (r *rival) take(ctx context.Context) {
 	})
 }
 
-// fault begins something bad, and returns how it ends.
+// fault injects a fault and returns the function that clears it.
 func (w *world) fault(random *rand.Rand) func() {
 	w.voters.Reached.Store(random.IntN(3) > 0)
 	switch random.IntN(6) {
@@ -125,7 +125,7 @@ func (w *world) fault(random *rand.Rand) func() {
 	}
 }
 
-// supervise starts a server again that has ended, as mysqld.Supervisor does.
+// supervise restarts a server that has exited, as mysqld.Supervisor does.
 func (w *world) supervise(ctx context.Context) error {
 	for ctx.Err() == nil {
 		st, changed := w.server.Watch()
@@ -145,11 +145,11 @@ func (w *world) supervise(ctx context.Context) error {
 	return nil
 }
 
-// vouched counts the moments in which a server was writable by the word of the others alone.
+// vouched counts the checks at which only peer confirmations kept a server writable.
 var vouched int
 
-// Whatever fails, the server is never writable when a rival may be, and whenever nothing fails for a while
-// somebody serves.
+// Under any fault, the server is never writable while a rival may be. After a period without faults, an instance
+// accepts writes.
 func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
 	served, taken, asked := 0, 0, 0
 	for seed := range uint64(25) {
@@ -213,7 +213,7 @@ func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
 	}
 }
 
-// watch asserts what must hold at every instant for a writable server.
+// watch asserts the invariants of a writable server.
 func (w *world) watch(seed uint64) {
 	w.t.Helper()
 	if !w.server.now().Writable() {

@@ -12,11 +12,11 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// claimTries is how often a claim is tried on a Cluster that others write at the same time.
+// claimTries is how many times a claim is attempted when it conflicts with other writes of the Cluster.
 const claimTries = 4
 
-// asking asks the others, while a step is done, what they hold: that has to be known next, and clients wait for it. After a step that failed
-// the answers are not waited for.
+// withPeerQuery runs a step and queries the peers' GTID sets in parallel, because the next decision needs them and
+// clients are waiting. If the step fails, it does not wait for the responses.
 func (l *Loop) asking(ctx context.Context, m *moment, step func() error) error {
 	if p := m.facts.Peers; p != nil && p.SinceLease {
 		return step()
@@ -30,8 +30,8 @@ func (l *Loop) asking(ctx context.Context, m *moment, step func() error) error {
 	return nil
 }
 
-// stopReceiver asks the others meanwhile in a failover, where that has to be done before the role is claimed: a machine that is gone
-// holds up both.
+// stopReceiver stops the replication receiver. In a failover it queries the peers in parallel: both must precede the
+// claim, and a lost node delays both.
 func (l *Loop) stopReceiver(ctx context.Context, m *moment) error {
 	stop := func() error { return l.o.Server.StopReplicaIO(ctx) }
 	if t := m.intent.Transition; t == nil || t.To != l.o.Name || t.Kind != role.Failover || !m.facts.Lease.Mine {
@@ -40,9 +40,9 @@ func (l *Loop) stopReceiver(ctx context.Context, m *moment) error {
 	return l.asking(ctx, m, stop)
 }
 
-// claim writes this instance into the Cluster as its primary: one conditional update of what was read from
-// the API server just before. A write of somebody else in between that changes nothing about the role is no
-// reason to decide anew. When the outcome is unknown, the next decision is made from the object.
+// claim records this instance as the primary in the Cluster's status, conditional on the version that it has just read.
+// A conflicting write that does not affect the role is retried without a new decision. If the outcome is unknown, the
+// next decision uses the stored Cluster.
 func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	var err error
 	for range claimTries {
@@ -63,7 +63,7 @@ func (l *Loop) claim(ctx context.Context, m *moment, d role.Decision) error {
 	case apierrors.IsConflict(err):
 		return fmt.Errorf("%w: %w", errStale, err)
 	}
-	// Whether it was stored is seen in the object.
+	// Reread the Cluster to learn whether the claim was stored.
 	_, _ = l.o.Watcher.Live(ctx)
 	return fmt.Errorf("recording the promotion: %w", err)
 }

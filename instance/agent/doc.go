@@ -6,6 +6,6 @@
 //
 // Only the Loop makes the server writable, and only while the lease is valid with time to spare.
 //
-// The other parts of an instance manager are under instance/internal: kube, holder, report, heartbeat, scheduler,
-// certs and peers. Package manager connects them. The tests here run the loop together with those parts.
+// The other parts of an instance manager are under instance/internal, mainly in async and control. Package manager
+// connects them. The tests here run the loop together with those parts.
 package agent

@@ -36,7 +36,8 @@ func TestAnInstanceKnowsThatItIsLeaving(t *testing.T) {
 	}
 }
 
-// A Cluster of one that is grown and gets semi-sync with the same change goes on writing while its replicas are made.
+// A single instance that is scaled up and gets semi-sync in the same change keeps accepting writes while its replicas
+// are cloned.
 func TestCommitsBeginToWaitOnlyWhenSomebodyCanAcknowledge(t *testing.T) {
 	for _, tc := range []struct {
 		name       string

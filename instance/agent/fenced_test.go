@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// fence takes this instance out of service, or back.
+// fence fences or unfences this instance.
 func (w *world) fence(on bool) {
 	w.api.Change(func(s *api.ClusterStatus) {
 		s.FencedInstances = nil
@@ -43,7 +43,7 @@ func TestAFencedPrimaryHandsOverAndStopsItsServer(t *testing.T) {
 			t.Errorf("status %+v", s)
 		}
 
-		// Nobody was promoted meanwhile: it takes up its role again.
+		// No other instance was promoted meanwhile, so it resumes as the primary.
 		w.fence(false)
 		w.wantSteps("open writes", "demote", "prepare stop", "hold 30m0s", "release", "open writes")
 		if w.api.Holder() != self+"/1" {
@@ -93,7 +93,8 @@ func TestAFencedServerThatHangsIsKilled(t *testing.T) {
 	})
 }
 
-// A commit that waits for room on its volume keeps it from becoming read-only, and nobody can promote another meanwhile.
+// A commit that waits for disk space keeps the server from becoming read-only, and no replica can be promoted
+// meanwhile.
 func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 	for _, full := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -103,7 +104,7 @@ func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 			if full {
 				w.volumes, bound = []protocol.Volume{{Name: protocol.VolumeData, AvailableBytes: 4096}}, pace.HangBound
 			}
-			w.server.takes = map[string]time.Duration{"demote": time.Hour} // a commit is under way
+			w.server.takes = map[string]time.Duration{"demote": time.Hour} // a commit is in progress
 			w.start()
 			began := w.clock.Now()
 			w.fence(true)
@@ -122,7 +123,7 @@ func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 	}
 }
 
-// A disk that hangs keeps the server from closing, and the kernel from letting it end.
+// A hung disk keeps the server from becoming read-only, and the killed process from exiting.
 func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 	for name, end := range map[string]func(*world){
 		"it is fenced":       func(w *world) { w.fence(true) },
@@ -153,7 +154,7 @@ func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 	}
 }
 
-// While its data are being made, whatever runs there is not the instance's server.
+// A mysqld that runs during provisioning is not the instance's server yet.
 func TestAFenceLeavesTheMakingOfDataAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

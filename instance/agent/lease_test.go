@@ -12,7 +12,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// The deadlines of the manager before went with it, and so did its server. That the Lease still names the Pod begins no new ones.
+// The previous manager's deadlines and its server ended with it. A Lease that still names the Pod starts no new
+// deadlines.
 func TestAManagerThatIsStartedAgainWhileCutOffGainsNoTimeToWrite(t *testing.T) {
 	for name, c := range map[string]struct{ seen, vouched bool }{
 		"it reaches nobody":                        {},
@@ -80,7 +81,8 @@ func TestAPrimaryWithoutAWatchdogGivesUpItsRole(t *testing.T) {
 	})
 }
 
-// The operator elects once one of those whom a holder needs says no. Its round of questions is over before that.
+// The operator elects once an instance that the holder depends on reports that it is not confirming the lease. The
+// holder's round of requests has ended before that.
 func TestAnInstanceTellsWhetherAnotherMayWriteByItsWord(t *testing.T) {
 	if leaseTimes.Word < leaseTimes.Promise+protocol.RefreshTimeout {
 		t.Errorf("a word counts for %s, and what is asked for then may have been read %s before", leaseTimes.Word, protocol.RefreshTimeout)
@@ -116,7 +118,7 @@ func TestAnInstanceTellsWhetherAnotherMayWriteByItsWord(t *testing.T) {
 	})
 }
 
-// The whole instance: it stays writable through the outage, and everybody is told why.
+// With all its parts running, the instance stays writable through the outage and reports why.
 func TestAPrimaryServesThroughAnOutageOfTheAPIServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -148,7 +150,7 @@ func TestAPrimaryServesThroughAnOutageOfTheAPIServer(t *testing.T) {
 	})
 }
 
-// A transition that an instance has seen makes it refuse, and so ends the holder's time.
+// An instance that has seen a primary transition refuses to confirm the lease, so the holder's lease runs out.
 func TestAnInstanceThatSeesATransitionRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -117,7 +117,7 @@ type moment struct {
 	reported *protocol.MySQL
 }
 
-// steps implements tasks: it observes, decides and publishes before each step.
+// steps yields the tasks of one pass. It observes, decides and publishes before each.
 func (l *Loop) steps(ctx context.Context) iter.Seq2[task, error] {
 	return func(yield func(task, error) bool) {
 		var ahead <-chan live

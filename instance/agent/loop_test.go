@@ -74,7 +74,7 @@ func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
 	})
 }
 
-// Clients wait for both: the others are asked what they hold while the claim is written.
+// Clients wait for both the peer query and the claim, so they run in parallel.
 func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -105,7 +105,7 @@ func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
 	})
 }
 
-// A connection that is made only after the old primary has closed is time in which nobody can write.
+// Connecting to the API server only after the old primary is read-only would add to the write downtime.
 func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -124,14 +124,15 @@ func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T
 }
 
 func TestAFailoverTakesNoTimeWhenThereIsNothingToApply(t *testing.T) {
-	// With a machine that is gone the receiver may still be trying to connect to it: that and its manager are waited for at once.
+	// The receiver may still be trying to connect to the lost node. Stopping it and querying that node's manager run in
+	// parallel.
 	for _, stop := range []time.Duration{0, 2 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.replica()
 			w.server.takes = map[string]time.Duration{"stop receiver": stop}
 			delete(w.peers.reports, "c-1")
-			w.peers.silence = time.Second // the lost node's address is silent
+			w.peers.silence = time.Second // the lost node does not respond
 			w.start()
 			w.api.Hold("")
 			decided := w.clock.Now()
@@ -284,7 +285,7 @@ func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 		asked := w.clock.Now()
 		w.transition(api.TransitionSwitchover, self, "c-3")
 		w.settle()
-		w.wantSteps("open writes") // new clients are led away first
+		w.wantSteps("open writes") // new clients are routed away first
 		time.Sleep(pace.ServeOn)
 		w.settle()
 		w.wantSteps("open writes", "demote")
@@ -299,7 +300,7 @@ func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 		w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c-3", 4 })
 		w.settle()
 		w.wantSteps("open writes", "demote", "follow c-3.ns.svc")
-		// Clients of the primary may be led here for a moment.
+		// Clients of the primary may still be routed here for a moment.
 		time.Sleep(pace.RoutesLag - 500*time.Millisecond)
 		w.wantSteps("open writes", "demote", "follow c-3.ns.svc")
 		time.Sleep(2 * pace.LastWait)
@@ -324,7 +325,7 @@ func TestAnAbortedSwitchoverGivesTheOldPrimaryItsRoleBack(t *testing.T) {
 	})
 }
 
-// The time before the second attempt does not count for it.
+// The second attempt gets the full delay: the time before it does not count.
 func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -341,7 +342,7 @@ func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
 	})
 }
 
-// Who is asked to fence, to stop or to fail over does not wait.
+// Fencing, a shutdown or a failover ends the delay at once.
 func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 	for name, comes := range map[string]func(*world){
 		"a failover": func(w *world) {
@@ -371,7 +372,7 @@ func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 func TestAPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // judged to be full
+		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // reported as full
 		w.primary()
 		w.start()
 		w.transition(api.TransitionSwitchover, self, "c-3")
@@ -563,8 +564,8 @@ func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) 
 	})
 }
 
-// Commits that wait are let go when the operator asks for it, and the server is open again without anybody having to agree
-// to it.
+// On the operator's request the primary releases blocked commits. It then becomes writable again without the consent of
+// its peers.
 func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -579,10 +580,10 @@ func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 		ask()
-		w.wantSteps("semi-sync", "open writes", "semi-sync") // none waits: the count is set and nothing else
+		w.wantSteps("semi-sync", "open writes", "semi-sync") // no commit waits, so only the count is set
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive, m.SemiSync.Waiting = true, 2 })
 		time.Sleep(10 * time.Second)
-		w.wantSteps("semi-sync", "open writes", "semi-sync") // the wish is old
+		w.wantSteps("semi-sync", "open writes", "semi-sync") // the request has expired
 		ask()
 		w.wantSteps("semi-sync", "open writes", "semi-sync", "semi-sync", "demote", "semi-sync", "open writes")
 		if w.loop.Reasserts() != 0 {
@@ -594,7 +595,7 @@ func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
 	})
 }
 
-// A step-down that fails leaves the server open. Whoever closes it after that is somebody else still.
+// A failed step-down leaves the server writable. If it becomes read-only later, that is still an external change.
 func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -618,7 +619,7 @@ func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T)
 	})
 }
 
-// While a large statement is rolled back, SET GLOBAL super_read_only waits, for up to an hour, and clients are refused.
+// While a large statement is rolled back, SET GLOBAL super_read_only waits for up to an hour, and clients are refused.
 func TestAStepDownEndsWithTheChangeOfPrimaryThatItIsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

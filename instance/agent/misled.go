@@ -8,7 +8,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// misled looks for clients that write to a former primary, once in pace.RestPause: while their route is stale they come back at once.
+// hasMisroutedClients checks for clients that write to a former primary. It checks only once per pace.RestPause,
+// because they reconnect at once while their route is stale.
 func (l *Loop) misled(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
 	if now < l.misledDue || !role.MayMislead(*f, i) {
 		return false

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// The route of these clients stays stale, so that they are there again at once.
+// The route of these clients stays stale, so they reconnect at once.
 func TestClientsThatWriteToAFormerPrimaryAreSentAwayOnceInAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -10,21 +10,21 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// closing is how this manager knows that a server was made read-only by somebody else: it has opened it, the same
-// process still runs, and neither the role nor a fence has closed it since.
+// readOnlyWatch detects that the server was made read-only externally: this manager made it writable, the same process
+// still runs, and neither a role step nor self-fencing has made it read-only since.
 type closing struct {
-	opened   int    // process id of the server that was opened, 0 when it was closed since
-	fences   uint64 // how many fences had begun then
-	byOther  int    // process id of the server that somebody else closed, 0 for none
-	recorded bool   // the opening that is due is on the Lease
+	opened   int    // PID of the server that was made writable; 0 once it is read-only
+	fences   uint64 // the self-fencing count at that time
+	byOther  int    // PID of the server that was made read-only externally, or 0
+	recorded bool   // the pending reassert is recorded on the Lease
 }
 
-// closedByOther looks at what the server says of itself.
+// externallyReadOnly returns the state of the pending reassert, or nil if the server was not made read-only externally.
 func (l *Loop) closedByOther(cluster *api.Cluster, m *protocol.MySQL) *role.Closed {
 	c := &l.closing
 	pid := l.o.Instance.State().Pid
 	if c.opened != 0 && m != nil && !m.Writable() {
-		// The facts were read before: a fence that made them so has been counted by now.
+		// m was read before the count, so the count includes any self-fencing that m reflects.
 		if c.opened == pid && l.o.Keeper.Fences() == c.fences {
 			l.o.Log.Info("the server was made read-only outside the operator")
 			c.byOther, c.recorded = pid, false
@@ -38,7 +38,7 @@ func (l *Loop) closedByOther(cluster *api.Cluster, m *protocol.MySQL) *role.Clos
 	return &role.Closed{Wait: untilReassert(cluster, l.o.Keeper.Recorded(api.AnnotationReasserted), time.Now()), Recorded: c.recorded}
 }
 
-// rememberOpening keeps what a step that was carried out means to that.
+// trackWritable updates the readOnlyWatch after a successful step.
 func (l *Loop) rememberOpening(done role.StepKind) {
 	c := &l.closing
 	switch done {
@@ -51,17 +51,17 @@ func (l *Loop) rememberOpening(done role.StepKind) {
 		c.recorded = true
 		l.o.Log.Info(api.LogReassert, "site", l.o.Name)
 	case role.Claim, role.Follow:
-		// The role has been elsewhere: what comes is another opening.
+		// The primary role has moved, so making the server writable later is no reassert.
 		c.byOther = 0
 	default:
 	}
 }
 
-// Reasserts is how often this manager has opened a server that somebody else made read-only.
+// Reasserts returns how often this manager has made the server writable again after an external change.
 func (l *Loop) Reasserts() int64 { return l.reasserts.Load() }
 
-// untilReassert is how long the last one, by its record, forbids another. A record that cannot be read, or that lies
-// far in the future, forbids nothing.
+// untilReassert returns how long the recorded last reassert still blocks the next one. A record that cannot be parsed,
+// or that is far in the future, blocks nothing.
 func untilReassert(cluster *api.Cluster, record string, now time.Time) time.Duration {
 	at, err := time.Parse(time.RFC3339, record)
 	if err != nil || at.Sub(now) > pace.ClockError {
@@ -76,7 +76,7 @@ func untilReassert(cluster *api.Cluster, record string, now time.Time) time.Dura
 	return max(0, pause-max(0, now.Sub(at)))
 }
 
-// silent are those that were asked and have not answered.
+// unresponsive returns the instances that were queried and did not respond.
 func silent(asked []string, answers []role.Peer) []string {
 	return slices.DeleteFunc(slices.Clone(asked), func(name string) bool {
 		return slices.ContainsFunc(answers, func(a role.Peer) bool { return a.Instance == name })

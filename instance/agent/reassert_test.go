@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// closed is a primary that was opened, and that somebody makes read-only now.
+// closed returns a primary that was writable and has just been made read-only externally.
 func closed(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t)
@@ -25,12 +25,12 @@ func closed(t *testing.T) *world {
 	return w
 }
 
-// close is what a person does to a running server.
+// close makes the running server read-only, as a user would.
 func (w *world) close() {
 	w.server.alter(func(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true })
 }
 
-// opensWithin tells whether the server is writable after some time, which is looked at each second.
+// opensWithin reports whether the server becomes writable within d. It checks once a second.
 func (w *world) opensWithin(d time.Duration) bool {
 	for range int(d / time.Second) {
 		time.Sleep(time.Second)
@@ -54,7 +54,7 @@ func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
 		if err != nil || time.Since(at) > 15*time.Second {
 			t.Errorf("recorded %s, %v", at, err)
 		}
-		// The second time it waits until the first is long enough ago, also for a manager that has started anew.
+		// The second reassert waits for the minimum time since the first, even after a restart of the manager.
 		w.close()
 		if w.opensWithin(4 * time.Minute) {
 			t.Fatal("opened over and over")
@@ -110,7 +110,7 @@ func TestTheMinimumTimeIsTheFailoverPolicys(t *testing.T) {
 	}
 }
 
-// What this manager closed itself, and what boots read-only, is opened at once and counts as nothing.
+// A server that this manager made read-only, or that started read-only, becomes writable at once. That is no reassert.
 func TestOwnClosingsAreNoReassert(t *testing.T) {
 	for name, close := range map[string]func(*world){
 		"a fence": func(w *world) {
@@ -136,7 +136,7 @@ func TestOwnClosingsAreNoReassert(t *testing.T) {
 				w.start()
 				time.Sleep(time.Second)
 				w.peers.mu.Lock()
-				delete(w.peers.reports, "c-3") // a re-assert would wait for it
+				delete(w.peers.reports, "c-3") // a reassert would wait for it
 				w.peers.mu.Unlock()
 				close(w)
 				if !w.opensWithin(15 * time.Second) {

@@ -153,7 +153,7 @@ func TestAFreshReportIsReadForTheQuestion(t *testing.T) {
 			t.Errorf("old facts: %+v", r.MySQL)
 		}
 		time.Sleep(time.Millisecond)
-		// A server that answers too late gives no answer, not an old one.
+		// If the server responds too late, the report has no server state instead of an old one.
 		w.server.mu.Lock()
 		w.server.slow = 10 * time.Second
 		w.server.mu.Unlock()
@@ -180,7 +180,7 @@ func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
 		if r.Role.Name != "none" {
 			t.Errorf("role %+v", r.Role)
 		}
-		w.wantSteps() // whatever runs there is not its server yet
+		w.wantSteps() // a mysqld that runs during provisioning gets no role
 		w.instance.Provisioned()
 		if r := w.reporter.Report(); r.Provision != nil || r.Server.State != protocol.ServerRunning {
 			t.Errorf("report %+v", r)
@@ -188,7 +188,7 @@ func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
 	})
 }
 
-// The manager must end although its volume does not answer.
+// The manager must exit even if its volume hangs.
 func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -218,7 +218,7 @@ func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
 func TestAVolumeThatTakesNothingForSecondsHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		disk := make(chan struct{}, 1) // holds something while the disk takes nothing
+		disk := make(chan struct{}, 1) // full while the disk hangs
 		w.readVolumes = func() []protocol.Volume {
 			disk <- struct{}{}
 			<-disk

@@ -5,15 +5,15 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// retried remembers the error for which replication was started again, until it is known to have got past that. The server
-// forgets it at the start, and looks whole until its applier comes to the same place again.
+// retried remembers the error after which replication was restarted, until replication has got past it. The server
+// clears the error at the restart, and looks healthy until its applier reaches the same transaction again.
 type retried struct {
 	fault    *protocol.ReplicationFault
 	source   string
 	executed gtid.Set
 }
 
-// begin takes note of a start of replication, by what was read before it.
+// begin records a restart of replication. m is the state that was read before it.
 func (t *retried) begin(m *protocol.MySQL) {
 	if m == nil || m.Replication.Fault() == nil {
 		return
@@ -21,8 +21,8 @@ func (t *retried) begin(m *protocol.MySQL) {
 	*t = retried{fault: m.Replication.Fault(), source: m.Replication.SourceHost, executed: m.Executed}
 }
 
-// mark says in what was read for which error replication was started again, and forgets it when it is told by the server
-// itself, or replication has got past it: another transaction is executed, or none is left to be.
+// mark adds the remembered error to m. It forgets the error once the server reports one itself, or replication has got
+// past it: another transaction was executed, or the backlog is empty.
 func (t *retried) mark(m *protocol.MySQL) {
 	if t.fault == nil || m == nil {
 		return

@@ -8,8 +8,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Between the start and the same error again the server looks whole. Whoever is told so would lead clients there, and tell of a
-// new fault each time.
+// Between the restart and the next occurrence of the error the server looks healthy. The operator would route clients
+// to it, and report a new fault each time.
 func TestAnErrorIsNotForgottenBecauseReplicationWasStartedAgain(t *testing.T) {
 	for name, tc := range map[string]struct {
 		later func(*protocol.MySQL)

@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// startRunner runs a runner whose every decision is this step.
+// startRunner starts a runner that gets this task at every decision.
 func startRunner(t *testing.T, step task) *runner {
 	r := newRunner(func(context.Context) iter.Seq2[task, error] {
 		return func(yield func(task, error) bool) {

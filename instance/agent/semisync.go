@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// semiSync carries out the steps that concern semi-synchronous replication alone.
+// semiSync runs the steps that only concern semi-sync replication.
 func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) error {
 	s, now := l.o.Server, m.facts.MySQL.SemiSync
 	switch step {
@@ -18,7 +18,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 		return s.TuneSemiSync(ctx, time.Duration(m.intent.AckTimeoutMillis)*time.Millisecond, !m.intent.RelayLogChosen)
 	case role.SourceSemiSync:
 		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
-			// SetSemiSync may have granted a number since this was decided.
+			// SetSemiSync may have accepted an acknowledgement count since this was decided.
 			return fmt.Errorf("%w: semi-sync was enabled again", errStale)
 		}
 		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
@@ -31,11 +31,11 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	}
 }
 
-// letGoLasts is how long the wish that commits be let go stands.
+// releaseRequestTTL is how long a request to release blocked commits stays valid.
 const letGoLasts = 10 * time.Second
 
-// SetSemiSync changes how many acknowledgements a writable primary waits for, between two steps of the role. When it is
-// asked to let commits go, that is a step of the role to come.
+// SetSemiSync changes how many acknowledgements a writable primary waits for. It runs between two steps of the role
+// loop. A request to release blocked commits is left to a later step.
 func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) error {
 	if want.WaitFor < 1 {
 		return fmt.Errorf("%w: waitFor must be at least 1", ErrRefused)
@@ -57,13 +57,13 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 		return fmt.Errorf("%w: the server is not writable", ErrRefused)
 	}
 	if !facts.SemiSync.SourceEnabled {
-		// The role switches that on, with a number that it may have decided on already.
+		// The role loop enables it, with a count that it may have chosen already.
 		return fmt.Errorf("%w: semi-sync is not enabled on the server yet", ErrRefused)
 	}
 	m := l.o.Watcher.Cluster()
 	if m != nil && want.WaitFor < facts.SemiSync.WaitFor {
-		// A smaller number is written there first, and may not have been seen here yet; or the request is of an operator that has
-		// long been replaced.
+		// The operator records a lower count in the Cluster first, and the watch may not have delivered it yet. The
+		// request may also come from an operator that was replaced long ago.
 		if m, err = l.o.Watcher.Live(ctx); err != nil {
 			return fmt.Errorf("reading the semi-sync acknowledgement count from the Cluster: %w", err)
 		}

@@ -25,7 +25,7 @@ func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) 
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.acknowledgedPrimary()
-				w.api.StoredCluster.Status.InstanceNames = []string{w.api.StoredCluster.Status.CurrentPrimary} // nobody has to agree to an opening
+				w.api.StoredCluster.Status.InstanceNames = []string{w.api.StoredCluster.Status.CurrentPrimary} // no peer has to consent to making it writable
 				w.start()
 				w.api.Unwatched(func(c *api.Cluster) { c.Status.SemiSync.Raise = &api.SemiSyncRaise{To: 2, ID: "7"} })
 				if err := w.loop.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 2, Generation: 3}); err != nil {

@@ -11,23 +11,23 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Process is the server's process, see mysqld.Supervisor.
+// Process controls the mysqld process; see mysqld.Supervisor.
 type Process interface {
 	State() mysqld.State
-	// Watch is the state and a channel that is closed when it changes.
+	// Watch returns the state and a channel that is closed when it changes.
 	Watch() (mysqld.State, <-chan struct{})
-	// Start begins to keep a server running.
+	// Start starts the server and restarts it whenever it exits.
 	Start()
-	// Stop ends the server cleanly and for good, and kills it when ctx ends first.
+	// Stop shuts the server down without a restart. It kills the server if ctx ends first.
 	Stop(ctx context.Context) error
-	// Kill ends the present server at once.
+	// Kill kills the running server.
 	Kill()
-	// Hold ends the server and keeps it stopped until Release; see mysqld.Supervisor.
+	// Hold stops the server and keeps it stopped until Release; see mysqld.Supervisor.
 	Hold(within time.Duration)
 	Release()
 }
 
-// Reader reads the server's facts.
+// Reader reads the server's state.
 type Reader interface {
 	Read(ctx context.Context) (*protocol.MySQL, error)
 	Version(ctx context.Context) (string, error)
@@ -35,7 +35,7 @@ type Reader interface {
 	RefusedWriters(ctx context.Context) ([]uint64, error)
 }
 
-// Replication is the steps of a replica.
+// Replication has the steps of a replica.
 type Replication interface {
 	StopReplicaIO(ctx context.Context) error
 	StopReplica(ctx context.Context) error
@@ -46,7 +46,7 @@ type Replication interface {
 	Follow(ctx context.Context, source mysql.Source, known gtid.Set) error
 }
 
-// Writes is the steps that decide who may write.
+// Writes has the steps that make the server writable or read-only.
 type Writes interface {
 	Demote(ctx context.Context, o mysql.DemoteOptions) error
 	OpenWrites(ctx context.Context) error
@@ -55,19 +55,19 @@ type Writes interface {
 	KillRefusedWriters(ctx context.Context) error
 	SetSemiSync(ctx context.Context, source, replica bool, waitFor int) error
 	TuneSemiSync(ctx context.Context, timeout time.Duration, relayLog bool) error
-	// PrepareStop ends all connections, which a server that stops would wait for.
+	// PrepareStop closes all connections, which would delay the server's shutdown.
 	PrepareStop(ctx context.Context) error
 }
 
-// Server is the running server, see mysql.Server.
+// Server is the running server; see mysql.Server.
 type Server interface {
 	Reader
 	Replication
 	Writes
 }
 
-// Instance is the server with the stage of its provisioning: until its data are complete, whatever runs
-// there is not this instance's server yet.
+// Instance is the mysqld process together with its provisioning stage. A mysqld that runs before provisioning is
+// complete does not count as this instance's server.
 type Instance struct {
 	Process
 
@@ -76,19 +76,19 @@ type Instance struct {
 	ready   bool
 	making  *protocol.Provision
 
-	// turn is held while the keeping is ended or begun anew.
+	// turn is held while the supervisor is stopped or restarted.
 	turn    sync.Mutex
 	stopped bool
-	// leaving is set when nothing is to be asked of the server any more.
+	// leaving is set once the server must get no more statements.
 	leaving bool
 }
 
-// NewInstance is an instance that is not provisioned; changed is called after each progress of that.
+// NewInstance returns an Instance that is not provisioned yet. changed is called whenever provisioning advances.
 func NewInstance(p Process, changed func()) *Instance {
 	return &Instance{Process: p, changed: changed, making: &protocol.Provision{Step: protocol.StepLocking}}
 }
 
-// Progress takes what provisioning does, nil when it has nothing to do.
+// Progress records the current provisioning step, or nil if there is none.
 func (i *Instance) Progress(p *protocol.Provision) {
 	i.mu.Lock()
 	i.making = p
@@ -96,7 +96,7 @@ func (i *Instance) Progress(p *protocol.Provision) {
 	i.changed()
 }
 
-// Provisioned tells that the data are complete: from now on the server has a role.
+// Provisioned records that provisioning is complete. From now on the server has a role.
 func (i *Instance) Provisioned() {
 	i.mu.Lock()
 	i.ready, i.making = true, nil
@@ -104,14 +104,14 @@ func (i *Instance) Provisioned() {
 	i.changed()
 }
 
-// Leave makes the server count as not running: its connections are about to be closed.
+// Leave makes Running return false, because the connections to the server are about to be closed.
 func (i *Instance) Leave() {
 	i.mu.Lock()
 	i.leaving = true
 	i.mu.Unlock()
 }
 
-// Stop ends the server cleanly and for good, and kills it when ctx ends first.
+// Stop shuts the server down without a restart. It kills the server if ctx ends first.
 func (i *Instance) Stop(ctx context.Context) error {
 	i.turn.Lock()
 	defer i.turn.Unlock()
@@ -119,7 +119,7 @@ func (i *Instance) Stop(ctx context.Context) error {
 	return i.Process.Stop(ctx)
 }
 
-// Retry ends the pause of a server that does not come up. It does nothing when there is no such pause.
+// Retry skips the restart backoff of a server that fails to start. It does nothing outside a backoff.
 func (i *Instance) Retry() {
 	i.mu.Lock()
 	ready := i.ready
@@ -133,7 +133,7 @@ func (i *Instance) Retry() {
 	if i.stopped || !i.Gone() {
 		return
 	}
-	// There is no process to wait for, only the pause to end.
+	// No process is running, so Stop only ends the backoff.
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if i.Process.Stop(ctx) == nil {
@@ -141,7 +141,7 @@ func (i *Instance) Retry() {
 	}
 }
 
-// Running tells that the server accepts connections and its data are complete.
+// Running reports whether the server accepts connections and is fully provisioned.
 func (i *Instance) Running() bool {
 	i.mu.Lock()
 	ready := i.ready && !i.leaving
@@ -169,17 +169,17 @@ func (i *Instance) Serving(ctx context.Context) (context.Context, context.Cancel
 	return ctx, cancel
 }
 
-// Complete tells that the data are.
+// Complete reports whether provisioning is complete.
 func (i *Instance) Complete() bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.ready
 }
 
-// Gone tells that no server process exists.
+// Gone reports whether no mysqld process exists.
 func (i *Instance) Gone() bool { return i.State().Pid == 0 }
 
-// Stage is the state for the report.
+// Stage returns the process state and the provisioning progress for the report.
 func (i *Instance) Stage() (mysqld.State, *protocol.Provision) {
 	st := i.State()
 	i.mu.Lock()
@@ -190,7 +190,7 @@ func (i *Instance) Stage() (mysqld.State, *protocol.Provision) {
 	return st, i.making
 }
 
-// ServerFencer makes an instance's server take no writes, for the Keeper.
+// ServerFencer stops an instance's server from accepting writes, on behalf of the lease holder.
 type ServerFencer struct {
 	Instance *Instance
 	Server   Writes

@@ -23,12 +23,12 @@ import (
 )
 
 const (
-	// releaseBound is how long the lease may take to be given back once the server is read-only.
+	// releaseBound is how long releasing the lease may take once the server is read-only.
 	releaseBound = 10 * time.Second
 	stopPoll     = 50 * time.Millisecond
 )
 
-// ShutdownOptions are what a Shutdown works with.
+// ShutdownOptions configure a Shutdown.
 type ShutdownOptions struct {
 	Name     string
 	Stopping *Stopping
@@ -37,36 +37,37 @@ type ShutdownOptions struct {
 	Keeper   *holder.Holder
 	Watcher  *kube.Watcher
 	Peers    peers.Asker
-	// Wake makes the role loop and the reporter look at once.
+	// Wake makes the role loop and the reporter check for changes now.
 	Wake func()
-	// Abandon ends provisioning.
+	// Abandon aborts provisioning.
 	Abandon func()
-	// AwaitStep waits for the end of what the role loop asks of the server at the moment.
+	// AwaitStep waits for the running step of the role loop to finish.
 	AwaitStep func(context.Context) error
-	// Disconnect closes the connections to the server, for good: a server that stops waits seconds for them.
+	// Disconnect permanently closes the connections to the server. They would delay its shutdown by seconds.
 	Disconnect func()
-	// Ordered asks whether the Pod is to be stopped already. It is asked once signals are heard, and after the first.
+	// Ordered reads whether the Pod is being deleted. It is called once signals are handled, and after the first
+	// signal.
 	Ordered func(context.Context) (bool, error)
-	// NoRoom tells that the server's volume takes no more: it can hand nothing over. Nil for never.
+	// NoRoom reports whether a volume takes no writes, in which case no switchover is possible; nil for never.
 	NoRoom func() bool
-	// Grace is what the kubelet gives this very Pod between the signal and the end; 0 when that is not known. The Cluster
-	// may say something else by now.
+	// Grace is this Pod's termination grace period, or 0 if it is not known. The Cluster's spec may have changed since
+	// the Pod was created.
 	Grace time.Duration
 	Log   logr.Logger
 }
 
-// Shutdown ends the server in order after a signal: the role goes first, then the server.
+// Shutdown handles a termination signal: it gives up the primary role first and then stops the server.
 type Shutdown struct {
 	o ShutdownOptions
-	// answered is when the server last answered, or the stop began.
+	// answered is when the server last responded, or when the shutdown began.
 	answered time.Time
 }
 
-// NewShutdown makes a Shutdown.
+// NewShutdown returns a Shutdown.
 func NewShutdown(o ShutdownOptions) *Shutdown { return &Shutdown{o: o} }
 
-// Run waits for a signal and ends the server; a second signal ends the waiting for others. It returns when
-// no server is left, or with ctx.
+// Run waits for a signal and stops the server. A second signal ends the waits for the operator and the replicas. Run
+// returns when the server has exited or ctx is done.
 func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
 	order := stop.Await(ctx, stop.Options{Cluster: s.o.Watcher.Cluster, Ordered: s.o.Ordered, Grace: s.o.Grace, Log: s.o.Log}, signals)
 	if order == nil {
@@ -80,7 +81,7 @@ func (s *Shutdown) Run(ctx context.Context, signals <-chan os.Signal) error {
 	return s.stopServer(order.Ctx, s.giveUpRole(order))
 }
 
-// giveUpRole returns whether the server is confirmed to take no writes.
+// giveUpRole steps down and returns whether the server is confirmed to accept no writes.
 func (s *Shutdown) giveUpRole(order *stop.Order) bool {
 	ctx, cluster, smart := order.Ctx, order.Cluster, order.Smart
 	writable := s.primary(ctx)
@@ -128,17 +129,17 @@ func failoverWaits(c *api.Cluster) bool {
 	return c.Status.PrimaryFailingSince != nil && ready != nil && (ready.Reason == api.ReasonLeaseHeld || ready.Reason == api.ReasonPrimaryFailed)
 }
 
-// released tells that nobody has to wait for the lease of this Pod: it was given back, or it goes with its
+// released reports whether no instance has to wait for this Pod's lease: it was released, or it is deleted with the
 // Cluster.
 func (s *Shutdown) released() bool { return !s.o.Keeper.Facts().Mine || s.o.Watcher.Deleted() }
 
-// primary tells whether the server may be writable: anything but read-only confirmed, or no server.
+// primary reports whether the server may be writable: it is running and not confirmed read-only.
 func (s *Shutdown) primary(ctx context.Context) bool {
 	if s.o.Instance.Gone() {
 		return false
 	}
 	if !s.o.Instance.Running() {
-		// It starts, or stops, read-only; it was never opened.
+		// A server that is starting or stopping is read-only: it was never made writable.
 		return false
 	}
 	return !s.read(ctx).Closed()
@@ -157,13 +158,13 @@ func (s *Shutdown) read(ctx context.Context) *protocol.MySQL {
 
 func (s *Shutdown) noRoom() bool { return s.o.NoRoom != nil && s.o.NoRoom() }
 
-// hangs tells that the server runs and has answered nothing for long.
+// hangs reports whether the server is running but has not responded for pace.HangBound.
 func (s *Shutdown) hangs() bool {
 	return s.o.Instance.Running() && time.Since(s.answered) >= pace.HangBound
 }
 
-// awaitReplica waits until a replica holds everything, as long as one comes closer to that and for half of the time that is left: a
-// server that has stopped sends nothing more, and clients were told of what it committed.
+// awaitReplica waits until a replica has every transaction, because a stopped server sends nothing and clients saw
+// these commits succeed. It gives up when no replica makes progress, or after half of the remaining time.
 func (s *Shutdown) awaitReplica(ctx context.Context, cluster *api.Cluster) {
 	facts := s.read(ctx)
 	if facts == nil {
@@ -185,7 +186,7 @@ func (s *Shutdown) awaitReplica(ctx context.Context, cluster *api.Cluster) {
 	}
 }
 
-// missingElsewhere is how many transactions the replica lacks that lacks the fewest.
+// missingElsewhere returns how many transactions the most advanced replica lacks.
 func (s *Shutdown) missingElsewhere(ctx context.Context, cluster *api.Cluster, executed gtid.Set) uint64 {
 	least := uint64(math.MaxUint64)
 	timeline := intentOf(cluster, s.o.Name).Timeline
@@ -195,8 +196,8 @@ func (s *Shutdown) missingElsewhere(ctx context.Context, cluster *api.Cluster, e
 	return least
 }
 
-// stopServer ends the server cleanly when it takes no writes: a clean stop would answer clients whose
-// commits nobody has acknowledged. Otherwise it is killed.
+// stopServer shuts the server down if it accepts no writes, and kills it otherwise. A clean shutdown of a writable
+// server would report success for commits that no replica has acknowledged.
 func (s *Shutdown) stopServer(ctx context.Context, readOnly bool) error {
 	if !readOnly && s.primary(ctx) {
 		s.o.Log.Info("killing mysqld: it was not confirmed read-only")
@@ -210,14 +211,14 @@ func (s *Shutdown) stopServer(ctx context.Context, readOnly bool) error {
 		return fmt.Errorf("stopping the server: %w", err)
 	}
 	s.o.Wake()
-	// A server that was killed leaves its lease to be given back only now.
+	// If the server was killed, the lease can be released only now.
 	s.until(ctx, pace.HandoffBound, s.released)
 	s.o.Log.Info("the server has stopped", "took", time.Since(started).Round(time.Millisecond).String())
 	return nil
 }
 
-// awaitStep lets the last statement of the role loop end; after Leave there are no more. A server that gets SIGTERM while it starts
-// replication may never end: the one waits for the list of threads, the other for the thread that is to be added to it.
+// awaitStep waits for the role loop's last statement; none starts after Leave. mysqld can deadlock if it gets SIGTERM
+// while it starts replication: one side waits for the thread list, the other for the thread that is being added to it.
 func (s *Shutdown) awaitStep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pace.StepTimeout)
 	defer cancel()
@@ -226,7 +227,7 @@ func (s *Shutdown) awaitStep(ctx context.Context) {
 	}
 }
 
-// until waits, for a bounded time, until something is so.
+// until polls a condition until it is true, for at most bound.
 func (s *Shutdown) until(ctx context.Context, bound time.Duration, so func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()

@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// ending is a world that is being stopped.
+// ending is a world that is shutting down.
 type ending struct {
 	*world
 	signals chan os.Signal
@@ -34,7 +34,7 @@ func (w *world) stop() *ending {
 	return e
 }
 
-// mayStop waits for a signal, or finds that the Pod is to be stopped.
+// mayStop runs a Shutdown, which waits for a signal or finds that the Pod is being deleted.
 func (w *world) mayStop() *ending {
 	w.t.Helper()
 	e := &ending{world: w, signals: make(chan os.Signal, 2), ended: make(chan time.Duration, 1)}
@@ -76,7 +76,7 @@ func TestAReplicaStopsAtOnce(t *testing.T) {
 	})
 }
 
-// A server that gets SIGTERM while it starts replication may wait for ever for the thread that it starts.
+// A server that gets SIGTERM while it starts replication may wait forever for the thread that it starts.
 func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -91,7 +91,7 @@ func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
 	})
 }
 
-// The kubelet signals once, and what reaches process 1 before it listens is lost.
+// The kubelet signals once, and a signal that reaches PID 1 before it has a handler is lost.
 func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -112,7 +112,7 @@ func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
 	})
 }
 
-// Its own signal may still arrive, and is no second one.
+// The signal of the same deletion may still arrive. It must not count as a second signal.
 func TestTheSignalOfAStopThatIsUnderWayIsNoHurry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -170,7 +170,7 @@ func TestAStoppingPrimaryThatNobodyRelievesStepsDownByItself(t *testing.T) {
 	})
 }
 
-// The operator, which clears what is over, may be gone as well.
+// The operator, which clears finished transitions, may be down as well.
 func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -189,7 +189,7 @@ func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.
 	})
 }
 
-// It cannot open again, since its Pod is being stopped.
+// It cannot become writable again, because its Pod is being stopped.
 func TestAStoppingPrimaryThatSomebodyClosedHandsOverAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -208,7 +208,7 @@ func TestAStoppingPrimaryThatSomebodyClosedHandsOverAtOnce(t *testing.T) {
 	})
 }
 
-// A machine that shuts down ends its Pods within a time of its own, and nobody has deleted them.
+// A node that shuts down stops its Pods within its own time limit, without deleting them.
 func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -225,7 +225,7 @@ func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
 	})
 }
 
-// The role stays with it, and a replica gets all that it committed.
+// It keeps the role, and a replica receives everything that it committed.
 func TestThePrimaryOfAHibernatedClusterDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -374,12 +374,12 @@ func TestAServerThatAnswersNothingIsKilledSoon(t *testing.T) {
 	})
 }
 
-// Commits that wait for room on the volume keep the server from becoming read-only, and nobody is helped by waiting.
+// Commits that wait for disk space keep the server from becoming read-only, so waiting does not help.
 func TestAServerOnAFullVolumeIsKilledSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
-		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // judged to be full
+		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // reported as full
 		w.start()
 		w.server.mu.Lock()
 		w.server.errs["demote"] = errors.New("it waits for room")
@@ -415,7 +415,7 @@ func TestTheGraceIsThatOfThePodAndNotWhatTheClusterSaysSince(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
 		w.grace = 20 * time.Second
-		w.api.StoredCluster.Spec.MaxStopDelay = 1800 // raised after the Pod was made
+		w.api.StoredCluster.Spec.MaxStopDelay = 1800 // raised after the Pod was created
 		w.start()
 		w.server.mu.Lock()
 		w.server.errs["demote"] = errors.New("it hangs")
@@ -430,7 +430,7 @@ func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
-		w.server.alter(func(m *protocol.MySQL) { m.Replication.Received = gtids(t, uuidA+":50-200") }) // much to apply
+		w.server.alter(func(m *protocol.MySQL) { m.Replication.Received = gtids(t, uuidA+":50-200") }) // a large backlog
 		w.start()
 		w.api.Hold("")
 		w.transition(api.TransitionFailover, "c-1", self)
@@ -449,7 +449,7 @@ func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
 	})
 }
 
-// A server that does not start again must not keep its Pod for the whole grace period, which is half an hour.
+// A server that fails to start must not hold its Pod for the whole grace period of half an hour.
 func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -463,7 +463,7 @@ func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
 	})
 }
 
-// Commits that clients were told of are sent as long as somebody receives them.
+// The primary keeps sending committed transactions as long as a replica makes progress.
 func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// awaitsTwo makes it a writable primary whose commits wait for two replicas, and listens.
+// awaitsTwo makes the instance a writable primary whose commits wait for two replicas, and subscribes to its reports.
 func (w *world) awaitsTwo() *listener {
 	w.t.Helper()
 	w.acknowledgedPrimary()
@@ -23,7 +23,7 @@ func (w *world) awaitsTwo() *listener {
 
 func (l *listener) stalled() bool { return l.lines[len(l.lines)-1].MySQL.SemiSync.Stalled }
 
-// The operator has the other half of the second in which a lost replica is to be left out.
+// A lost replica must be excluded within a second. The operator needs the other half.
 func TestCommitsThatWaitInVainAreToldWithinHalfASecond(t *testing.T) {
 	for offset := time.Duration(0); offset < 100*time.Millisecond; offset += 30 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestAPrimaryThatWaitsForOneReplicaDoesNotLook(t *testing.T) {
 	})
 }
 
-// What is specified while servers run is in effect without a restart, and before a side of semi-sync is switched on.
+// A changed timeout takes effect without a restart, and before either side of semi-sync is enabled.
 func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -97,7 +97,7 @@ func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
 	})
 }
 
-// In the server they would wait for as long as they were to when they began, and everybody else behind them.
+// mysqld would keep them waiting for the timeout that applied when they began, and all other commits behind them.
 func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -117,7 +117,8 @@ func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
 	})
 }
 
-// Their clients were told that they succeeded, and the server waits again at once. Whoever elects another primary has to know.
+// Their clients saw them succeed, and the server waits for acknowledgements again at once. A later failover must know
+// of them.
 func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -146,7 +147,8 @@ func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
 	})
 }
 
-// As where somebody switches it off and on again, or the plugin gives up for a reason of its own.
+// This happens when a user disables and enables semi-sync, or the plugin falls back to asynchronous replication by
+// itself.
 func TestThatSemiSyncWasOffForAMomentIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

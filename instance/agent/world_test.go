@@ -39,7 +39,7 @@ func gtids(t testing.TB, text string) gtid.Set {
 	return s
 }
 
-// testServer is a process and the server in it.
+// testServer is a fake mysqld: both the process and its SQL interface.
 type testServer struct {
 	mu      sync.Mutex
 	clock   clock.Clock
@@ -47,18 +47,18 @@ type testServer struct {
 	changed chan struct{}
 	facts   protocol.MySQL
 	steps   []string
-	at      map[string]time.Duration // when each step was done last
-	errs    map[string]error         // what a step answers instead
+	at      map[string]time.Duration // when each step last ran
+	errs    map[string]error         // the error that a step returns
 	reads   int
-	slow    time.Duration            // each read
-	takes   map[string]time.Duration // how long a step takes; nothing by default
-	hangs   bool                     // every step and every read
+	slow    time.Duration            // the delay of each read
+	takes   map[string]time.Duration // how long a step takes; no time by default
+	hangs   bool                     // every step and every read blocks
 	busy    bool                     // it does not become read-only
-	locked  bool                     // a client keeps the applier from going on
+	locked  bool                     // a client's lock blocks the applier
 	refused []uint64                 // the sessions whose writes were refused
-	lingers chan struct{}            // where it is not nil the kernel lets no killed process end before it is closed
+	lingers chan struct{}            // if not nil, a killed process does not exit before this is closed
 	acks    mysql.Acknowledgements
-	// onStep is told each step while the server is locked.
+	// onStep is called for each step, with mu held.
 	onStep func(step string, m *protocol.MySQL)
 }
 
@@ -70,10 +70,10 @@ func newTestServer(c clock.Clock, uuid string) *testServer {
 	}
 }
 
-// started is what a server has of semi-synchronous replication when it starts.
+// started is the semi-sync state of a server that has just started.
 var started = protocol.SemiSync{TimeoutMillis: api.DefaultSemiSyncTimeout}
 
-// alter changes what the server is, behind everybody's back.
+// alter changes the server's state without notifying the manager.
 func (s *testServer) alter(f func(*protocol.MySQL)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +85,7 @@ func (s *testServer) become(state protocol.ServerState, pid int) {
 	defer s.mu.Unlock()
 	s.state.Server, s.state.Pid = state, pid
 	if pid == 0 {
-		s.facts.ReadOnly, s.facts.SuperReadOnly = true, true // it boots so
+		s.facts.ReadOnly, s.facts.SuperReadOnly = true, true // it starts read-only
 		s.facts.SemiSync = started
 	}
 	close(s.changed)
@@ -135,7 +135,7 @@ func (s *testServer) step(ctx context.Context, name string, change func(*protoco
 	return nil
 }
 
-// answer is whether the server does: one that hangs never, one that is not there says so.
+// answer blocks if the server hangs, and fails if it is not running.
 func (s *testServer) answer(ctx context.Context) error {
 	s.mu.Lock()
 	hangs, pid := s.hangs || s.state.Killed, s.state.Pid
@@ -163,7 +163,7 @@ func (s *testServer) Watch() (mysqld.State, <-chan struct{}) {
 
 func (s *testServer) Start() { s.become(protocol.ServerStarting, 8) }
 
-// die is the end of the process after a kill.
+// die makes the killed process exit.
 func (s *testServer) die(then protocol.ServerState) {
 	s.mu.Lock()
 	s.state.Killed = s.lingers != nil
@@ -242,7 +242,7 @@ func (s *testServer) Acknowledgements(context.Context) (mysql.Acknowledgements, 
 	return s.acks, nil
 }
 
-// commits makes so many wait, after others have ended their waiting.
+// commits simulates finished commits, and sets how many still wait for acknowledgements.
 func (s *testServer) commits(done, waiting uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -357,7 +357,7 @@ type testPeers struct {
 	mu      sync.Mutex
 	clock   clock.Clock
 	reports map[string]protocol.Report
-	silence time.Duration // what an instance without a report costs
+	silence time.Duration // the delay that an unreachable instance causes
 	asked   []time.Duration
 	names   []string
 	onAsk   func()
@@ -478,7 +478,7 @@ func (w *world) replica() {
 	w.peers.say(w.t, "c-3", uuidC, 3, uuidA+":1-99")
 }
 
-// primary makes it the primary in generation 3, before its lease.
+// primary makes it the primary in generation 3. It has not acquired the lease yet.
 func (w *world) primary() {
 	w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary = self })
 	w.peers.say(w.t, "c-1", uuidA, 3, uuidA+":1-100")
@@ -491,7 +491,7 @@ func (w *world) start() {
 	w.settle()
 }
 
-// settle lets everything happen that needs no time to pass beyond a moment.
+// settle runs everything that is due within a moment.
 func (w *world) settle() {
 	time.Sleep(50 * time.Millisecond)
 	synctest.Wait()

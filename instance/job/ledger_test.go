@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// point is what the source held at a moment when nobody wrote.
+// point is the source's content at a moment without writes.
 type point struct {
 	name    string
 	gtids   gtid.Set

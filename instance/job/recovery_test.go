@@ -47,7 +47,6 @@ type scenario struct {
 	points []point
 }
 
-// PV-09
 func TestBackupAndRecovery(t *testing.T) {
 	s := &scenario{source: newSource(t, protocol.Store{Directory: t.TempDir(), EncryptionKey: newKey(t)}, nil)}
 	s.createShop(t)

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// data answers what provisioning asks of the Cluster and of the mounted Secrets.
+// data provides provisioning with its inputs from the Cluster and the mounted Secrets.
 type data struct {
 	Config
 	cluster func() *api.Cluster
@@ -22,8 +22,8 @@ type data struct {
 	keyring *rotation.Keyring
 }
 
-// origin waits until the Cluster says where the data come from: empty or recovered only as the first primary of a
-// Cluster that never had one, else from the current primary.
+// origin waits until the Cluster determines where the data comes from. Only the first primary of a Cluster that never
+// had one starts empty or from a backup. Every other instance clones the current primary.
 func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 	var origin provision.Origin
 	_, err := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool {
@@ -60,7 +60,7 @@ func (d *data) foreignPrimary(c *api.Cluster) bool {
 	return c != nil && c.Status.CurrentPrimary != "" && c.Status.CurrentPrimary != d.Instance
 }
 
-// source is how to replicate from, or clone, an instance.
+// source returns the settings for replicating from an instance, or cloning it.
 func (d *data) source(instance string) (mysql.Source, error) {
 	host := api.InstanceHost(d.Namespace, instance)
 	user, userErr := d.secrets.value(api.BuiltinReplication, api.SecretKeyUsername)
@@ -88,7 +88,7 @@ func (d *data) accounts(ctx context.Context) (provision.Accounts, error) {
 	a := provision.Accounts{RootEverywhere: c.Spec.EnableSuperuserAccess, ReplicationSubject: "/CN=" + api.SubjectReplication, Group: d.usesGroup()}
 	a.Root, err = d.secrets.value("root", api.SecretKeyPassword)
 	if kube.HadData(c) && (err != nil || a.Root == "") {
-		// This server becomes a clone of the primary, and root's password is that one's then.
+		// This server will clone the primary, and get root's password with the clone.
 		a.Root, err = rand.Text(), nil
 	}
 	if err != nil {

@@ -1,12 +1,10 @@
-// Package manager puts the parts of an instance manager together: the
-// supervision of the server, its provisioning, the role, the Lease, the reports
-// and the HTTP servers. It is what the program instance runs.
+// Package manager wires the parts of an instance manager together: the supervision of mysqld, provisioning, the role
+// loop, the lease, the reports and the HTTP servers. The program instance runs it.
 //
-// What depends on the replication mode is behind the interface mode, which is chosen once from Config.Mode.
+// Everything that depends on the replication mode is behind the interface mode, which is chosen once from Config.Mode.
 //
-// The order of a start: probes, metrics and control API first, so that whoever
-// looks sees what is being done; then the volume, its data and the server; the
-// role from the beginning on. The order of an end is the mode's.
+// The probes, the metrics and the control API start first, so that progress is visible from the beginning. The volume,
+// its data and the server follow. The role loop runs from the start. The mode determines the order of a shutdown.
 //
-// The package reads no environment and no flags: everything comes in Config.
+// The package reads no environment variables and no flags: all input is in Config.
 package manager

@@ -104,7 +104,7 @@ func (g *group) publish(facts *protocol.MySQL, readAt time.Duration, d report.De
 	}
 }
 
-// outsideGroup returns accounts.Options.Outside. Only the operator knows which password the members use.
+// outsideGroup returns builtin.Options.Outside. Only the operator knows which password the members use.
 func (m *manager) outsideGroup() func() (string, bool) {
 	if !m.usesGroup() {
 		return nil

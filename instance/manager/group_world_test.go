@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// groupPatience bounds every wait for a group. A join takes seconds, and much longer on a loaded machine.
+// groupTimeout bounds every wait for a group. A join takes seconds, and much longer on a loaded machine.
 const groupPatience = 2 * time.Minute
 
 // testGroup is a Cluster in the mode groupReplication. The test is its operator.

@@ -22,15 +22,15 @@ const beWatchdog = "CNMSQL_TEST_WATCHDOG"
 // hostsVariable tells a test process that it sees the host names of the instances.
 const hostsVariable = "CNMSQL_TEST_HOSTS"
 
-// clusters is for how many Clusters there are host names, for each with that many instances.
+// Host names exist for this many Clusters, with this many instances each.
 const clusters, instances = 50, 3
 
 func namespace(cluster int) string { return fmt.Sprintf("test%d", cluster) }
 
 func address(cluster, instance int) string { return fmt.Sprintf("127.0.%d.%d", cluster, 10+instance) }
 
-// TestMain runs the tests in a mount and a network namespace of their own where that is possible: there the instances
-// have host names, by an /etc/hosts that nobody else sees, and ports that nobody else uses.
+// TestMain runs the tests in their own mount and network namespaces if it can. There the instances have host names from
+// a private /etc/hosts, and ports that no other process uses.
 func TestMain(m *testing.M) {
 	if os.Getenv(beWatchdog) != "" {
 		board, err := watchdog.OpenBoard(os.NewFile(3, "board"))
@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// inNamespaces skips a test in which instances call one another by their names.
+// inNamespaces skips the test unless the instances can reach each other by name.
 func inNamespaces(t *testing.T) {
 	t.Helper()
 	if os.Getenv(hostsVariable) == "" {
@@ -64,7 +64,7 @@ func inNamespaces(t *testing.T) {
 	}
 }
 
-// again runs this program once more, in new namespaces.
+// again runs this program again, in new namespaces.
 func again() int {
 	c := exec.Command("/proc/self/exe", os.Args[1:]...) //nolint:gosec // this very program
 	c.Env = append(os.Environ(), hostsVariable+"=1")

@@ -8,16 +8,18 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// terminationLog is where the kubelet finds a container's last words.
+// terminationLog is where the kubelet reads a container's termination message.
 const terminationLog = "/dev/termination-log"
 
-// lastWords is what the kubelet tells of the container once it has ended: which manager it ran, and why it ended if that
-// was by itself. The operator gives the primary lease of such a manager back at once, since its server has ended with it.
+// terminationMessage is what the kubelet reports after the container has exited: which manager process it ran, and the
+// error if the manager exited by itself. The operator releases that manager's primary lease at once, because its server
+// exited with it.
 //
-// That is so only for process 1 of a container, with which the kernel ends all others: no other process may name itself here.
+// That holds only for PID 1 of a container, whose exit makes the kernel kill all other processes. No other process may
+// write its identity here.
 type lastWords struct{ file *os.File }
 
-// leaveWords begins them. What fails only costs time after a crash.
+// startTerminationMessage writes the manager's identity. If that fails, a failover after a crash only takes longer.
 func leaveWords(path string, pid int, boot string) (lastWords, error) {
 	if pid != 1 {
 		return lastWords{}, errors.New("the instance manager is not PID 1 of its container")
@@ -33,7 +35,7 @@ func leaveWords(path string, pid int, boot string) (lastWords, error) {
 	return w, nil
 }
 
-// say adds why the manager ends.
+// addError appends the error that made the manager exit.
 func (w lastWords) say(err error) {
 	if w.file != nil && err != nil {
 		_, _ = fmt.Fprintln(w.file, "instance:", err)

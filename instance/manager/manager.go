@@ -42,7 +42,7 @@ import (
 	"cnmsql.co/operator/instance/watchdog"
 )
 
-// manager is all parts of one running instance manager.
+// manager holds all parts of a running instance manager.
 type manager struct {
 	Config
 	mode mode
@@ -84,8 +84,8 @@ type manager struct {
 	stopping  agent.Stopping
 }
 
-// Run is the instance manager, until a signal has ended it and the server is gone. The API server is reached
-// by kubernetes.
+// Run runs the instance manager until it gets a signal and the server has exited. kubernetes is the configuration for
+// the API server.
 func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.Logger) error {
 	client, err := kube.NewClient(kubernetes, c.Namespace, c.Cluster)
 	if err != nil {
@@ -109,7 +109,7 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 	return err
 }
 
-// assemble makes the parts and ties them together. Nothing runs yet.
+// assemble creates the parts and connects them. Nothing runs yet.
 func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.Guard, log logr.Logger) *manager {
 	m := &manager{Config: c, boot: uuid.NewString(), log: log, reaper: reaper}
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
@@ -195,12 +195,12 @@ func (m *manager) podStopping(client kube.API) func(context.Context) (bool, erro
 	return func(ctx context.Context) (bool, error) { return client.PodStopping(ctx, m.Instance, m.PodUID) }
 }
 
-// answers waits until the server does.
+// awaitServer waits until the server accepts the manager's login.
 func (m *manager) answers(ctx context.Context) error {
 	return m.accounts.AwaitLogin(ctx, m.answered)
 }
 
-// disconnect ends everybody's connections to a server that is about to be stopped, our own for good.
+// disconnect closes all connections to a server that is about to stop. The manager's own are closed permanently.
 func (m *manager) disconnect() {
 	defer m.server.Close()
 	m.archiver.BeginFinalUpload()
@@ -214,8 +214,8 @@ func (m *manager) disconnect() {
 	}
 }
 
-// reloadTLS tells a server of new certificate files; one that is to be started reads them by itself. One that starts has read them at
-// some time before it answers, and is told once it does.
+// reloadTLS makes the server reload its certificate files. A stopped server reads them when it starts. A starting
+// server may have read the old ones, so it reloads once it accepts connections.
 func (m *manager) reloadTLS(ctx context.Context) error {
 	if m.instance.Gone() {
 		return nil
@@ -225,7 +225,7 @@ func (m *manager) reloadTLS(ctx context.Context) error {
 	return m.server.ReloadTLS(ctx)
 }
 
-// run starts the probes and the control API first, so that whoever looks sees what is being done.
+// run starts the probes and the control API first, so that progress is visible from the beginning.
 func (m *manager) run(signals <-chan os.Signal) error {
 	ctx, end := context.WithCancel(context.Background())
 	defer end()
@@ -271,7 +271,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	return nil
 }
 
-// certified waits for the certificates; false when the manager ends before there are any.
+// certified waits for the certificates. It returns false if the manager stops first.
 func (m *manager) certified(ctx context.Context) bool {
 	select {
 	case <-m.certificates.Ready():
@@ -283,7 +283,7 @@ func (m *manager) certified(ctx context.Context) bool {
 	}
 }
 
-// provision makes the data and starts the server.
+// provision creates the data and starts the server.
 func (m *manager) provision(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -317,7 +317,7 @@ func (m *manager) donor(ctx context.Context) (mysql.Source, error) {
 	return m.data.source(instance)
 }
 
-// configured is what the manager changes of the running server, and which server that is.
+// configured returns the variables that the manager changes at run time, together with the server's start time.
 func (m *manager) configured() any {
 	r := m.reporter.Report()
 	now := struct {

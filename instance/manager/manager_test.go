@@ -28,7 +28,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// small keeps a server's memory and its start small.
+// small reduces a server's memory use and start time.
 var small = map[string]string{
 	"innodb_buffer_pool_size": "64M", "loose_innodb_redo_log_capacity": "32M", "max_connections": "60",
 	"performance_schema_max_table_instances": "400", "performance_schema_max_thread_instances": "300", "table_open_cache": "200",
@@ -45,8 +45,8 @@ func smallParameters(t *testing.T) map[string]string {
 	return mysqltest.Small(t)
 }
 
-// cluster is a Cluster of real instance managers with real servers, each on an address of its own. The test
-// is the operator.
+// cluster is a Cluster of real instance managers with real servers, each on its own address. The test acts as the
+// operator.
 type cluster struct {
 	t         *testing.T
 	number    int // in this process; part of the namespace's name and of the addresses
@@ -97,7 +97,7 @@ func (c *cluster) must(err error) {
 	}
 }
 
-// issue writes what the kubelet mounts of a certificate's Secret.
+// issue writes the files that the kubelet mounts from a certificate's Secret.
 func (c *cluster) issue(dir, name string, hosts ...string) {
 	own := c.authority.Issue(c.t, pkitest.Leaf{CommonName: name, Hosts: hosts})
 	c.write(dir, "tls.crt", string(own.Certificate))
@@ -173,7 +173,7 @@ func (c *cluster) start(n int) *member {
 	return m
 }
 
-// stop sends a signal and waits for the end.
+// stop sends a signal and waits for the manager to exit.
 func (m *member) stop() time.Duration {
 	m.c.t.Helper()
 	started := time.Now()
@@ -185,7 +185,7 @@ func (m *member) stop() time.Duration {
 	return time.Since(started)
 }
 
-// await waits until the member's report fulfils want.
+// await waits until the member's report satisfies want.
 func (m *member) await(what string, within time.Duration, want func(protocol.Report) bool) protocol.Report {
 	m.c.t.Helper()
 	deadline := time.Now().Add(within)
@@ -220,12 +220,12 @@ func following(primary string) func(protocol.Report) bool {
 	}
 }
 
-// waitingForAcknowledgements is writable with semi-synchronous replication.
+// waitingForAcknowledgements reports whether the server is writable with semi-sync enabled.
 func waitingForAcknowledgements(r protocol.Report) bool {
 	return writable(r) && r.MySQL.SemiSync.SourceEnabled
 }
 
-// acknowledging is following with semi-synchronous replication.
+// acknowledging matches a replica of this primary with semi-sync enabled.
 func acknowledging(primary string) func(protocol.Report) bool {
 	follows := following(primary)
 	return func(r protocol.Report) bool { return follows(r) && r.MySQL.SemiSync.ReplicaEnabled }
@@ -286,7 +286,8 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	m.await("writable again", 60*time.Second, writable)
 	t.Logf("writable again %s after kill -9", time.Since(died).Round(time.Millisecond))
 
-	// A deadline that passes: nobody but the watchdog acts on it. A renewal moves it again, so it is set until it has.
+	// Only the watchdog acts on an expired deadline. A renewal moves the deadline, so set it again until the watchdog
+	// has acted.
 	first := m.supervisor.State().Pid
 	m.await("killed", 10*time.Second, func(protocol.Report) bool {
 		m.mode.(*async).watchdog.Arm(1)
@@ -295,7 +296,7 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	m.await("writable again", 60*time.Second, writable)
 	t.Logf("watchdogs started: %d, last exit: %s", m.mode.(*async).watchdog.Starts(), m.supervisor.State().LastExit)
 
-	// What the program says that it would not start with is told while the server runs on.
+	// A configuration that mysqld rejects is reported while the server keeps running.
 	restarts := m.supervisor.State().Restarts
 	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = map[string]string{"no_such_variable": "1"} })
 	refused := m.await("refused", 10*time.Second, func(r protocol.Report) bool { return r.Server.ConfigError != "" })
@@ -306,7 +307,7 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	if !strings.HasSuffix(refused.Server.ConfigError, want) || !writable(refused) || refused.Server.Restarts != restarts {
 		t.Errorf("want %q and a server that goes on: %+v", want, refused.Server)
 	}
-	// Nor does it keep a server that was killed from starting again, as it was.
+	// It also does not keep a killed server from restarting with its previous configuration.
 	m.supervisor.Kill()
 	m.await("killed", 10*time.Second, func(r protocol.Report) bool { return r.Server.Restarts > restarts })
 	if r := m.await("writable again", 60*time.Second, writable); r.Server.ConfigHash == r.Server.WantedConfigHash || r.Server.ConfigError == "" {
@@ -321,7 +322,7 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 
 	corrupted(c)
 
-	// A new Pod on the same volume. A specification that no server starts with is told, and one that mends it is tried at once.
+	// A new Pod starts on the same volume. An invalid spec is reported, and a corrected one is tried at once.
 	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = map[string]string{"innodb_page_size": "1"} })
 	c.must(os.Remove(filepath.Join(c.dir, "c-1", "run", "my.cnf")))
 	m = c.start(1)
@@ -333,7 +334,8 @@ func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
 	m.await("writable again", 60*time.Second, writable)
 }
 
-// corrupted starts a Pod on data that the server cannot read. It says so, goes on trying, and wipes nothing.
+// corrupted starts a Pod on data that the server cannot read. The manager reports that, keeps retrying and wipes
+// nothing.
 func corrupted(c *cluster) {
 	c.t.Helper()
 	file := filepath.Join(c.dir, "c-1", "data", "data", "mysql.ibd")
@@ -370,7 +372,7 @@ func TestInstancesJoinAndChangeTheRole(t *testing.T) {
 	}
 }
 
-// outage is one of the API server: the primary goes on by the word of the others.
+// outage simulates an API server outage, during which peer confirmations keep the primary writable.
 func (c *cluster) outage(primary *member) {
 	c.t.Helper()
 	c.api.Hang(true)
@@ -379,17 +381,17 @@ func (c *cluster) outage(primary *member) {
 	primary.await("vouched for", 30*time.Second, func(r protocol.Report) bool { return r.Lease.Vouched })
 	var stalled time.Time
 	for last := time.Now(); time.Since(began) < 40*time.Second; last = time.Now() {
-		time.Sleep(50 * time.Millisecond) // it is watched all the time
+		time.Sleep(50 * time.Millisecond) // check throughout the outage
 		r := primary.reporter.Report()
 		if stood := time.Since(last); stood > 1500*time.Millisecond {
 			c.t.Logf("the machine stood still for %s", stood)
 			stalled = time.Now()
 		}
-		// A server that is slow to answer has no facts for a moment.
+		// A server that responds slowly has no state in the report for a moment.
 		if r.Server.State == protocol.ServerRunning && (r.MySQL == nil || writable(r)) && !r.Lease.Fenced {
 			continue
 		}
-		if time.Since(stalled) < 5*time.Second { // the fence may come a moment after it
+		if time.Since(stalled) < 5*time.Second { // self-fencing may follow the stall by a moment
 			c.t.Log("a primary is right to close for that; once more")
 			c.api.Hang(false)
 			primary.await("the primary again", 60*time.Second, writable)
@@ -411,7 +413,7 @@ func changeRoles(t *testing.T, semiSync string) {
 	c.api.Change(func(o *api.Cluster) {
 		o.Status.InstanceNames = []string{"c-1", "c-2", "c-3"}
 		if semiSync != "off" {
-			enableSemiSync(&o.Spec) // the first server goes on as it was started
+			enableSemiSync(&o.Spec) // the first server is not restarted for this
 		}
 	})
 	writable, following := writable, following
@@ -437,7 +439,7 @@ func changeRoles(t *testing.T, semiSync string) {
 	switchover(one, two, three)
 	switchover(two, three, one)
 
-	// The server of the primary dies, and the operator promotes at once.
+	// The primary's server dies, and the operator promotes a replica at once.
 	three.supervisor.Kill()
 	three.await("down", 30*time.Second, func(r protocol.Report) bool { return r.MySQL == nil })
 	died := time.Now()
@@ -460,7 +462,7 @@ func changeRoles(t *testing.T, semiSync string) {
 			m.await("in sight of the Cluster again", 30*time.Second, func(r protocol.Report) bool { return r.Role.IntentAgeMillis < 5000 })
 		}
 	}
-	// The Pod of the primary is stopped; the operator moves the role.
+	// The primary's Pod is stopped, and the operator switches over.
 	go func() {
 		time.Sleep(500 * time.Millisecond)
 		c.transition(api.TransitionSwitchover, "c-1", "c-2")

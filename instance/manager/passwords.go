@@ -25,7 +25,7 @@ func (m *manager) runRotation(ctx context.Context) error {
 
 func (d *data) controlPassword() (string, error) { return d.keyring.Local(api.BuiltinControl) }
 
-// awaitsPasswords returns accounts.Options.Awaiting for a manager that starts now.
+// awaitsPasswords returns builtin.Options.Awaiting for a manager that starts now.
 func (m *manager) awaitsPasswords() func() bool {
 	started := time.Now()
 	return func() bool {

@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// SE-04: the new passwords are awkward on purpose.
+// The new passwords are awkward on purpose.
 var rotatedAccounts = map[string]protocol.BuiltinAccount{
 	api.BuiltinRoot:        {User: "root", Hosts: []string{"localhost"}, Current: `r#'"\; %p@/:?é`},
 	api.BuiltinApp:         {User: "app", Current: `a#'"\; %p@/:?é and more than 32 characters`},

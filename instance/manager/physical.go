@@ -64,7 +64,8 @@ func (c *copies) MayCopy(subject string) bool {
 	return cluster != nil && (subject == api.SubjectReplication || slices.Contains(cluster.Status.InstanceNames, subject))
 }
 
-// beforeOpen pauses writes for a blocked copy (see physical.Donor.Blocked). They could not commit in that time anyway.
+// beforeOpen pauses writes for a blocked copy (see mariabackup.Donor.Blocked). They could not commit in that time
+// anyway.
 func (c *copies) beforeOpen() {
 	if c == nil || !c.Blocked() {
 		return

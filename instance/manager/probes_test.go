@@ -26,7 +26,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// managerOf is the manager of c-2, of a Cluster in an API server. It has neither certificates nor a server, and does not run.
+// managerOf returns the manager of c-2 for the Cluster in this API server. It has no certificates and no server, and is
+// not running.
 func managerOf(t *testing.T, s *apitest.Server, listen string) *manager {
 	t.Helper()
 	dir := t.TempDir()
@@ -50,7 +51,7 @@ func managerOf(t *testing.T, s *apitest.Server, listen string) *manager {
 	return m
 }
 
-// late is a replica that works and is as far behind as its lag says.
+// late is a healthy replica with this replication lag.
 type late struct{ lag time.Duration }
 
 func (l late) Report() protocol.Report {
@@ -63,7 +64,7 @@ func (l late) Report() protocol.Report {
 	}
 }
 
-// While the API server is away a replica goes by the bound that was seen last, and by a new one once it is back.
+// During an API server outage a replica uses the last seen lag limit. It uses a new one once the outage is over.
 func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
 	const patience = 15 * time.Second
 	g := gomega.NewWithT(t)
@@ -99,7 +100,7 @@ func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
 	s.Hang(true)
 	tries := s.Calls("WATCH cluster")
 	s.Disconnect()
-	// It has noticed, and asks in vain.
+	// The manager has noticed the outage, and its new watch hangs.
 	g.Eventually(func() int { return s.Calls("WATCH cluster") }).WithTimeout(patience).Should(gomega.BeNumerically(">", tries))
 	bounded("without an API server")
 
@@ -115,13 +116,13 @@ func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
 	}
 }
 
-// The kubelet asks from the first moment on, when the certificate is not mounted, no server is there and the API server does
-// not answer.
+// The kubelet probes from the start, when no certificate is mounted, no server runs and the API server does not
+// respond.
 func TestProbesAndMetricsAreAnsweredWithoutAnythingElse(t *testing.T) {
-	inNamespaces(t) // the ports are the product's
+	inNamespaces(t) // the manager uses its real ports
 	s := apitest.New(t, api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "u"}})
 	s.Hang(true)
-	const listen = "127.0.98.10" // nobody else's
+	const listen = "127.0.98.10" // no other test uses it
 	m := managerOf(t, s, listen)
 	signals, ended := make(chan os.Signal, 2), make(chan error, 1)
 	go func() { ended <- m.run(signals) }()

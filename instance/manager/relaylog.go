@@ -60,7 +60,7 @@ func (m *manager) pauseForReload(ctx context.Context) (func(), error) {
 	return func() { done(); resume() }, nil
 }
 
-// releaseVolume is called once the server is gone for good.
+// releaseVolume is called once the server has stopped and will not restart.
 func (m *manager) releaseVolume() {
 	if m.relayLog != nil {
 		if err := m.relayLog.AfterStop(); err != nil {

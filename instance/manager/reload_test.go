@@ -40,7 +40,7 @@ func (m *member) variable(name string) string {
 	return s.Variables[name]
 }
 
-// UP-01: the report describes the configuration that is in effect.
+// The report describes the configuration that is in effect.
 func TestParametersFollowTheInstancesRevision(t *testing.T) {
 	t.Parallel()
 	c, g := newCluster(t, false), NewWithT(t)

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// secrets are the mounted Secrets. What was there once is used for as long as the manager lives when the Secret has it
-// no more: a value that somebody emptied is no password that the servers know.
+// secrets reads the mounted Secrets. If a value is removed or emptied, the last one stays in use until the manager
+// exits, because the servers do not know an empty password.
 type secrets struct {
 	dir string // a directory for each account
 
@@ -19,7 +19,7 @@ type secrets struct {
 
 func newSecrets(dir string) *secrets { return &secrets{dir: dir, last: map[string]string{}} }
 
-// value is one value as it is now, else the last one that was not empty.
+// value returns the current value, or else the last one that was not empty.
 func (s *secrets) value(account, key string) (string, error) {
 	path := filepath.Join(s.dir, account, key)
 	b, err := os.ReadFile(path)

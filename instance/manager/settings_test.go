@@ -40,7 +40,7 @@ func (m *member) readSettings() *protocol.Settings {
 	return m.await("reporting its settings", time.Minute, func(r protocol.Report) bool { return r.Settings != nil && r.Provision == nil }).Settings
 }
 
-// The field report's mistake, and then the remedy that the condition ExtensionsReady gives.
+// A user's mistake, followed by the remedy that the condition ExtensionsReady gives.
 func TestDeclaredExtensionsReachEveryInstanceAndRepairReplication(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "components")
 	mysqltest.Extended(t)

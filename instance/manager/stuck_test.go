@@ -30,8 +30,8 @@ func (m *member) client() *sql.DB {
 	return db
 }
 
-// The only replica that acknowledges loses its data while an application writes. The commit that waits for it would keep it
-// from being cloned, until the server gives up on acknowledgements after spec.mysql.semiSync.timeoutMillis.
+// The only acknowledging replica loses its data while an application writes. The commit that waits for it would block
+// its re-clone until spec.mysql.semiSync.timeoutMillis expires.
 func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "CLONE") // see TestACopyFinishesAlthoughCommitsWaitForTheJoiner
 	inNamespaces(t)

@@ -43,7 +43,7 @@ func (m *manager) timeZoneIntent() loader.Intent {
 	// A rollout begins with the replicas, so the primary loads the tables before its own revision needs them.
 	in.Load = c.Spec.MySQL.LoadTimeZones || in.Wanted != "" || namedTimeZone(c) != ""
 	if in.Wanted != "" {
-		// The settings watcher reports a my.cnf that cannot be read.
+		// The drift watcher reports a my.cnf that cannot be read.
 		text, _ := os.ReadFile(m.configurer.File())
 		in.Running = mycnf.NamedTimeZoneIn(string(text))
 	}

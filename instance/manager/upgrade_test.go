@@ -84,7 +84,7 @@ func TestAClusterIsUpgradedThroughEverySeries(t *testing.T) {
 	c.startOn(roots[len(roots)-2], 3).refusesItsData("cannot downgrade data")
 }
 
-// upgrade replaces a replica's Pod with one of a newer series, while the old Pod still seems to hold the volume (UP-06).
+// upgrade replaces a replica's Pod with one of a newer series, while the old Pod still seems to hold the volume.
 func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 	c.t.Helper()
 	g, layout := NewWithT(c.t), old.configurer.Layout()
@@ -162,7 +162,7 @@ func reportsUpgradeBlockers(c *cluster, primary *member) {
 	c.api.Change(func(o *api.Cluster) { o.Status.Rollout = nil })
 }
 
-// PV-08: accounts that an older series created need no repair, and have every privilege that the new series added.
+// Accounts that an older series created need no repair, and have every privilege that the new series added.
 func internalAccountsSuffice(c *cluster, primary *member) {
 	c.t.Helper()
 	g := NewWithT(c.t)

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// volumes read the file systems that the server writes to, as far as they can be read.
+// volumes returns a probe for each file system that the server writes to. A probe may return no result.
 func volumes(p config.Paths) []func() []protocol.Volume {
 	all := []func() []protocol.Volume{func() []protocol.Volume { return volume(protocol.VolumeData, p.Data) }}
 	if p.BinlogVolume() {
@@ -35,13 +35,13 @@ func volume(name, path string) []protocol.Volume {
 	}}
 }
 
-// failures are errors of a disk, or of the way to it, and of nothing else.
+// failures are the errors that only a failing disk, or the path to it, can cause.
 var failures = []unix.Errno{
 	unix.EIO, unix.EUCLEAN, unix.EROFS, unix.ENODATA, unix.ETIMEDOUT, unix.ENOLINK, unix.EREMOTEIO, unix.EBADE, unix.EILSEQ,
 	unix.ENXIO, unix.ENODEV, unix.ESTALE, unix.ENOTCONN,
 }
 
-// diskFailure is what an error says of the disk; empty when it is about something else.
+// diskFailure returns the text of a disk error, or "" for any other error.
 func diskFailure(err error) string {
 	for _, e := range failures {
 		if errors.Is(err, e) {
@@ -51,8 +51,9 @@ func diskFailure(err error) string {
 	return ""
 }
 
-// try returns when the disk has taken a byte, or has failed, and tells how. That there is no room, the file system tells by itself; that
-// it hangs shows by our not returning. The byte is always the same one: that needs no room, and no entry in the file system's journal.
+// probeWrite writes and syncs one byte, and returns the disk error, if any. It blocks if the disk hangs; statfs shows
+// whether the disk is full. It always overwrites the same byte, which needs no free space and no entry in the file
+// system's journal.
 func try(path string) (failure string) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Each volume is told as the file system says it is, the second one where there is one.
+// Each volume is reported with the figures of its file system. The binary log volume is reported only if it exists.
 func TestVolumesAreThoseThatTheServerWritesTo(t *testing.T) {
 	dir := t.TempDir()
 	p := Paths{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "binlog")}
@@ -53,7 +53,7 @@ func TestVolumesAreThoseThatTheServerWritesTo(t *testing.T) {
 }
 
 func TestADiskThatFailsIsToldFromOneThatMerelyRefuses(t *testing.T) {
-	// The first byte of the memory of a process is never there.
+	// Address 0 of a process is never mapped.
 	if got := try("/proc/self/mem"); got != unix.EIO.Error() {
 		t.Errorf("an error of input or output: %q", got)
 	}

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/watchdog"
 )
 
-// newWatchdog makes the watchdog of this manager, nil when it is to have none.
+// newWatchdog creates this manager's watchdog, or returns nil if it is disabled.
 func newWatchdog(c Config, reaper *mysqld.Reaper, log logr.Logger) (*watchdog.Guard, error) {
 	if c.Watchdog == nil || c.usesGroup() {
 		return nil, nil //nolint:nilnil // none is asked for
@@ -33,7 +33,7 @@ func (a *async) mayOpen() error {
 	return nil
 }
 
-// watch keeps the watchdog running, and tells it which process is the server.
+// watch keeps the watchdog running, and passes it the server's process.
 func (a *async) watch(ctx context.Context) error {
 	if a.watchdog == nil {
 		return nil
@@ -56,7 +56,7 @@ func (a *async) watch(ctx context.Context) error {
 	return parts.Wait()
 }
 
-// attached are the instances of this Cluster that replicate from this server.
+// attached returns the instances of this Cluster that replicate from this server.
 func (m *manager) attached(ctx context.Context) ([]string, error) {
 	if !m.instance.Running() {
 		return nil, nil

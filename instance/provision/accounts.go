@@ -10,12 +10,11 @@ import (
 
 // Accounts are the accounts that every server has.
 type Accounts struct {
-	// Root is root's password. RootEverywhere lets root log in over the network too.
+	// Root is root's password. RootEverywhere also allows root to log in over the network.
 	Root           string
 	RootEverywhere bool
-	// Control is the manager's own account, which logs in through the socket only. Replication is the one
-	// by which replicas read from the primary, with a certificate of ReplicationSubject, for example
-	// /CN=cnmsql-replication.
+	// Control is the manager's account, which can log in only through the socket. Replication is the account that
+	// replicas use. It requires a certificate with ReplicationSubject, for example /CN=cnmsql-replication.
 	Control, Replication Account
 	ReplicationSubject   string
 	// Group lets the members of a replication group connect to each other with the replication account.
@@ -25,7 +24,7 @@ type Accounts struct {
 // Account is a name and a password.
 type Account struct{ User, Password string }
 
-// validate names the account whose password the server or replication cannot work with.
+// validate returns an error that names the account whose password the server or replication cannot use.
 func (a Accounts) validate() error {
 	if err := builtin.CheckPassword(a.Root); err != nil {
 		return fmt.Errorf("the password of root %w", err)
@@ -45,7 +44,7 @@ func (a Accounts) replication() builtin.Account {
 	return builtin.Account{User: a.Replication.User, Password: a.Replication.Password, Subject: a.ReplicationSubject, Replication: true, Group: a.Group}
 }
 
-// statements make the accounts in a server that is being initialised, one to a line.
+// statements create the accounts while a server is initialized. Each fits on one line.
 func (a Accounts) statements(d *flavor.Dialect) []string {
 	list := append(d.Accounts.Initialize(a.Root), a.operatorStatements(d)...)
 	if a.RootEverywhere {

@@ -24,8 +24,8 @@ func (m *maker) adoption(ctx context.Context) Adoption {
 	return m.p.Adoption(ctx)
 }
 
-// formerState returns the volume's state if it is this instance's, but of another Cluster. A state that cannot be read
-// is left for look to report.
+// formerState returns the volume's state if it has this instance's name but belongs to another Cluster. A state that
+// cannot be read is left for inspect to report.
 func (m *maker) formerState() *State {
 	s, _ := ReadState(m.p.Layout.State)
 	if s == nil || s.ClusterUID == m.p.ClusterUID || s.Instance != m.p.Instance {

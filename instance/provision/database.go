@@ -10,13 +10,13 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// Database is what a new database server contains.
+// Database is the initial content of a new server.
 type Database struct {
-	// Name, CharacterSet and Collation of the database; no database is made when Name is empty.
+	// Name, CharacterSet and Collation describe the database. None is created if Name is empty.
 	Name, CharacterSet, Collation string
-	// Owner has all privileges on it, from everywhere. No account is made when Owner.User is empty.
+	// Owner has all privileges on the database, from any host. No account is created if Owner.User is empty.
 	Owner Account
-	// Heartbeat makes the table of the heartbeat, while nobody waits for acknowledgements yet.
+	// Heartbeat creates the heartbeat table, before commits start to wait for acknowledgements.
 	Heartbeat bool
 	// Components are installed after the owner is created and before PostInitSQL runs.
 	Components []string
@@ -27,8 +27,8 @@ type Database struct {
 	PostInitSQL []string
 }
 
-// statements make the database and its owner. literal tells that the server takes the name of a database in a
-// GRANT as it is, and not as a pattern.
+// statements create the database and its owner. literal is true if the server reads the database name in a GRANT
+// literally, not as a pattern.
 func (d Database) statements(dialect *flavor.Dialect, literal bool) []string {
 	var list []string
 	if d.Heartbeat && dialect.Stamps {
@@ -52,8 +52,8 @@ func (d Database) statements(dialect *flavor.Dialect, literal bool) []string {
 	return list
 }
 
-// fill makes the content of a new database server. It is written to the binary log, as the first
-// transactions of the Cluster, and the server is read-only again afterwards.
+// fill creates the content of a new server. It is written to the binary log as the Cluster's first transactions. The
+// server is read-only again afterwards.
 func (d Database) fill(ctx context.Context, s *mysql.Server, root string) error {
 	if d.Owner.User != "" {
 		if err := d.Owner.validate(); err != nil {

@@ -2,7 +2,7 @@ package provision
 
 import "fmt"
 
-// todo is what a volume needs.
+// todo is the action that a volume needs.
 type todo string
 
 const (
@@ -10,8 +10,8 @@ const (
 	prepare todo = "make the data, throwing away unfinished ones"
 )
 
-// decide tells what is to be done with a volume. found is the name of something in the data or binary log
-// directory, empty when there is nothing.
+// decide returns the action that a volume needs. found is the name of an entry in the data or binary log directory, or
+// "" if both are empty.
 func decide(s *State, clusterUID, instance, found string) (todo, error) {
 	switch {
 	case s == nil && found == "":

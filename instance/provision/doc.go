@@ -1,16 +1,16 @@
-// Package provision makes the data directory of an instance: empty or recovered from
-// a backup for the first one of a Cluster, as a clone of the primary for every other.
+// Package provision creates an instance's data directory. The first instance of a Cluster starts empty or from a
+// backup. Every other instance clones the primary.
 //
 // Invariants:
 //
-//   - The state file is on disk before the data directory is touched. It names the
-//     Cluster's UID and the instance, so data that was moved here is recognised.
-//   - A data directory is wiped only when this very instance of this very Cluster
-//     was still making it. Everything else is refused with a Refusal.
-//   - A server without a decision by the Cluster never becomes a database of its
-//     own: what was initialised while waiting is thrown away by the clone.
-//   - Recovered data is marked complete before any server that others can reach starts on it.
-//   - One manager holds the volume at a time, by a lock on it.
+//   - The state file is durable before the data directory is touched. It names the Cluster's UID and the instance, so
+//     data that was moved here is recognized.
+//   - A data directory is wiped only if the same instance of the same Cluster left it incomplete. Any other data is
+//     refused with a Refusal.
+//   - A server never becomes an independent database unless the Cluster decides so. The clone replaces whatever was
+//     initialized while waiting.
+//   - Recovered data is marked complete before any reachable server starts on it.
+//   - A lock ensures that only one manager uses the volume at a time.
 //
 // All paths come from the caller.
 package provision

@@ -12,18 +12,19 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// lookAgain is how often a start that is kept back looks whether it still is.
+// pollInterval is how often a blocked start checks whether it can proceed.
 const lookAgain = time.Second
 
-// stopTime bounds the end of a server whose data are thrown away.
+// stopTime bounds the shutdown of a server whose data is discarded.
 const stopTime = 10 * time.Second
 
-// Ensure makes sure that the volume holds this instance's data, and starts the Supervisor on them. New data
-// are served already when it returns; on data that were complete the server may still be recovering. It
-// tries again, with growing pauses, until ctx ends; then no server runs and the volume is not locked. A volume
-// that it has to refuse it leaves as it is, and looks at it again: somebody may empty it.
+// Ensure makes sure that the volume holds this instance's data, and starts the Supervisor on it. If the data is new,
+// the server accepts connections when Ensure returns. On existing data it may still be in crash recovery.
 //
-// The volume stays locked until Release or the end of the process.
+// Ensure retries with a backoff until ctx ends. In that case no server runs and the volume is unlocked. It leaves a
+// refused volume untouched and keeps checking it, because the user may empty it.
+//
+// The volume stays locked until Release is called or the process exits.
 func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 	p.Dialect = p.Dialect.OrDefault()
 	if p.FirstBackoff == 0 {
@@ -52,7 +53,7 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 			p.Progress(nil)
 			return v, nil
 		}
-		// Whoever empties the volume may take the lock's file with the rest.
+		// A user who empties the volume may delete the lock file too.
 		v.Release()
 		refusal, ok := errors.AsType[*Refusal](err)
 		if !ok {
@@ -68,7 +69,7 @@ func (p Plan) newBackoff() wait.Backoff {
 	return clock.Backoff(p.FirstBackoff, p.MaxBackoff)
 }
 
-// maker makes the data of one volume.
+// provisioner creates the data on one volume.
 type maker struct {
 	p         Plan
 	backoff   wait.Backoff
@@ -82,7 +83,7 @@ type maker struct {
 	failedStep string
 }
 
-// lock waits for the volume, and for somebody to mend what keeps it from being locked.
+// lock waits until the volume is locked. It retries after an error, which the user may fix.
 func (m *maker) lock(ctx context.Context) (*Volume, error) {
 	m.step = protocol.StepLocking
 	for {
@@ -120,7 +121,7 @@ func (m *maker) run(ctx context.Context) error {
 	}
 }
 
-// failed notes a failed try and pauses. Its own error is the end of ctx.
+// failed records a failed attempt and backs off. It returns an error only if ctx ends.
 func (m *maker) failed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("provisioning: %w", err)
@@ -139,8 +140,8 @@ func (m *maker) failed(ctx context.Context, err error) error {
 	return nil
 }
 
-// refused tells why the volume is not used, and returns once there is no reason any more, or another one. Its own error is the
-// end of ctx.
+// refused reports why the volume is refused, and waits until that reason is gone or has changed. It returns an error
+// only if ctx ends.
 func (m *maker) refused(ctx context.Context, r *Refusal) error {
 	m.p.Log.Error(r, "cannot use the volume; waiting for it to be fixed", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
@@ -161,7 +162,7 @@ func (m *maker) refused(ctx context.Context, r *Refusal) error {
 	}
 }
 
-// look tells what is to be done with the volume as it is.
+// inspect returns the action that the volume needs in its current state.
 func (m *maker) look() (todo, error) {
 	s, err := ReadState(m.p.Layout.State)
 	if err != nil {
@@ -183,7 +184,7 @@ func (m *maker) once(ctx context.Context) error {
 		return err
 	}
 	if what == start {
-		// The data are there, whatever else is waited for.
+		// The data is complete, even if the start still has to wait.
 		m.p.Progress(nil)
 		if m.p.Fenced(ctx) {
 			m.p.Supervisor.Hold(0)
@@ -197,7 +198,7 @@ func (m *maker) once(ctx context.Context) error {
 	return m.makeData(ctx)
 }
 
-// awaitUnfenced makes nothing while the instance is fenced.
+// awaitUnfenced blocks provisioning while the instance is fenced.
 func (m *maker) awaitUnfenced(ctx context.Context) error {
 	for m.p.Fenced(ctx) {
 		m.tell(protocol.StepFenced, 0)
@@ -208,8 +209,8 @@ func (m *maker) awaitUnfenced(ctx context.Context) error {
 	return nil
 }
 
-// makeData begins with the same empty server whatever the Cluster wants of it, so that this is done by the
-// time the answer comes. Only a recovery needs none.
+// createData initializes an empty server before the origin is known, so that it is ready when the Cluster decides. Only
+// a recovery needs no empty server.
 func (m *maker) makeData(ctx context.Context) error {
 	m.tell(protocol.StepWaiting, 0)
 	accounts, err := m.p.Accounts(ctx)
@@ -254,7 +255,8 @@ func (m *maker) makeData(ctx context.Context) error {
 	return m.insist(ctx, func() error { return m.note(Complete) })
 }
 
-// insist repeats a short step that fails: what was made before it may have taken hours, and is all thrown away after an error.
+// retryStep repeats a short step until it succeeds. An error would discard all the data, which may have taken hours to
+// create.
 func (m *maker) insist(ctx context.Context, step func() error) error {
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
@@ -292,7 +294,7 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 	return nil
 }
 
-// limited bounds what a server may hang in: no probe ends the container while data are being made.
+// limited bounds a step in which the server may hang. No probe restarts the container during provisioning.
 func (m *maker) limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := m.p.Limit()
 	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s (spec.maxStartDelay)", limit))
@@ -326,7 +328,7 @@ func (m *maker) tell(step string, percent int32) {
 	m.progress(protocol.Provision{Step: step, Percent: percent})
 }
 
-// progress tells where it is, with what failed before.
+// progress reports the current step together with the last failure.
 func (m *maker) progress(now protocol.Provision) {
 	m.step, m.percent = now.Step, now.Percent
 	now.Attempts, now.LastError, now.Cause = m.attempts, m.lastError, m.cause

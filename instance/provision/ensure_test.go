@@ -22,7 +22,7 @@ import (
 
 const patience = 3 * time.Minute
 
-// steps collects what a provisioning tells.
+// steps collects the progress reports of a provisioning.
 type steps struct {
 	mu   sync.Mutex
 	list []protocol.Provision
@@ -59,7 +59,7 @@ func (s *steps) last() protocol.Provision {
 	return s.list[len(s.list)-1]
 }
 
-// plan is of the first instance of a Cluster.
+// plan returns the Plan for the first instance of a Cluster.
 func plan(t testing.TB, s *mysqltest.Server) (provision.Plan, *steps) {
 	told := &steps{}
 	return provision.Plan{
@@ -108,7 +108,7 @@ func stage(t testing.TB, s *mysqltest.Server) provision.Stage {
 	return st.Stage
 }
 
-// TestTheFirstInstance goes through what can happen to one volume, each part from where the last one left it.
+// The subtests follow one volume through its life. Each starts from the state that the previous one left.
 func TestTheFirstInstance(t *testing.T) {
 	parameters := map[string]string{"autocommit": "OFF", "sql_mode": "NO_BACKSLASH_ESCAPES,ONLY_FULL_GROUP_BY", "innodb_force_primary_key": "ON"}
 	if mysqltest.IsMySQL(t) {
@@ -183,7 +183,7 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 		return content, nil
 	}
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // it would try for ever
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // Ensure would retry forever
 	defer cancel()
 	v, err := provision.Ensure(ctx, p)
 	if err != nil {
@@ -206,7 +206,7 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 	if m.Writable() || !m.SuperReadOnly {
 		t.Error("the new server is writable")
 	}
-	// The database, its owner, the right and seven of postInitSQL; none of the accounts every server has.
+	// The database, its owner, the grant and seven postInitSQL statements. The built-in accounts are not logged.
 	queries, executed := mariadbContent, "0-"+m.ServerUUID+"-10"
 	if mysqltest.IsMySQL(t) {
 		queries, executed = mysqlContent, m.ServerUUID+":1-10"
@@ -252,7 +252,7 @@ func ownerCreatesStoredPrograms(t *testing.T, s *mysqltest.Server) {
 	}
 }
 
-// What a user limits for all accounts locks out neither the manager nor replicas.
+// Limits that the user sets for all accounts lock out neither the manager nor the replicas.
 func hasRoomForItsOwnAccounts(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
 	before := s.Query(t, "SELECT @@global.max_user_connections")
@@ -288,7 +288,7 @@ func startedAgain(t *testing.T, s *mysqltest.Server) {
 	}
 }
 
-// Somebody is told to empty the volume. To have done so is enough.
+// The message asks the user to empty the volume. Nothing else is needed.
 func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *testing.T) {
 	g := gomega.NewWithT(t)
 	s := mysqltest.New(t, "c1-1", mysqltest.Options{})
@@ -350,7 +350,7 @@ func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
 	wrong.Password = "wrong"
 	asked, commands := 0, 0
 	p.Donor = func(context.Context) (mysql.Source, error) {
-		if asked++; asked == 2 { // the first one is cut short
+		if asked++; asked == 2 { // the first clone is interrupted
 			return wrong, nil
 		}
 		return donor, nil
@@ -391,8 +391,9 @@ func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
 	g.Eventually(func() bool { return read(t, s).Executed.Contains(want) }).WithTimeout(patience).Should(gomega.BeTrue())
 }
 
-// cutShort ends a provisioning once some data are copied, and returns the server's uuid. The clone is throttled, so that this is
-// in its middle; on a machine that copies all before the throttle takes hold, it is before the server has started on them.
+// cutShort cancels a provisioning once some data is copied, and returns the server's UUID. The clone is throttled so
+// that this happens midway. If the machine copies everything before the throttle applies, it happens before the server
+// starts on the data.
 func cutShort(t *testing.T, p provision.Plan) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -434,7 +435,7 @@ func TestACloneThatStandsStillIsBegunAnew(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})
 	donor := primary.Source(pki.Issue(t, "cnmsql-replication"))
-	// By default a clone gives up by itself when the donor has not answered for 10 s.
+	// By default a clone fails by itself once the donor has not responded for 10 s.
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{PKI: pki, Parameters: map[string]string{"connect_timeout": "60"}})
 	p, told := plan(t, s)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }

@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// For tests of the parts.
+// These are exported for the unit tests.
 var (
 	Decide     = decide
 	WriteState = writeState
@@ -29,7 +29,7 @@ func (a Accounts) Statements() []string { return a.statements(flavor.Default()) 
 // Statements is statements.
 func (d Database) Statements(literal bool) []string { return d.statements(flavor.Default(), literal) }
 
-// Insist is insist.
+// RetryStep is retryStep.
 func (p Plan) Insist(ctx context.Context, step func() error) error {
 	return (&maker{p: p}).insist(ctx, step)
 }

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// A Pod that is made anew for a fenced instance does not start its server for a moment even.
+// The recreated Pod of a fenced instance does not start its server, not even briefly.
 func TestCompleteDataOfAFencedInstanceAreNotServed(t *testing.T) {
 	layout := provision.Layout{State: t.TempDir(), Data: t.TempDir()}
 	err := errors.Join(

@@ -14,9 +14,9 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-// Initialise makes an empty server with its accounts in the data directory that the command's my.cnf names,
-// which must be empty, and returns when it is on the disk. When ctx ends first, the server is killed and
-// what it made is worthless. The server is of the default flavor.
+// Initialise creates an empty server with its accounts, and returns once it is durable. It uses the data directory in
+// the command's my.cnf, which must be empty. If ctx ends first, the server is killed and its files are unusable. The
+// server is of the default flavor.
 func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
 	return Plan{Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.Initialise(ctx, c, a)
 }
@@ -74,9 +74,8 @@ func (p Plan) runToEnd(ctx context.Context, c mysqld.Command) error {
 	return nil
 }
 
-// loosen makes the command read a copy of its option file in which an option that the server does not know is
-// no error: while it initialises it loads no plugins, and so does not know theirs. The function that it
-// returns removes the copy.
+// loosen makes the command read a copy of its option file in which unknown options are not errors. mysqld loads no
+// plugins while it initializes, so it does not know their options. The returned function removes the copy.
 func loosen(c *mysqld.Command) (func(), error) {
 	const option = "--defaults-file="
 	i := slices.IndexFunc(c.Args, func(a string) bool { return strings.HasPrefix(a, option) })

@@ -16,23 +16,23 @@ import (
 // progressPoll is how often the progress of a clone is read while it runs.
 const progressPoll = 500 * time.Millisecond
 
-// stallAfter is how long no byte of a clone may come before it is said to stand still.
+// stallAfter is how long a clone may receive nothing before it is reported as stalled.
 const stallAfter = 5 * time.Second
 
-// maxFailedStarts is how often in a row a new server may end before its data are thrown away.
+// maxFailedStarts is how many times in a row a new server may exit before its data is discarded.
 const maxFailedStarts = 3
 
-// errStandstill tells that a clone was ended because it did not go on.
+// errStalled means that a clone was aborted because it made no progress.
 var errStandstill = errors.New("the clone stalled")
 
-// startServer starts the server and waits until it answers.
+// startServer starts the server and waits until it accepts connections.
 func (m *maker) startServer(ctx context.Context) error {
 	before := m.p.Supervisor.State().Restarts
 	m.p.Supervisor.Start()
 	return m.await(ctx, before, func(mysqld.State) bool { return true })
 }
 
-// await waits for a running server that want accepts. It gives up when the server keeps ending, or takes too long.
+// await waits for a running server that satisfies want. It fails if the server keeps exiting or takes too long.
 func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State) bool) error {
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
@@ -49,7 +49,7 @@ func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State)
 	return nil
 }
 
-// remedy is what helps against most ends of a new server, but for one that was killed.
+// remedy returns the usual advice for a new server that exits, or "" if a signal killed it.
 func (m *maker) remedy(st mysqld.State) string {
 	if st.LastSignal != 0 {
 		return ""
@@ -57,8 +57,8 @@ func (m *maker) remedy(st mysqld.State) string {
 	return fmt.Sprintf(" (check spec.mysql.parameters and spec.mysql.additionalConfigFiles; for details, run kubectl logs %s -c mysql)", m.p.Instance)
 }
 
-// join makes this server a clone of the primary. A try that failed before it dropped anything is repeated on
-// the same server; another error means that the data are worthless.
+// join makes this server a clone of the primary. An attempt that failed before it dropped any data is repeated on the
+// same server. After any other error the data is unusable.
 func (m *maker) join(ctx context.Context) error {
 	if m.p.Copy != nil {
 		return m.joinByCopy(ctx)
@@ -80,7 +80,7 @@ func (m *maker) join(ctx context.Context) error {
 			return m.finishClone(ctx, before)
 		}
 		if errors.Is(err, errStandstill) {
-			// The server may hang in it, and takes no other as long as it does.
+			// The server may hang in the clone, and accepts no other clone meanwhile.
 			return err
 		}
 		if dropped, readErr := m.p.Server.CloneDropped(ctx); dropped || readErr != nil {
@@ -135,7 +135,7 @@ func (m *maker) setPosition(ctx context.Context) error {
 	return nil
 }
 
-// clone copies the donor's data, telling the progress. One that stands still is ended.
+// clone copies the donor's data and reports the progress. It aborts a clone that stalls.
 func (m *maker) clone(ctx context.Context, donor mysql.Source) error {
 	cloning, end := context.WithCancelCause(ctx)
 	done := make(chan struct{})
@@ -153,7 +153,7 @@ func (m *maker) clone(ctx context.Context, donor mysql.Source) error {
 	return err
 }
 
-// watchClone tells the progress of a clone until ctx ends, and ends it when there is none.
+// watchClone reports the progress of a clone until ctx ends, and aborts the clone if it stalls.
 func (m *maker) watchClone(ctx context.Context, end context.CancelCauseFunc) {
 	var last mysql.CloneProgress
 	since := time.Now()
@@ -171,7 +171,7 @@ func (m *maker) watchClone(ctx context.Context, end context.CancelCauseFunc) {
 	}
 }
 
-// finishClone waits for the server that starts on the cloned data and sees that the clone is complete.
+// finishClone waits for the server to start on the cloned data, and checks that the clone is complete.
 func (m *maker) finishClone(ctx context.Context, before mysqld.State) error {
 	m.tell(protocol.StepRestarting, 100)
 	another := func(st mysqld.State) bool { return st.Pid != before.Pid }

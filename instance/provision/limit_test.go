@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// scripted is a plan whose server is a shell script; it needs no real one.
+// scripted returns a plan whose server is a shell script, so the test needs no mysqld.
 func scripted(t *testing.T, script string) (provision.Plan, *steps) {
 	t.Helper()
 	dir := t.TempDir()
@@ -40,7 +40,7 @@ func scripted(t *testing.T, script string) (provision.Plan, *steps) {
 	}, told
 }
 
-// untilAttempt runs a provisioning until it tells its n-th failure, and returns what it told then.
+// untilAttempt provisions until the nth failure is reported, and returns that report.
 func untilAttempt(t *testing.T, p provision.Plan, n int32) protocol.Provision {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -12,12 +12,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Origin is where the data of a new instance come from.
+// Origin is where the data of a new instance comes from.
 type Origin string
 
 // The origins.
 const (
-	// InitDB makes a new, empty database: the first instance of a Cluster.
+	// InitDB creates a new, empty database for the first instance of a Cluster.
 	InitDB Origin = "initdb"
 	// Join clones the current primary.
 	Join Origin = "join"
@@ -26,54 +26,53 @@ const (
 	Recover Origin = "recover"
 )
 
-// Layout is where things are on the volumes.
+// Layout has the directories on the volumes.
 type Layout struct {
 	// State is the manager's own directory on the data volume, for the state file and the lock.
 	State string
-	// Data is the server's data directory; Binlog the directory of its binary and relay logs, empty when
-	// they are inside Data.
+	// Data is the server's data directory. Binlog is the directory of its binary and relay logs, or "" if they are in
+	// Data.
 	Data, Binlog string
 }
 
-// Plan is everything that Ensure needs. The functions are called when it needs the answer; those that take a
-// context may wait until there is one.
+// Plan is everything that Ensure needs. Each function is called when its result is needed. Those that take a context
+// may block until there is one.
 type Plan struct {
 	ClusterUID, Instance string
 	Layout               Layout
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
-	// Fenced tells that no server is to be started on data that are complete, and none are to be made. Default: no.
+	// Fenced reports that no server may start on complete data, and no data may be created. Default: false.
 	Fenced func(context.Context) bool
 	// Adoption returns the volumes that the Cluster has adopted. Default: none.
 	Adoption func(context.Context) Adoption
-	// Origin tells where new data come from, by what the Cluster says.
+	// Origin returns where new data comes from, according to the Cluster.
 	Origin func(context.Context) (Origin, error)
-	// Accounts are those of a new server, Database its content when it is not a clone.
+	// Accounts returns the accounts of a new server. Database returns its content, unless it is a clone.
 	Accounts func(context.Context) (Accounts, error)
 	Database func(context.Context) (Database, error)
-	// Donor is the current primary, with the replication account. It is asked again for each try.
+	// Donor returns the current primary, with the replication account. It is called again for each attempt.
 	Donor func(context.Context) (mysql.Source, error)
 	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
 	// emptied and it is called again. Nil means CLONE, which runs inside a server.
 	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
 	// Recovery is required for the origin Recover.
 	Recovery *Recovery
-	// Command is mysqld with its my.cnf, which the function has written: the same as the Supervisor's. To
-	// initialise the data directory, options are added at its end.
+	// Command writes my.cnf and returns the same mysqld command that the Supervisor runs. Ensure appends options to it
+	// to initialize the data directory.
 	Command func(context.Context) (mysqld.Command, error)
 	Reaper  *mysqld.Reaper
-	// Supervisor runs the server with its final configuration; Server is the connection to it, as the
-	// control account.
+	// Supervisor runs the server with its final configuration. Server is the control account's connection to it.
 	Supervisor *mysqld.Supervisor
 	Server     *mysql.Server
-	// Progress is told what is being done, nil when the data are complete. It must not block.
+	// Progress receives the current step, or nil once the data is complete. It must not block.
 	Progress func(*protocol.Provision)
 	Log      logr.Logger
-	// Limit is how long a server may take to initialise, and each start of a new one until it accepts connections;
-	// it is asked each time. Default: an hour.
+	// Limit returns how long a new server may take to initialize, and to accept connections after each start. It is
+	// called each time. Default: an hour.
 	Limit func() time.Duration
-	// Standstill is how long a clone may go without copying a further byte. Default: an hour.
+	// Standstill is how long a clone may stall before it is aborted. Default: an hour.
 	Standstill time.Duration
-	// FirstBackoff and MaxBackoff are the pauses between tries. Defaults: 1 s, 30 s.
+	// FirstBackoff and MaxBackoff bound the pauses between attempts. Defaults: 1 s and 30 s.
 	FirstBackoff, MaxBackoff time.Duration
 }

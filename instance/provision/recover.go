@@ -35,8 +35,8 @@ func (r *Recovery) expected() bool { return r != nil && r.Expected() }
 
 var errRequestChanged = errors.New("spec.bootstrap.recovery has changed")
 
-// recoverData recovers the data and starts the server on it. Until the data is complete, only an isolated server runs:
-// nothing can connect, replicate or archive.
+// recoverData recovers the data and starts the server on it. Until the data is complete, only a private scratch server
+// runs: nothing can connect, replicate or archive.
 func (m *maker) recoverData(ctx context.Context) error {
 	if m.p.Recovery == nil {
 		return errors.New("this manager is not set up for recovery")

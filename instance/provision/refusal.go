@@ -1,14 +1,14 @@
 package provision
 
-// Refusal is an error that somebody has to mend on the volume. Nothing on it was changed.
+// Refusal is a problem with the volume that the user has to fix. The volume was not changed.
 type Refusal struct {
-	// Reason is one of the Reason constants, Message says what to do.
+	// Reason is one of the Reason constants. Message says what to do.
 	Reason, Message string
 }
 
 // The reasons of a refusal.
 const (
-	// ReasonForeignData: there are data that no instance of this Cluster put there.
+	// ReasonForeignData: the volume has data that no instance of this Cluster created.
 	ReasonForeignData = "ForeignData"
 	// ReasonForeignVolume: the volume belongs to another Cluster or another instance.
 	ReasonForeignVolume = "ForeignVolume"

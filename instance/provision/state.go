@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/internal/file"
 )
 
-// Stage is how far the data of a volume are.
+// Stage is how far the provisioning of a volume has got.
 type Stage string
 
 // The stages.
@@ -22,7 +22,7 @@ const (
 	Complete     Stage = "complete"
 )
 
-// State is the content of the state file: whose volume it is and how far its data are.
+// State is the content of the state file: the volume's owner and its provisioning stage.
 type State struct {
 	ClusterUID string    `json:"clusterUID"`
 	Instance   string    `json:"instance"`
@@ -34,7 +34,7 @@ type State struct {
 
 const stateFile = "state.json"
 
-// ReadState reads the state file in a directory; nil when there is none.
+// ReadState reads the state file in a directory. It returns nil if there is none.
 func ReadState(dir string) (*State, error) {
 	path := filepath.Join(dir, stateFile)
 	b, err := os.ReadFile(path)
@@ -51,7 +51,7 @@ func ReadState(dir string) (*State, error) {
 	return &s, nil
 }
 
-// writeState returns when the state is on the disk.
+// writeState returns once the state is durable.
 func writeState(dir string, s State) error {
 	b, err := json.Marshal(s)
 	if err != nil {

@@ -176,7 +176,6 @@ func TestTheAccountsOfANewServer(t *testing.T) {
 	}
 }
 
-// SE-04
 func TestPasswordsThatCannotWorkAreNamedAndNotShown(t *testing.T) {
 	if err := healthy.Validate(); err != nil {
 		t.Fatal(err)
@@ -257,7 +256,7 @@ func TestUnknownOptionsAreNoErrorWhileInitialising(t *testing.T) {
 	}
 }
 
-// A clone may have taken hours when a slow disk keeps its last question from being answered in time.
+// A slow disk can make the last query time out after a clone that took hours.
 func TestAStepAfterTheDataAreMadeIsRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := provision.Plan{Limit: func() time.Duration { return time.Minute }, Log: logr.Discard()}

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 )
 
-// lockPoll is how often a lock that another manager holds is tried.
+// lockPoll is how often a lock that another manager holds is retried.
 const lockPoll = 250 * time.Millisecond
 
 // lostAndFound belongs to the file system.
@@ -23,10 +23,10 @@ const lostAndFound = "lost+found"
 // Volume is a locked volume.
 type Volume struct{ lock *os.File }
 
-// Release unlocks the volume. The end of the process does so too.
+// Release unlocks the volume. It is also unlocked when the process exits.
 func (v *Volume) Release() { _ = v.lock.Close() }
 
-// lockVolume waits until no other manager holds the volume; held is called once when it has to wait.
+// lockVolume waits until no other manager holds the volume. It calls held once if it has to wait.
 func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("locking the volume: %w", err)
@@ -54,7 +54,7 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 	}
 }
 
-// directories are the server's own.
+// directories returns the server's directories.
 func (l Layout) directories() []string {
 	if l.Binlog == "" {
 		return []string{l.Data}
@@ -62,7 +62,7 @@ func (l Layout) directories() []string {
 	return []string{l.Data, l.Binlog}
 }
 
-// found is the path of something in the server's directories, empty when there is nothing.
+// found returns the path of an entry in the server's directories, or "" if they are empty.
 func (l Layout) found() (string, error) {
 	for _, dir := range l.directories() {
 		entries, err := os.ReadDir(dir)
@@ -78,7 +78,7 @@ func (l Layout) found() (string, error) {
 	return "", nil
 }
 
-// wipe empties the server's directories, and makes them.
+// wipe empties the server's directories, and creates those that are missing.
 func (l Layout) wipe() error {
 	for _, dir := range l.directories() {
 		if err := os.MkdirAll(dir, 0o750); err != nil {
@@ -100,7 +100,7 @@ func (l Layout) wipe() error {
 	return nil
 }
 
-// flush returns when everything written so far on the volume of a directory is on the disk.
+// flush returns once all writes to the directory's file system are durable.
 func flush(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

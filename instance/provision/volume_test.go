@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// A Pod that was deleted by force may still run when the next one starts on its volume.
+// A force-deleted Pod may still be running when the next one starts on its volume.
 func TestAVolumeThatAnotherManagerHoldsIsWaitedFor(t *testing.T) {
 	synctest.Test(t, aHeldVolumeIsWaitedFor)
 }

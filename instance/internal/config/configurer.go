@@ -27,8 +27,8 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// clusterWait is for how long, in the life of this process, the Cluster is waited for before the server starts with the
-// my.cnf that the container before left behind: a replica comes back during an outage of the API server.
+// clusterWait is how long this process waits for the Cluster in total. After that the server starts with the previous
+// container's my.cnf, so that a replica can restart during an API server outage.
 const clusterWait = 10 * time.Second
 
 // Options configure a Configurer.
@@ -58,8 +58,8 @@ type Configurer struct {
 	Reloader *reload.Reloader
 
 	looked sync.Once
-	found  provision.Layout             // by layout
-	volume atomic.Pointer[mycnf.Volume] // by pinVolume
+	found  provision.Layout             // set by Layout
+	volume atomic.Pointer[mycnf.Volume] // set by pinVolume
 	cloned atomic.Bool                  // whether a clone has begun since the data directory was initialized
 
 	// starting is held while a start is prepared, so that a reload cannot replace my.cnf meanwhile.
@@ -70,19 +70,20 @@ type Configurer struct {
 	archived bool
 
 	mu      sync.Mutex
-	silent  bool      // the server that was started last has not answered
-	waitEnd time.Time // of the one wait for the Cluster
+	silent  bool      // the server that was started last has not accepted a connection
+	waitEnd time.Time // when clusterWait ends
 	server  *flavor.Server
-	version string               // of the Cluster that is about to be judged, or was
-	now     report.Configuration // of that version
-	target  reload.Wanted        // of that version
-	// judgedHash is of the present spec, which now.Refused refers to.
+	version string               // resourceVersion of the Cluster that was evaluated last
+	now     report.Configuration // for that version
+	target  reload.Wanted        // for that version
+	// checkedHash is the hash of the current spec's my.cnf, which now.Refused refers to.
 	judgedHash string
 	starts     int
 	trial      trial
 }
 
-// Layout is where the data are. It looks once: a second time it might wait for a volume that does not answer.
+// Layout returns the server's directories. It checks the volumes only once, because a later check could block on a hung
+// volume.
 func (c *Configurer) Layout() provision.Layout {
 	c.looked.Do(func() { c.found = c.Paths.Layout() })
 	return c.found
@@ -134,13 +135,14 @@ func (c *Configurer) Prepare(ctx context.Context) (mysqld.Command, error) {
 	return command, nil
 }
 
-// choose is the my.cnf to start with. A server that ran in this Pod before starts with what it had: what has changed since waits for
-// the Pod to be made anew, and may want another one, with more memory. Where that server does not answer the instance's revision is
-// tried, unless the Cluster is not known or asks for what no server starts with.
+// choose returns the my.cnf to start with. A server that has run in this Pod restarts with the same file: later changes
+// wait for the Pod to be recreated, and may need a different Pod, such as one with more memory. If that server does not
+// come up, the instance's revision is tried, unless the Cluster is unknown or mysqld rejects that configuration.
 func (c *Configurer) choose(ctx context.Context, before string, first bool) (string, error) {
 	switch {
 	case c.Stage() == provision.Initialising:
-		// No server has shown that what was there before would do, and to make one in vain takes much longer than to ask.
+		// No server has run with the previous file yet, and a failed initialization takes much longer than a
+		// validation.
 		text, err := c.present(ctx, true)
 		if err == nil {
 			err = c.refusal(ctx, text)
@@ -149,7 +151,7 @@ func (c *Configurer) choose(ctx context.Context, before string, first bool) (str
 	case first:
 		return c.present(ctx, true)
 	case c.ran():
-		// After a container restart nothing else asks, and without the version no change would be noticed.
+		// After a container restart nothing else detects the version, and without it no change would be noticed.
 		if _, err := c.program(ctx); err != nil {
 			c.Log.Error(err, "changes of the configuration will not be noticed")
 		}
@@ -166,8 +168,8 @@ func (c *Configurer) choose(ctx context.Context, before string, first bool) (str
 	return text, err
 }
 
-// present is the my.cnf of this instance's revision. Where there is none of before that would do, and the Cluster has data, what is
-// refused of it is left out.
+// present renders the my.cnf of this instance's revision. If there is no usable previous file and the Cluster has data,
+// it omits the rejected settings.
 func (c *Configurer) present(ctx context.Context, first bool) (string, error) {
 	cluster, err := c.AwaitCluster(ctx)
 	if err != nil {
@@ -185,7 +187,7 @@ func (c *Configurer) present(ctx context.Context, first bool) (string, error) {
 	return text, err
 }
 
-// AwaitCluster is the Cluster as soon as it was seen, or an error when that takes too long.
+// AwaitCluster returns the Cluster as soon as it has been read, or an error once clusterWait is over.
 func (c *Configurer) AwaitCluster(ctx context.Context) (*api.Cluster, error) {
 	c.mu.Lock()
 	if c.waitEnd.IsZero() {
@@ -197,14 +199,15 @@ func (c *Configurer) AwaitCluster(ctx context.Context) (*api.Cluster, error) {
 	return kube.Await(ctx, c.Cluster, func(c *api.Cluster) bool { return c != nil })
 }
 
-// Fenced reports whether the Cluster, as far as it is known, keeps this instance's server stopped.
+// Fenced reports whether the cached Cluster fences this instance. It is false if the Cluster is unknown.
 func (c *Configurer) Fenced(ctx context.Context) bool {
 	cluster, err := c.AwaitCluster(ctx)
 	return err == nil && slices.Contains(api.JoinFencing(cluster.Status.FencedInstances, api.ParseFencing(cluster.Annotations[api.AnnotationFencing])), c.Instance)
 }
 
-// forgetSocket removes the lock on the socket that a killed container leaves on the volume. It names the server of that time
-// by a number, which in this container may be any process: beside that one, a server would refuse to start. None runs now.
+// removeSocketLock removes the socket's lock file, which a killed container leaves on the volume. The file has the old
+// server's PID. In this container that may be any process, and mysqld would then refuse to start. No server is running
+// at this point.
 func forgetSocket(path string) error {
 	if err := os.Remove(path + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing a stale socket lock: %w", err)
@@ -219,15 +222,15 @@ func (c *Configurer) started(hash string) {
 	c.mu.Unlock()
 }
 
-// Answered is told when the server that was started last accepts connections.
+// Answered records that the server that was started last accepts connections.
 func (c *Configurer) Answered() {
 	c.mu.Lock()
 	c.silent = false
 	c.mu.Unlock()
 }
 
-// ran reports whether the instance has served with the my.cnf that is there, and no server has failed to start with it since this
-// process began. While data are being made, the specification may be what keeps them from it.
+// ran reports whether the instance has served with the existing my.cnf, and no server has failed to start with it since
+// this process began. It is false during provisioning, which the spec may be what blocks.
 func (c *Configurer) ran() bool {
 	c.mu.Lock()
 	silent := c.silent
@@ -235,7 +238,7 @@ func (c *Configurer) ran() bool {
 	return !silent && c.Stage() == provision.Complete
 }
 
-// Stage is how far the data are; empty where there are none, and where nobody can tell.
+// Stage returns the provisioning stage, or "" if there is no data or the state file cannot be read.
 func (c *Configurer) Stage() provision.Stage {
 	s, err := provision.ReadState(c.Layout().State)
 	if err != nil || s == nil {
@@ -244,7 +247,7 @@ func (c *Configurer) Stage() provision.Stage {
 	return s.Stage
 }
 
-// Configuration describes the my.cnf in use and the wanted one; empty where not known.
+// Configuration describes the running and the wanted my.cnf. Unknown fields are empty.
 func (c *Configurer) Configuration() report.Configuration {
 	now, target := c.judged()
 	if c.Reloader != nil {
@@ -253,7 +256,7 @@ func (c *Configurer) Configuration() report.Configuration {
 	return now
 }
 
-// judged checks the Cluster if it has changed.
+// evaluate returns the state of the configuration. It recomputes it if the Cluster has changed.
 func (c *Configurer) judged() (report.Configuration, reload.Wanted) {
 	cluster := c.Cluster()
 	c.mu.Lock()
@@ -268,7 +271,7 @@ func (c *Configurer) judged() (report.Configuration, reload.Wanted) {
 	return c.now, target
 }
 
-// targetLocked finds what the Cluster wants of this instance. c.mu is held.
+// targetLocked computes the configuration that the Cluster wants for this instance. c.mu is held.
 func (c *Configurer) targetLocked(cluster *api.Cluster) {
 	own := cluster.ForInstance(c.Instance)
 	c.target = reload.Wanted{
@@ -281,8 +284,8 @@ func (c *Configurer) targetLocked(cluster *api.Cluster) {
 	}
 }
 
-// judgeLocked finds whether mysqld would start with the present spec. A rollout needs to know that before it gives the
-// spec to any instance. c.mu is held.
+// checkSpecLocked checks whether mysqld would start with the current spec. A rollout needs to know that before it gives
+// the spec to any instance. c.mu is held.
 func (c *Configurer) judgeLocked(cluster *api.Cluster) {
 	text, sum, err := c.renderLocked(cluster)
 	c.now.Refused, c.judgedHash = "", sum
@@ -310,8 +313,8 @@ func (c *Configurer) renderLocked(cluster *api.Cluster) (text, sum string, err e
 	return text, hash(text), nil
 }
 
-// lacksSemiSyncAlone reports whether the running server was started with all that is wanted but what semi-synchronous replication adds. That
-// is set while it runs (mysql.Server.TuneSemiSync), so that nobody need restart it. c.mu is held.
+// differsOnlyInSemiSync reports whether the running server has the wanted configuration except for the semi-sync
+// options. Those are set at run time (mysql.Server.TuneSemiSync), so they need no restart. c.mu is held.
 func (c *Configurer) lacksSemiSyncAlone(wanted mycnf.Input) bool {
 	if !wanted.SemiSync.Enabled {
 		return false

@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// judge is a Configurer that writes nothing.
+// newConfigurer returns a Configurer whose directories do not exist.
 func judge(t *testing.T, cluster func() *api.Cluster) *Configurer {
 	t.Helper()
 	server, err := flavor.Detect("8.4.3")
@@ -70,15 +70,15 @@ func TestSemiSyncIsSwitchedOnWithoutARestart(t *testing.T) {
 	if now := c.Configuration(); now.Running != now.Wanted {
 		t.Errorf("a restart is asked for: %+v", now)
 	}
-	c.trial.runs = true // none is begun here
+	c.trial.runs = true // keeps a validation from starting
 	cluster.ResourceVersion, cluster.Spec.MySQL.Parameters = "3", map[string]string{"max_connections": "7"}
 	if now := c.Configuration(); now.Running == now.Wanted {
 		t.Errorf("what needs a restart is not told: %+v", now)
 	}
 }
 
-// A later version may refuse what an earlier one took. Whoever has data comes back in a new Pod all the same, and says what it does
-// without; a new server is not made of half of what was asked for.
+// A later version may reject a setting that an earlier one accepted. An instance with data still starts in a new Pod,
+// and reports what it omits. A new server is never initialized with only part of its settings.
 func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1", Generation: 1}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
@@ -117,7 +117,7 @@ func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
 	}
 }
 
-// A container that was killed leaves the lock of its server's socket, with a number that is another process's now.
+// A killed container leaves the lock file of its server's socket, with a PID that now belongs to another process.
 func TestAServerIsStartedWithoutTheSocketLockOfAKilledContainer(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
@@ -148,8 +148,8 @@ func TestAServerIsStartedWithoutTheSocketLockOfAKilledContainer(t *testing.T) {
 	}
 }
 
-// What has changed since the Pod was made may want another Pod, with more memory for one: a server that was killed starts as it was,
-// and with what is asked for by now where that does not bring it up.
+// Changes since the Pod was created may need a different Pod, such as one with more memory. So a killed server restarts
+// with its previous configuration, and with the current one only if that fails.
 func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
@@ -184,7 +184,7 @@ func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 	starts(c, "111")
 	ask("112")
 	c.Answered()
-	starts(c, "112") // its data are not complete, and the specification may be why
+	starts(c, "112") // provisioning is not complete, and the spec may be the cause
 	state := filepath.Join(paths.Data, "cnmsql")
 	if err := errors.Join(os.Mkdir(state, 0o750), os.WriteFile(filepath.Join(state, "state.json"), []byte(`{"state":"complete"}`), 0o600)); err != nil {
 		t.Fatal(err)
@@ -193,10 +193,11 @@ func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 	ask("113")
 	starts(c, "112")
 	starts(container(), "112")
-	starts(c, "113") // the one before has not answered
+	starts(c, "113") // the previous server never accepted a connection
 }
 
-// Else a whole server would be made, to fail at its start, and be blamed on a parameter that the user has taken out since.
+// Otherwise a whole server would be initialized and fail to start, with an error about a parameter that the user has
+// since removed.
 func TestNoDataAreMadeForASpecificationThatNoServerStartsWith(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()

@@ -36,7 +36,7 @@ func explainMissingServer(d *flavor.Dialect, err error) error {
 	return fmt.Errorf("%w: spec.flavor is %s, so use a %s image", err, d.Flavor, d.Name)
 }
 
-// ImageServer is the server in the image.
+// ImageServer returns the flavor and version of the server in the image.
 func (c *Configurer) ImageServer(ctx context.Context) (flavor.Server, error) {
 	c.mu.Lock()
 	known := c.server
@@ -47,7 +47,7 @@ func (c *Configurer) ImageServer(ctx context.Context) (flavor.Server, error) {
 	return c.detect(ctx)
 }
 
-// program is the flavor and version of the server in the image. It is detected once.
+// program returns the flavor and version of the server in the image. It caches the result.
 func (c *Configurer) program(ctx context.Context) (flavor.Server, error) {
 	c.mu.Lock()
 	known := c.server
@@ -64,7 +64,7 @@ func (c *Configurer) program(ctx context.Context) (flavor.Server, error) {
 	return found, err
 }
 
-// detect asks the program in the image what it is.
+// detect runs the server binary to read its flavor and version.
 func (c *Configurer) detect(ctx context.Context) (flavor.Server, error) {
 	d := c.Dialect.OrDefault()
 	exit, lines, err := c.ask(ctx, d.Programs.Version...)
@@ -85,7 +85,7 @@ func (c *Configurer) detect(ctx context.Context) (flavor.Server, error) {
 	return server, nil
 }
 
-// ask runs the program in the image for what it prints. It serves nothing and opens no data.
+// runBinary runs the server binary and returns its output. With the arguments used here it opens no port and no data.
 func (c *Configurer) ask(ctx context.Context, args ...string) (mysqld.Exit, []string, error) {
 	var lines []string
 	var mu sync.Mutex

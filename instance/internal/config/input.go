@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// WantedInput is what this instance's revision asks of the server in the image.
+// WantedInput returns the my.cnf input for this instance's revision and the server in the image.
 func (c *Configurer) WantedInput(ctx context.Context, cluster *api.Cluster) (mycnf.Input, error) {
 	server, err := c.program(ctx)
 	if err != nil {
@@ -35,7 +35,7 @@ func (c *Configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 			Cert: filepath.Join(c.Paths.MySQLTLS, "tls.crt"),
 			Key:  filepath.Join(c.Paths.MySQLTLS, "tls.key"),
 		},
-		// How many acknowledgements a commit waits for, and for how long, is set at run time: changing that needs no restart.
+		// The acknowledgement count and timeout are set at run time, so changing them needs no restart.
 		SemiSync: mycnf.SemiSync{Enabled: cluster.SemiSyncEnabled(), TimeoutMillis: api.DefaultSemiSyncTimeout, WaitForReplicaCount: 1},
 		Mode:     mycnf.Mode(s.Replication.Mode), BinlogFormat: s.MySQL.BinlogFormat, MemoryLimitBytes: c.MemoryLimit,
 		Parameters: s.MySQL.Parameters, AdditionalFiles: s.MySQL.AdditionalConfigFiles,

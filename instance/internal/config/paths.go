@@ -19,10 +19,10 @@ type Paths struct {
 	Store                                                string
 }
 
-// Trusted is where the authorities are that the server trusts, or the file with one kind of them.
+// Trusted returns the path of a CA bundle that mysqld reads, or of their directory if file is empty.
 func (p Paths) Trusted(file string) string { return filepath.Join(p.Run, "trusted", file) }
 
-// ReplicationTLS is what the server needs to log in to another instance.
+// ReplicationTLS returns the files with which mysqld logs in to another instance.
 func (p Paths) ReplicationTLS() mycnf.TLS {
 	return mycnf.TLS{
 		CA: p.Trusted(certs.TrustedServers), Cert: filepath.Join(p.Replication, "tls.crt"), Key: filepath.Join(p.Replication, "tls.key"),
@@ -32,7 +32,7 @@ func (p Paths) ReplicationTLS() mycnf.TLS {
 // Socket is the path of mysqld's Unix socket.
 func (p Paths) Socket() string { return filepath.Join(p.Run, "mysql.sock") }
 
-// Layout is where things are on the volumes; a second volume holds the binary logs.
+// Layout returns the directories on the volumes. If there is a second volume, it holds the binary logs.
 func (p Paths) Layout() provision.Layout {
 	l := provision.Layout{
 		State:  filepath.Join(p.Data, "cnmsql"),
@@ -45,7 +45,7 @@ func (p Paths) Layout() provision.Layout {
 	return l
 }
 
-// BinlogVolume reports whether the binary logs have a volume of their own. One that gives an error is there.
+// BinlogVolume reports whether the binary logs have their own volume. A volume that returns an error counts as present.
 func (p Paths) BinlogVolume() bool {
 	_, err := os.Stat(p.Binlog)
 	return !errors.Is(err, fs.ErrNotExist)

@@ -14,20 +14,21 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-// trialTime bounds a trial. It takes a server some 50 ms.
+// trialTime bounds the validation of a my.cnf, which usually takes about 50 ms.
 const trialTime = 30 * time.Second
 
-// trial is what the server's program said of a my.cnf that it does not run with yet.
+// trial is the result of validating a my.cnf that the server does not run with yet.
 type trial struct {
-	of      string // the my.cnf's hash; empty when none was tried
-	refused string // why no server would start with it; empty where the program has no objection
+	of      string // the hash of the my.cnf; empty if none was validated
+	refused string // why mysqld rejects it; empty if it is accepted
 	runs    bool
 }
 
-// tryLocked asks the program in the image whether it would start with this my.cnf, unless it is being asked of another, or no
-// server was started yet: so nobody need take a server away to find that out. It returns at once. c.mu is held.
+// tryLocked starts validating a my.cnf in the background, so that a bad one is found without restarting a server. It
+// does nothing while another validation runs, or before the first start of the server. c.mu is held.
 //
-// The program reads its options and ends (flavor.Programs.Validate): values that only the data show to be wrong are not found.
+// mysqld only parses its options and exits (flavor.Programs.Validate), so a value that conflicts with the data is not
+// detected.
 func (c *Configurer) tryLocked(text string) {
 	if c.now.Running == "" || c.trial.runs {
 		return
@@ -40,13 +41,13 @@ func (c *Configurer) tryLocked(text string) {
 		}
 		c.mu.Lock()
 		c.trial = trial{of: hash(text), refused: refused}
-		c.version = "" // what is wanted is judged again: it may be something else by now
+		c.version = "" // evaluate the Cluster again: it may have changed meanwhile
 		c.mu.Unlock()
 		c.Changed()
 	}()
 }
 
-// refusal is an error when the program in the image would not start with this my.cnf, or cannot be asked.
+// refusal returns an error if mysqld rejects this my.cnf, or the validation cannot run.
 func (c *Configurer) refusal(ctx context.Context, text string) error {
 	refused, err := c.try(ctx, text)
 	if err == nil && refused != "" {
@@ -55,7 +56,7 @@ func (c *Configurer) refusal(ctx context.Context, text string) error {
 	return err
 }
 
-// try is why the program in the image would not start with this my.cnf; empty when it would.
+// try returns why mysqld rejects this my.cnf, or "" if it accepts it.
 func (c *Configurer) try(ctx context.Context, text string) (refused string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, trialTime)
 	defer cancel()

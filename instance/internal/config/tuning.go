@@ -34,7 +34,8 @@ func (c *Configurer) tuningInput(cluster *api.Cluster) mycnf.Tuning {
 func (c *Configurer) pinVolume() error {
 	path := filepath.Join(c.Paths.Run, "volume.json")
 	if c.awaitsClone() {
-		// The free space is not the redo log's to take. The server that starts on the cloned data measures it.
+		// The clone needs the free space, so the redo log must not take it. The volume is measured at the first start
+		// on the cloned data.
 		c.volume.Store(nil)
 		return os.RemoveAll(path)
 	}

@@ -53,7 +53,7 @@ func account(queries []protocol.CustomQuery, password string) protocol.DeclaredA
 	return a
 }
 
-// keeper remembers what the primary last did to the account.
+// accountSync remembers what the primary last did to the account.
 type keeper struct {
 	ensure func(context.Context, protocol.DeclaredAccount) error
 	last   protocol.DeclaredAccount
@@ -62,7 +62,7 @@ type keeper struct {
 	err  error
 }
 
-// keep applies the account if it has changed or a check is due.
+// apply applies the account if it has changed or a check is due.
 func (k *keeper) keep(ctx context.Context, want protocol.DeclaredAccount) {
 	if reflect.DeepEqual(want, k.last) && (time.Now().Before(k.next) || want.Absent && k.err == nil) {
 		return

@@ -58,7 +58,7 @@ type Options struct {
 type Runner struct {
 	o     Options
 	woken clock.Signal
-	// client and keeper belong to Run.
+	// client and accountSync belong to Run.
 	client client
 	keeper keeper
 

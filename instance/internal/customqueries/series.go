@@ -27,7 +27,7 @@ type column struct {
 	at int
 }
 
-// series turns rows into at most room metrics. A NULL value is no sample, and a NULL label is empty. Errors quote no
+// series turns rows into at most limit metrics. A NULL value is no sample, and a NULL label is empty. Errors quote no
 // data.
 func series(q protocol.CustomQuery, r result, room int) ([]prometheus.Metric, error) {
 	labels, values, err := locate(q, r.columns)

@@ -1,4 +1,5 @@
-// Package file writes files of which a crash, be it of the machine, leaves the former content or the new one.
+// Package file replaces files atomically: after a crash of the process or the node, a file has its old or its new
+// content.
 package file
 
 import (
@@ -8,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// Replace returns when path has this content on the disk. Only one at a time may replace a file.
+// Replace returns once the content is durable. Calls for the same path must not run concurrently.
 func Replace(path string, content []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {

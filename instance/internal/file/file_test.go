@@ -10,7 +10,7 @@ import (
 
 func TestWhoReadsAFileThatIsReplacedSeesTheFormerContentOrTheNew(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "my.cnf")
-	// What a crash has left is in nobody's way.
+	// A temporary file from a crash does not get in the way.
 	left := os.WriteFile(path+".new", []byte("half of what was to be there"), 0o600)
 	if err := errors.Join(left, os.WriteFile(path, []byte("former"), 0o600)); err != nil {
 		t.Fatal(err)

@@ -17,14 +17,14 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// testEvents is an instance whose scheduled events are looked after.
+// testEvents is an instance with a running Scheduler.
 type testEvents struct {
 	*Scheduler
 	mu    sync.Mutex
 	role  protocol.Report
 	looks int
 	fail  error
-	stuck chan struct{} // a look waits for it; nil for none
+	stuck chan struct{} // if not nil, a check blocks on it
 	lines []string
 }
 
@@ -59,7 +59,7 @@ func (e *testEvents) look(ctx context.Context) error {
 	return fail
 }
 
-// becomes is what the role loop does after a decision.
+// becomes sets the role and wakes the Scheduler, as the role loop does after a decision.
 func (e *testEvents) becomes(name string, writable bool) {
 	e.mu.Lock()
 	e.role = protocol.Report{MySQL: &protocol.MySQL{ReadOnly: !writable, SuperReadOnly: !writable}, Role: protocol.Role{Name: name}}
@@ -130,7 +130,7 @@ func TestScheduledEventsAreTriedAgainWithPausesAndAFailureIsToldOnce(t *testing.
 	})
 }
 
-// A step-down ends the statement that is under way.
+// A step-down aborts the running statement.
 func TestALookThatAStepDownEndsIsNoFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newTestEvents(t)

@@ -20,7 +20,7 @@ const (
 	repairShown = time.Hour
 )
 
-// Options are what a Keeper works with.
+// Options configure a Keeper.
 type Options struct {
 	Server *mysql.Server
 	// Accounts returns the control account and the replication account, as the Secrets have them now.

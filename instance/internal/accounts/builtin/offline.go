@@ -22,8 +22,9 @@ import (
 // stopTime bounds the clean shutdown of a server that has had no clients.
 const stopTime = time.Minute
 
-// AwaitLogin waits until a server that was just started lets the manager in. If its accounts are damaged, it restarts
-// the server for a repair instead, and returns when ctx ends. answered is called once the server is known to start.
+// AwaitLogin waits until a server that was just started accepts the manager's login. If its accounts are damaged, it
+// restarts the server for a repair instead, and returns when ctx ends. answered is called once the server is known to
+// start.
 func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
 	k.mu.Lock()
 	k.starts++

@@ -95,7 +95,8 @@ func (w *watch) check(ctx context.Context) {
 	}
 	if w.denials >= restartAfter && w.o.Running() && w.schedule(all) {
 		w.o.Log.Info("restarting mysqld to repair the internal accounts")
-		// A clean shutdown would answer commits that still wait for a replica, and the manager cannot close their sessions.
+		// A clean shutdown would report success for commits that still wait for a replica, and the manager cannot close
+		// their sessions.
 		w.o.Restart(0)
 	}
 }
@@ -109,7 +110,7 @@ func (w *watch) overtaken(all []Account, findings []finding) bool {
 	return !slices.Equal(now, all)
 }
 
-// look inspects the accounts, and adds what the grant tables alone do not show.
+// examine inspects the accounts, and adds what the grant tables alone do not show.
 func (w *watch) look(ctx context.Context, all []Account, repairsOnline bool) ([]finding, error) {
 	findings, err := inspect(ctx, w.o.Server, all)
 	if err != nil {

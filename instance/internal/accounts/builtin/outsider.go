@@ -11,7 +11,7 @@ import (
 // strandedAfter is how many checks in a row must find that members cannot log in before the server is restarted.
 const strandedAfter = 3
 
-// checkOutsider repairs a server that cannot join its replication group because the members cannot log in to it, for
+// checkNonMember repairs a server that cannot join its replication group because the members cannot log in to it, for
 // example after it missed a password rotation. The primary's change would reach it only once it has joined. It reports
 // whether the server is in that state.
 func (w *watch) checkOutsider(ctx context.Context, all []Account) bool {

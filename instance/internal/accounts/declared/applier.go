@@ -22,7 +22,7 @@ import (
 // ErrBusy means that a change is not possible now, and should be tried again.
 var ErrBusy = errors.New("the change has to wait")
 
-// Options are what an Applier works with.
+// Options configure an Applier.
 type Options struct {
 	Server *mysql.Server
 	// ControlUser is the account that Server logs in with.
@@ -157,7 +157,7 @@ func (a *Applier) applyAccount(ctx context.Context, generation int64, server pla
 // planner reads an item, and returns its state and the next steps.
 type planner func(ctx context.Context) (state any, steps []plan.Step, err error)
 
-// maxRounds is more than an account has phases. It ends a fight with another client.
+// maxRounds exceeds the number of an account's phases. It stops the loop if another client keeps undoing the changes.
 const maxRounds = 24
 
 // converge runs steps until none is left, and returns the changes. If ctx ends first it returns ErrBusy, while the

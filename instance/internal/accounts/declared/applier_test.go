@@ -199,7 +199,7 @@ func driftIsRepaired(t *testing.T, c *cluster) {
 	c.unchanged(t, d, protocol.ItemApplied)
 }
 
-// SE-06: drift in the superuser's grant option is repaired although the privileges are equal.
+// Drift in the superuser's grant option is repaired although the privileges are equal.
 func superuser(t *testing.T, c *cluster) {
 	d := user("super")
 	d.Accounts[0].Superuser = true

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// tick is how often Run looks at the role and the clock. That needs no query.
+	// tick is how often Run checks the role and the clock. That needs no query.
 	tick = time.Second
 	// rescanAfter bounds the time between two reads of the deadlines, retryAfter that after an error.
 	rescanAfter = 5 * time.Minute

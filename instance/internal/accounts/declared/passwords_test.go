@@ -11,7 +11,6 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// SE-04
 func awkwardPasswords(t *testing.T, c *cluster) {
 	d := user("awkward")
 	for _, part := range []string{"a#b", "a'b", `a"b`, `a\b`, `a\`, "a;b", "a b ", "%p@/:?", "é😀", "\t\x1a", strings.Repeat("x", 250)} {

@@ -30,7 +30,7 @@ func withSemiSync(t *testing.T, c *cluster) {
 	c.unchanged(t, user("acknowledged"), protocol.ItemBusy)
 }
 
-// reconnectWhenStalled restarts the replica's receiver while a commit waits in vain. After a read error, mysqld reads no
+// reconnectWhenStalled restarts the replica's receiver while a commit is stalled. After a read error, mysqld reads no
 // more acknowledgements from a connection, and these servers have no semi-sync timeout that would end the wait.
 func reconnectWhenStalled(t *testing.T, c *cluster) (stop func()) {
 	t.Helper()

@@ -29,10 +29,10 @@ const (
 type instance struct {
 	*mysqltest.Server
 	*declared.Applier
-	// generation is what the Applier is told about the role. 0 means that it is not the primary.
+	// generation is the Applier's input for the role. 0 means that it is not the primary.
 	generation atomic.Int64
 	kills      atomic.Int64
-	// wantsPartialRevokes is what the Applier is told about the spec.
+	// wantsPartialRevokes is the Applier's input for the spec.
 	wantsPartialRevokes atomic.Bool
 }
 

@@ -16,7 +16,7 @@ import (
 type InitDB struct{ Owner, Database string }
 
 const (
-	// specEvery is how often followPartialRevokes looks at the role and the spec. That needs no query.
+	// specEvery is how often followPartialRevokes checks the role and the spec. That needs no query.
 	specEvery = 200 * time.Millisecond
 	// variableEvery is how often it reads the server's variable, which a user may set by hand.
 	variableEvery = 2 * time.Second

@@ -103,7 +103,7 @@ func (a *Applier) prepare(ctx context.Context) ([]string, error) {
 	return preamble, err
 }
 
-// empowerWriter gives the writer every privilege that it may have to grant, which excludes Dialect.Bypass. The grant is
+// grantToWriter gives the writer every privilege that it may have to grant, which excludes Dialect.Bypass. The grant is
 // not logged, so it is no transaction, and each primary makes its own when it first changes an account.
 func (a *Applier) empowerWriter(ctx context.Context) error {
 	if a.d.Writer == nil {

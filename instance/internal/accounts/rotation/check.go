@@ -10,8 +10,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// checks compares root and the owner with their passwords, unless they are being changed. It only reads. Package accounts
-// checks the internal accounts.
+// checks compares root and the owner with their passwords, unless they are being changed. It only reads. Package
+// builtin checks the internal accounts.
 func (p pass) checks(ctx context.Context) map[string]protocol.LoginCheck {
 	out := map[string]protocol.LoginCheck{}
 	for _, account := range []string{api.BuiltinRoot, api.BuiltinApp} {

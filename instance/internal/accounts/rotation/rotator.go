@@ -29,7 +29,7 @@ const (
 	superuserKey = "superuser"
 )
 
-// Options are what a Rotator works with.
+// Options configure a Rotator.
 type Options struct {
 	Keyring *Keyring
 	Server  *mysql.Server

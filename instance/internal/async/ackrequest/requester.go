@@ -24,7 +24,7 @@ const (
 	deadlockInterval = 5 * time.Second
 )
 
-// Options are what a Requester or a Reconnector works with.
+// Options configure a Requester or a Reconnector.
 type Options struct {
 	Server *mysql.Server
 	// Report returns this instance's current report, and Peers those of the instances that answer.

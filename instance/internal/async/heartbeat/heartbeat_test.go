@@ -17,13 +17,13 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// testStamper is a server's heartbeat.
+// testHeartbeatTable is a fake heartbeat table.
 type testStamper struct {
 	mu     sync.Mutex
-	stamps []int64 // the generation of each
+	stamps []int64 // the generation of each write
 	fills  int
-	stuck  chan struct{} // a stamp waits for it; nil for none
-	fail   error         // of what is written
+	stuck  chan struct{} // if not nil, a write blocks on it
+	fail   error         // the error of each write
 	rows   []mysql.Stamp
 	unread error
 }
@@ -66,7 +66,7 @@ func (s *testStamper) count() int {
 	return len(s.stamps)
 }
 
-// beating is a Heartbeat that runs, with what it looks at.
+// beating is a running Heartbeat and its inputs.
 type beating struct {
 	*Heartbeat
 	server  *testStamper
@@ -220,19 +220,20 @@ func TestAPrimaryStampsAtOnceAndAReplicaByWhoeverStampedLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).replica()
 		b.cluster.Spec.Replication.Heartbeat.Interval.Duration = time.Minute
-		// c-3 was the primary before, and its clock is ahead; c-2 was long ago; c-4 was one before the status was lost.
+		// c-3 was the previous primary, and its clock is ahead. c-2 was the primary long ago, and c-4 before the status
+		// was lost.
 		b.server.rows = []mysql.Stamp{{ServerID: 4, Generation: 7, At: time.Now().Add(-24 * time.Hour)}, {ServerID: 2, Generation: 1, At: time.Now().Add(-time.Hour)}, {ServerID: 3, Generation: 3, At: time.Now().Add(time.Hour)}, {ServerID: 1, Generation: 4, At: time.Now().Add(-2 * time.Minute)}}
 		b.start(t)
 		synctest.Wait()
 		if s := b.State(); s.LagMillis == nil || *s.LagMillis != 120_000 {
 			t.Fatalf("lag %+v", s.LagMillis)
 		}
-		// Between two readings it grows.
+		// The lag grows between two reads.
 		time.Sleep(900 * time.Millisecond)
 		if s := b.State(); *s.LagMillis != 120_900 {
 			t.Errorf("lag %d ms", *s.LagMillis)
 		}
-		// A new stamp is seen before a minute is over.
+		// A new heartbeat is seen in less than a minute.
 		b.server.mu.Lock()
 		b.server.rows = []mysql.Stamp{{ServerID: 1, Generation: 4, At: time.Now()}}
 		b.server.mu.Unlock()

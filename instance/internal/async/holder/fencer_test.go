@@ -15,8 +15,8 @@ type testFencer struct {
 	hangs    bool
 	err      error
 	gone     bool
-	readOnly time.Duration // when, 0 never
-	admitted bool          // clients may have come back to read
+	readOnly time.Duration // when it became read-only; 0 for never
+	admitted bool          // clients were allowed to reconnect and read
 	killed   time.Duration
 	tries    int
 }

@@ -45,7 +45,7 @@ func newFixture(t *testing.T) *fixture {
 	return k
 }
 
-// see tells the holder of the Lease as it is.
+// see passes the stored Lease to the holder.
 func (k *fixture) see() {
 	k.t.Helper()
 	asked := k.clock.Now()
@@ -56,7 +56,7 @@ func (k *fixture) see() {
 	k.holder.Observe(l, asked)
 }
 
-// holds makes the holder hold the lease, acquired just now, and run.
+// holds makes the holder acquire the lease now, and starts it.
 func (k *fixture) holds() time.Duration {
 	k.t.Helper()
 	start := k.clock.Now()
@@ -92,7 +92,7 @@ func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
 	})
 }
 
-// Somebody writes to the Lease again and again, under the holder's own name, so that each renewal meets a conflict.
+// Another client keeps writing the Lease under the holder's name, so every renewal gets a conflict.
 func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
@@ -107,7 +107,7 @@ func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
 		k.api.Mu.Unlock()
 		time.Sleep(leaseTimes.Renew + 3*leaseTimes.RenewRetry - 100*time.Millisecond)
 		synctest.Wait()
-		// Three tries, each of two updates, and after each of these a look at the Lease.
+		// Three attempts of two updates each, and a read of the Lease after each update.
 		if n := calls.Load(); n != 12 {
 			t.Errorf("%d calls", n)
 		}
@@ -179,7 +179,7 @@ func TestExpiryIsJudgedByOnesOwnClock(t *testing.T) {
 				if left := k.holder.UntilAcquirable(); left != time.Second {
 					t.Errorf("%s left", left)
 				}
-				k.api.Hold("a/1") // a renewal starts the time anew
+				k.api.Hold("a/1") // a renewal restarts the expiry timer
 				k.see()
 				time.Sleep(leaseTimes.TTL - time.Millisecond)
 				if k.holder.Facts().Expired {
@@ -362,7 +362,7 @@ func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
 		k.api.Mu.Lock()
 		k.api.Lost = 1
 		k.api.Mu.Unlock()
-		time.Sleep(5*time.Second + 10*time.Millisecond) // the renewal got through, its answer did not
+		time.Sleep(5*time.Second + 10*time.Millisecond) // the renewal was stored, but its response was lost
 		synctest.Wait()
 		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
@@ -380,7 +380,7 @@ func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
 		k.api.Mu.Lock()
 		k.api.Latency = func() time.Duration { return time.Second }
 		k.api.Mu.Unlock()
-		time.Sleep(5*time.Second + 500*time.Millisecond) // a renewal is on its way
+		time.Sleep(5*time.Second + 500*time.Millisecond) // a renewal is in flight
 		if err := k.holder.Release(t.Context(), nil, ""); err != nil {
 			t.Fatal(err)
 		}
@@ -410,8 +410,8 @@ func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
 	})
 }
 
-// A single instance that is to keep its lease writes it once. When others are to come, it renews before anybody may
-// judge by its silence.
+// A single instance that keeps its lease writes it once. When the Cluster is scaled up, it renews before any new
+// instance could consider the lease expired.
 func TestALeaseThatIsKeptIsNotRenewedUntilOthersAreAskedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)

@@ -109,7 +109,7 @@ func TestAFenceEndsWithTheNextRenewal(t *testing.T) {
 		if s := k.holder.State(); !s.Held || s.FencedFor >= 0 {
 			t.Errorf("%+v", s)
 		}
-		// A second outage is a second fence.
+		// A second outage causes a second self-fencing.
 		before, _, _ := k.fencer.seen()
 		k.api.Outage(true, false)
 		time.Sleep(20 * time.Second)

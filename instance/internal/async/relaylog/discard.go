@@ -42,7 +42,7 @@ func (g *Guard) dropStalePosition(ctx context.Context, m *protocol.MySQL) error 
 	return g.useGTIDs(ctx)
 }
 
-// startAnew discards the relay log. The loss is recorded after the last acknowledgement, and before the discard.
+// discardAndStart discards the relay log. The loss is recorded after the last acknowledgement, and before the discard.
 func (g *Guard) startAnew(ctx context.Context, threads func(context.Context) error) error {
 	if err := g.StopReplica(ctx); err != nil {
 		return err

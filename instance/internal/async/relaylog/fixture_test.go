@@ -44,7 +44,7 @@ type instance struct {
 	guard   *relaylog.Guard
 	disk    *disktest.Disk
 	cluster *api.Cluster
-	// primary is what the Guard takes for the writable primary; nil for none.
+	// primary is what the Guard sees as the writable primary; nil for none.
 	primary *instance
 	// options are added to every start. truncations counts the starts with the Guard's option.
 	options     []string

@@ -99,7 +99,7 @@ func (g *Guard) flushAndUnmark() error {
 }
 
 // AfterStop flushes the relay log and removes the mark, so that the volume can move without a reported loss. The server
-// must be gone for good, and the volume locked.
+// must have stopped and must not restart, and the volume must be locked.
 func (g *Guard) AfterStop() error {
 	if _, _, err := g.record.get(); err != nil {
 		return err

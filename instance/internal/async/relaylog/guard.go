@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Options are what a Guard needs.
+// Options configure a Guard.
 type Options struct {
 	Server *mysql.Server
 	// StateDir gets the record of a loss. LogDir has the relay logs and the binary logs.

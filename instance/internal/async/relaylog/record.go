@@ -15,7 +15,8 @@ import (
 // recordFile is next to state.json, which stays as older managers wrote it.
 const recordFile = "relay-log.json"
 
-// debt is what the instance may have acknowledged and must have again before it counts in a failover.
+// debt is the transactions that the instance may have acknowledged and then lost. It must have them again before it
+// counts in a failover.
 type debt struct {
 	// Position is what it held.
 	Position gtid.Set `json:"position,omitzero"`

@@ -20,7 +20,7 @@ import (
 const (
 	// binlogIndex lists the binary log files; package mycnf sets the name.
 	binlogIndex = "binlog.index"
-	// successorPoll is how often a crashed primary looks at the cached Cluster.
+	// successorPoll is how often a crashed primary checks the cached Cluster.
 	successorPoll = 50 * time.Millisecond
 )
 

@@ -172,8 +172,8 @@ func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span forma
 	return "", err
 }
 
-// startedAt is when the log was created or reset; zero if its first file is gone. Only this tells of a reset after a
-// backup without transactions.
+// startedAt is when the log was created or reset; zero if its first file is gone. It is the only evidence of a reset
+// after a backup without transactions.
 func (l *Log) startedAt() time.Time {
 	files, _ := l.files()
 	if len(files) == 0 || path.Ext(files[0]) != ".000001" {

@@ -7,14 +7,14 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 )
 
-// chunkSize is the most events in a chunk, in bytes. The archiver holds a chunk, its compressed copy and its encrypted
-// copy at once, so this is well below archive.MaxChunk.
+// chunkSize is the maximum size of a chunk's events, in bytes. The archiver holds a chunk, its compressed copy and its
+// encrypted copy at once, so this is well below format.MaxChunk.
 const chunkSize = 4 << 20
 
 // emitter takes a chunk without writer and number. It must not keep the events.
 type emitter func(c format.Chunk, events []byte) error
 
-// cutter packs transactions into chunks by the rules of archive.Chunk.
+// cutter packs transactions into chunks by the rules of format.Chunk.
 type cutter struct {
 	server Server
 	emit   emitter

@@ -147,7 +147,7 @@ func (w *walk) firstRelevant(files []string) int {
 // damagedFile is an error that a retry would meet again.
 type damagedFile struct{ error }
 
-// damaged tells malformed and deleted files from errors that may pass.
+// damaged distinguishes malformed and deleted files from transient errors.
 func damaged(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || protocol.CauseOf(err) == protocol.CauseBinlogUnreadable {
 		return &damagedFile{err}

@@ -57,7 +57,7 @@ func (l *Log) Complete(ctx context.Context, s Server, d *flavor.Dialect, t branc
 	return s, nil
 }
 
-// committed reports whether the transaction that begins at an offset is committed. On MySQL, gtid_executed tells.
+// committed reports whether the transaction that begins at an offset is committed. On MySQL, gtid_executed shows that.
 func (m *MariaDB) committed(file string, offset int64) bool {
 	if m == nil {
 		return true

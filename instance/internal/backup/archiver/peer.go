@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 )
 
-// The answer to a protocol.BinlogRequest is a series of chunks. Each is its archive.Chunk on one line of JSON, without
+// The response to a protocol.BinlogRequest is a series of chunks. Each is its format.Chunk on one line of JSON, without
 // writer and number, followed by DataSize bytes of events.
 
 // maxHeaderLine bounds that line, in bytes.

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// lookEvery is how often the archiver looks at the active file between two rounds.
+	// lookEvery is how often the archiver checks the active file between two rounds.
 	lookEvery = 100 * time.Millisecond
 	// maxSightings bounds the memory during an outage of the store. Beyond it, neighbors are merged.
 	maxSightings = 8192

@@ -110,7 +110,7 @@ func (a *Archiver) refresh(ctx context.Context) {
 		return
 	}
 	due := t.refreshed != a.view.Revision || t.refreshErr != nil && time.Since(t.refreshedAt) >= maxBackoff
-	// The period is kept apart from other refreshes, or frequent backups would postpone the check for ever.
+	// The period is independent of other refreshes, or frequent backups would postpone the check forever.
 	if time.Since(t.periodAt) >= indexEvery {
 		// A check's listing also shows whether anything has changed.
 		check := a.checker.affordable(t.catalog)
@@ -148,7 +148,7 @@ func (a *Archiver) judge(ctx context.Context) error {
 		t.refreshed = "" // Try again once the server is writable.
 		return nil
 	}
-	// The mark vouches for a backup that began during this term.
+	// The mark proves that a backup that began during this term belongs to this history.
 	apart, err := a.log.foreign(slices.DeleteFunc(catalog.Usable(), func(m format.Manifest) bool {
 		return known.Has(m.ID) || m.StartedAt.After(t.startedAt)
 	}), t.server)

@@ -128,7 +128,7 @@ func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string
 	next.From, next.Earlier, next.Judged, next.Apart = x.From, x.Earlier, x.Judged, x.Apart
 	if reused := x.Disowned.Minus(next.Disowned); !reused.IsEmpty() {
 		next.bury(reused, x.Disowned, c.Bases)
-		// Until does not speak for transactions that have yet to be archived.
+		// Until does not cover transactions that have yet to be archived.
 		next.Missing = next.Missing.Union(reused.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))
 	}
 	return next

@@ -33,7 +33,7 @@ func (c Catalog) WithGroup(g Group, held gtid.Set) Catalog {
 	})
 	x.Group, c.Index = &next, &x
 	if !dropped.IsEmpty() {
-		// Until vouches for the dropped spans, so all that the group has under their GTIDs is missing now.
+		// Until claims that the dropped spans are archived, so all that the group has under their GTIDs is missing now.
 		x.Missing = x.Missing.Union(dropped.Minus(c.Covered()))
 	}
 	return c

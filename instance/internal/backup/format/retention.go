@@ -90,7 +90,7 @@ func (c Catalog) superseded(bases []Manifest) []Span {
 		return nil
 	}
 	floor := common(bases)
-	// The last span may still grow, and the one that ends at the oldest base tells how long that state lasted.
+	// The last span may still grow, and the one that ends at the oldest base shows how long that state lasted.
 	return slices.DeleteFunc(slices.Clone(x.Spans[:len(x.Spans)-1]), func(s Span) bool {
 		return !floor.Contains(s.GTIDs.Minus(x.Disowned)) || s.after().Minus(x.Disowned).Equal(floor)
 	})

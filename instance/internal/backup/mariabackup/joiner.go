@@ -31,7 +31,7 @@ type Joiner struct {
 	Standstill, PrepareLimit time.Duration
 }
 
-// Run downloads, extracts and prepares a copy. After an error the content of Dir is worthless.
+// Run downloads, extracts and prepares a copy. After an error the content of Dir is unusable.
 func (j Joiner) Run(ctx context.Context) error {
 	if err := j.download(ctx); err != nil {
 		return err

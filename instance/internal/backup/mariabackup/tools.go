@@ -51,7 +51,7 @@ func (l Login) optionFile() (*os.File, error) {
 }
 
 // Stream writes a consistent copy of the running local server in the xbstream format. It blocks commits for a moment at
-// the end, and for that it waits for commits that are in progress. After an error the output is worthless.
+// the end, and for that it waits for commits that are in progress. After an error the output is unusable.
 func (t Tools) Stream(ctx context.Context, login Login, out io.Writer) error {
 	options, err := login.optionFile()
 	if err != nil {
@@ -121,7 +121,7 @@ func (t Tools) Extract(ctx context.Context, in io.Reader, dir string) error {
 	return cmp.Or(p.wait(ctx), err)
 }
 
-// trackedReader tells a read error apart from a write error in io.Copy.
+// trackedReader distinguishes a read error from a write error in io.Copy.
 type trackedReader struct {
 	io.Reader
 	err error

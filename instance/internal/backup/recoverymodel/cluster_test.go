@@ -151,7 +151,7 @@ func (c *cluster) pruneTimeline() {
 	c.timeline, _ = c.timeline.Prune(needed...)
 }
 
-// commit executes a statement on the primary. stamp is the session's time.
+// commit executes a statement on the primary. stamp is the session's timestamp.
 func (c *cluster) commit(id transactionID, stamp time.Time, statement string) {
 	w, before := c.world, c.primary.state
 	time.Sleep(time.Millisecond)

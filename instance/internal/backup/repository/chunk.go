@@ -45,7 +45,7 @@ func (r *Repository) Seal(c format.Chunk, events []byte) (Sealed, error) {
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
 	}
-	// Insert works in place where the body has room to spare, which keeps one copy of it in memory.
+	// Insert works in place if the body has spare capacity, which keeps one copy of it in memory.
 	return Sealed{Chunk: c, object: slices.Insert(body, 0, header...)}, nil
 }
 

@@ -1,4 +1,5 @@
-// Package repository reads and writes one archive in a store. Package archive has the formats and makes the decisions.
+// Package repository reads and writes one archive in a store. Package format defines the formats and makes the
+// decisions.
 //
 // Invariants:
 //

@@ -113,7 +113,7 @@ func unreadable(err error) bool {
 
 func (i *Inspector) examine(ctx context.Context, v *inventory, bases []format.Manifest, spans []format.Span) (format.Findings, error) {
 	for key, fault := range i.faults {
-		if fault.Cause == protocol.CauseObjectMissing { // The listing tells.
+		if fault.Cause == protocol.CauseObjectMissing { // The listing shows a missing object.
 			delete(i.faults, key)
 		}
 	}

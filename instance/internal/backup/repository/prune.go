@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Prune applies the retention policy. It records what expires now, and deletes what expired more than archive.Grace ago
+// Prune applies the retention policy. It records what expires now, and deletes what expired more than format.Grace ago
 // and what failed backups and demoted primaries left behind. Without a readable index it deletes no chunk.
 func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.Time) (protocol.PruneResult, error) {
 	var result protocol.PruneResult

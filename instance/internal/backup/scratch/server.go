@@ -226,7 +226,7 @@ func (s *Server) Restart(ctx context.Context, options ...string) error {
 	return err
 }
 
-// Kill stops the server at once, if it still runs. Its data is then worthless.
+// Kill stops the server at once, if it still runs. Its data is then unusable.
 func (s *Server) Kill() {
 	_ = s.process.Kill()
 	<-s.process.Gone()

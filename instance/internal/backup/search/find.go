@@ -61,7 +61,7 @@ func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.Fin
 func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protocol.FindAnswer, err error) {
 	histories := a.Content.Histories()
 	if a.inherited != nil {
-		histories = histories[:1] // A GTID set does not tell which history it is from.
+		histories = histories[:1] // A GTID set does not show which history it is from.
 	}
 	for _, c := range histories {
 		older, err := a.findIn(ctx, c, q)

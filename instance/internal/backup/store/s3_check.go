@@ -35,7 +35,7 @@ func (s *s3) checkWrite(ctx context.Context, key string) error {
 }
 
 // OldVersions returns a warning if the store is a bucket that keeps deleted and overwritten objects under a prefix
-// for ever, so that retention frees nothing. It returns none if the bucket does not reveal its versioning.
+// forever, so that retention frees nothing. It returns none if the bucket does not reveal its versioning.
 func OldVersions(ctx context.Context, s Store, prefix string) (string, error) {
 	bucket, path := bucketOf(s)
 	if bucket == nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // A plain 403 has three meanings: a missing permission, an absent object (Ceph, and Amazon S3 if s3:ListBucket is
-// limited to a prefix), and an object under a retention lock. A listing of the key tells them apart.
+// limited to a prefix), and an object under a retention lock. A listing of the key distinguishes them.
 
 // listed reports whether an object exists. A key sorts before all others that it is a prefix of, so one entry is enough.
 func (s *s3) listed(ctx context.Context, key string) (bool, error) {

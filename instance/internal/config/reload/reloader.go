@@ -82,7 +82,7 @@ type Options struct {
 	Settled func() bool
 	// PauseRole waits for the role's running step and blocks the next one until resume is called.
 	PauseRole func(ctx context.Context) (resume func(), err error)
-	// Applied is told the variables of each reload. Changed is called when Report has changed.
+	// Applied receives the variables of each reload. Changed is called when Report has changed.
 	Applied func(variables []string)
 	Changed func()
 	Log     logr.Logger
@@ -185,7 +185,7 @@ func (r *Reloader) pass(ctx context.Context) (failures int, err error) {
 	}
 	if stored.Request != w.Request {
 		stored.Request = w.Request
-		// In memory in any case, or a full volume would repeat the request for ever.
+		// Keep it in memory in any case, or a full volume would repeat the request forever.
 		err = errors.Join(err, stored.write(r.o.Record))
 		r.update(func() { r.record = &stored })
 	}
@@ -213,7 +213,7 @@ func (r *Reloader) load() (record, error) {
 	return stored, err
 }
 
-// advance makes one attempt. The error is one that a later attempt may not meet.
+// advance makes one attempt. It returns an error only for a failure that may be transient.
 func (r *Reloader) advance(ctx context.Context, w Wanted, before result) (result, error) {
 	now := result{Target: w.Target, outcome: protocol.ReloadPending, failures: before.failures}
 	variables, err := r.attempt(ctx, w)

@@ -1,10 +1,10 @@
-// Package upgrade is the instance manager's side of server upgrades. Guard keeps a server off data that it cannot open,
-// and Inspector reports what would block a change of series.
+// Package upgrade is the instance manager's side of server upgrades. Guard keeps a server from starting on data that it
+// cannot open, and Inspector reports what would block a change of series.
 //
 // Invariants:
 //
 //   - The recorded version is that of a server that has accepted connections on the data. A server that fails earlier,
 //     on an option for example, therefore does not prevent a return to the previous image.
-//   - Data without a recorded version are not judged. mysqld has its own check.
+//   - Data without a recorded version is not checked. mysqld has its own check.
 //   - Nothing is read from the server unless a rollout is open, and a report never waits for a reading.
 package upgrade

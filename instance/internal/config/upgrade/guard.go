@@ -50,8 +50,8 @@ func (g *Guard) Answered() {
 	g.Record()
 }
 
-// Record writes the version if the server has answered and the data are complete. Call it when provisioning ends: the
-// server that served new data answered before they were complete.
+// Record writes the version if the server has accepted connections and the data is complete. Call it when provisioning
+// ends: on new data the server accepts connections before the data is complete.
 func (g *Guard) Record() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -65,7 +65,7 @@ func (g *Guard) Record() {
 	}
 }
 
-// DataVersion is the version of the server that last answered on the data; empty if unknown.
+// DataVersion is the version of the server that last accepted connections on the data; empty if unknown.
 func (g *Guard) DataVersion() string {
 	if version := g.recorded.Load(); version != nil {
 		return *version

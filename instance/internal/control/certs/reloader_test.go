@@ -113,7 +113,7 @@ func TestAHalfWrittenPairIsNotUsed(t *testing.T) {
 	}
 }
 
-// What is wrong with the server's certificate, which may be a person's, must not cut the manager off.
+// A broken server certificate, which may be user-provided, must not make the manager unreachable.
 func TestABrokenCertificateOfTheServerKeepsNobodyFromTheControlAPI(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	first, second := pki.Issue(t, "c-1"), pki.Issue(t, "c-2")
@@ -140,7 +140,7 @@ func TestABrokenCertificateOfTheServerKeepsNobodyFromTheControlAPI(t *testing.T)
 	})
 }
 
-// While one authority takes the place of another, both are trusted: by the control API, by peers and by the server.
+// During a CA rotation the control API, the peer client and mysqld trust both CAs.
 func TestWhatIsTrustedBesidesTheOwnAuthorityIsTrustedAtOnce(t *testing.T) {
 	former, next := mysqltest.NewPKI(t), mysqltest.NewPKI(t)
 	m := agenttest.NewMounts(t, former, "c-1")
@@ -158,7 +158,7 @@ func TestWhatIsTrustedBesidesTheOwnAuthorityIsTrustedAtOnce(t *testing.T) {
 			return err
 		}
 		defer conn.Close()
-		// A server of TLS 1.3 refuses a client after the client's handshake is done.
+		// A TLS 1.3 server refuses a client only after the client's handshake has finished.
 		if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: c-1\r\n\r\n"); err != nil {
 			return err
 		}

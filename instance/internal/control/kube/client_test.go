@@ -59,7 +59,7 @@ func TestUpdatesAreConditional(t *testing.T) {
 	}
 }
 
-// An operator may keep more in the status than the managers of Pods that were made by an earlier one know.
+// A newer operator may keep status fields that the managers of older Pods do not know.
 func TestAPromotionIsWrittenAndNothingElse(t *testing.T) {
 	k, s := newKube(t)
 	s.Change(func(c *api.Cluster) {
@@ -163,7 +163,7 @@ func TestACallThatIsNotAnsweredEndsInTime(t *testing.T) {
 	if d := time.Since(started); d > 2*time.Second {
 		t.Errorf("took %s", d)
 	}
-	// The next call does not go down the connection of the one before.
+	// The next request does not reuse the connection of the one that timed out.
 	s.Hang(false)
 	if _, err := k.Lease(t.Context()); err != nil {
 		t.Error(err)

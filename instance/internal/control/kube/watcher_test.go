@@ -28,7 +28,7 @@ func TestAClusterIsNeverReplacedByAnOlderOne(t *testing.T) {
 		}
 		w.Accept(at("100", "c-1"), now.Now())
 		w.Accept(at("105", "c-2"), 0)
-		w.Accept(at("99", "c-9"), 0) // a watch that is behind; 105 is not below 99 as text only
+		w.Accept(at("99", "c-9"), 0) // a late watch event; 99 sorts after 105 only as text
 		if got := w.Cluster().Status.CurrentPrimary; got != "c-2" {
 			t.Errorf("primary %q", got)
 		}
@@ -40,8 +40,7 @@ func TestAClusterIsNeverReplacedByAnOlderOne(t *testing.T) {
 		if w.Age() != time.Minute {
 			t.Errorf("age %s", w.Age())
 		}
-		// A consistent read that began later than what is known is the truth, whatever its version: the API
-		// server's data may have been restored.
+		// A consistent read that began after the cached one wins, whatever its version: etcd may have been restored.
 		w.Accept(at("50", "c-3"), now.Now())
 		if got := w.Cluster().Status.CurrentPrimary; got != "c-3" || w.Age() != 0 {
 			t.Errorf("primary %q, age %s", got, w.Age())
@@ -49,14 +48,14 @@ func TestAClusterIsNeverReplacedByAnOlderOne(t *testing.T) {
 	})
 }
 
-// A request for a watch that was lost on its way is not waited for without end.
+// A watch request that is lost in the network must time out.
 func TestAWatchThatDoesNotBeginIsOpenedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)
 		w.api.Outage(false, true)
 		w.start()
 		time.Sleep(time.Second)
-		w.api.Outage(false, false) // the requests that hang do so for good
+		w.api.Outage(false, false) // requests that already hang keep hanging
 		time.Sleep(openTimeout + maxRewatch)
 		synctest.Wait()
 		if w.watcher.Cluster() == nil || w.lease.Load() == nil {
@@ -78,7 +77,7 @@ func TestWatchesThatEndAtOnceAreOpenedLessAndLess(t *testing.T) {
 	})
 }
 
-// An API server that hangs, or somebody between it and us, keeps the connection and says nothing.
+// A hung API server, or a proxy in front of it, keeps the connection open and sends nothing.
 func TestAWatchThatBringsNothingIsOpenedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)

@@ -17,7 +17,7 @@ func TestASlowReaderMissesLinesButNotTheLast(t *testing.T) {
 	}
 }
 
-// The operator is to keep readers from a replica on which somebody wrote.
+// The operator must stop routing reads to a replica with errant transactions.
 func TestThatSomebodyWroteToAReplicaIsToldAtOnce(t *testing.T) {
 	const uuidA, uuidB = "aaaaaaaa-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000002"
 	told := func(executed string) string {
@@ -36,7 +36,7 @@ func TestThatSomebodyWroteToAReplicaIsToldAtOnce(t *testing.T) {
 	}
 }
 
-// A replica without its source tries for ever.
+// A replica that has lost its source keeps trying to reconnect.
 func TestAnotherAttemptToConnectIsNoNews(t *testing.T) {
 	trying := func(attempt string) *protocol.MySQL {
 		return &protocol.MySQL{Replication: &protocol.Replication{IORunning: true, IOErrno: 2003, IOError: "This was attempt " + attempt + "/100000000. Message: Can't connect"}}

@@ -26,7 +26,7 @@ type Loop struct {
 	history history
 	// replicating is held by a step that starts or stops replication threads, and by Pause.
 	replicating *semaphore.Weighted
-	// hurried is set by a second signal. mayExit is set once the server may stop for good.
+	// hurried is set by a second signal. mayExit is set once the server may stop without a restart.
 	hurried atomic.Bool
 	mayExit clock.Signal
 
@@ -158,7 +158,8 @@ func (l *Loop) applierLocked(ctx context.Context) bool {
 	return locked
 }
 
-// refusedWriters looks once in pace.RestPause. While their route is stale, such clients come back at once.
+// refusedWriters checks only once per pace.RestPause, because such clients reconnect at once while their route is
+// stale.
 func (l *Loop) refusedWriters(ctx context.Context) bool {
 	now := l.o.Clock.Now()
 	if now < l.writersDue {

@@ -40,7 +40,7 @@ type Options struct {
 	// Ordered and Grace are those of stop.Options.
 	Ordered func(context.Context) (bool, error)
 	Grace   time.Duration
-	// Abandon ends provisioning. Disconnect closes the connections to mysqld for good.
+	// Abandon aborts provisioning. Disconnect permanently closes the connections to mysqld.
 	Abandon, Disconnect func()
 
 	Log logr.Logger
@@ -53,7 +53,7 @@ type Instance interface {
 	Running() bool
 	// Serving returns a context that also ends with the running mysqld.
 	Serving(ctx context.Context) (context.Context, context.CancelFunc)
-	// Leave makes Running false for good.
+	// Leave makes Running return false from now on.
 	Leave()
 }
 

@@ -26,7 +26,7 @@ const readView = `SELECT MEMBER_ID, VIEW_ID,
  IF(MEMBER_ID = @@global.server_uuid, COUNT_TRANSACTIONS_IN_QUEUE + COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE, 0)
  FROM performance_schema.replication_group_member_stats LIMIT 100`
 
-// view is what only replication_group_member_stats tells.
+// view is the part of the state that only replication_group_member_stats has.
 type view struct {
 	id protocol.ViewID
 	// members are the server UUIDs.

@@ -23,7 +23,8 @@ import (
 // ErrDown is the error of every request during an outage.
 var ErrDown = errors.New("the API server is down")
 
-// API is an API server with one Cluster and one Lease. Updates are conditional, and watches are told.
+// API is an in-process API server with one Cluster and one Lease. Updates are conditional and reach the watches. It
+// uses no socket, so it works in a synctest bubble; package apitest is for tests of the HTTP client.
 type API struct {
 	Mu            sync.Mutex
 	version       int
@@ -31,17 +32,17 @@ type API struct {
 	StoredCluster *api.Cluster
 	down          bool
 	hanging       bool
-	// podStopping is written in the Pod.
+	// podStopping is whether the Pod is being deleted.
 	podStopping bool
 	Latency     func() time.Duration
-	Lost        int // answers to successful updates that are lost
+	Lost        int // how many responses to successful updates are dropped
 	Renewals    []time.Duration
 	clock       clock.Clock
 	watches     map[*watch.RaceFreeFakeWatcher]string
 	OnUpdate    func(*api.Cluster)
-	OnWrite     func() // when an update of the Cluster arrives, before it is looked at
+	OnWrite     func() // called when an update of the Cluster arrives, before the version check
 	OnWatch     func(*watch.RaceFreeFakeWatcher)
-	OnLease     func() // before the answer to an update of the Lease
+	OnLease     func() // called before the response to an update of the Lease
 }
 
 // NewAPI returns an API with a Cluster of three instances and a free Lease.
@@ -54,7 +55,7 @@ func NewAPI(c clock.Clock) *API {
 	return a
 }
 
-// call is the way to the API server and back: it may take time, fail or never answer.
+// call simulates the network round trip, which may be slow, fail or hang.
 func (a *API) call(ctx context.Context) error {
 	a.Mu.Lock()
 	latency, hanging, down := a.Latency, a.hanging, a.down
@@ -133,7 +134,7 @@ func (a *API) StoreLease(l *coordinationv1.Lease) {
 	a.send("Lease", watch.Modified, a.StoredLease.DeepCopy())
 }
 
-// Hold makes somebody the holder, as if it had acquired the lease.
+// Hold sets the holder, as if that Pod had acquired the lease.
 func (a *API) Hold(holder string) *coordinationv1.Lease {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
@@ -175,7 +176,7 @@ func (a *API) PodStopping(ctx context.Context, _, _ string) (bool, error) {
 	return a.podStopping, err
 }
 
-// Present is the Cluster as it is, for reading only.
+// Present returns the stored Cluster. Callers must not modify it.
 func (a *API) Present() *api.Cluster {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
@@ -213,7 +214,7 @@ func (a *API) storeCluster(status *api.ClusterStatus) {
 	a.send("Cluster", watch.Modified, a.StoredCluster.DeepCopy())
 }
 
-// Change is what the operator or a user writes.
+// Change updates the status, as the operator or a user would.
 func (a *API) Change(f func(*api.ClusterStatus)) {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
@@ -222,7 +223,7 @@ func (a *API) Change(f func(*api.ClusterStatus)) {
 	a.storeCluster(status)
 }
 
-// Specify is what a user writes.
+// Specify updates the spec, as a user would.
 func (a *API) Specify(f func(*api.ClusterSpec)) {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()
@@ -281,7 +282,7 @@ func (a *API) EndWatches() {
 	clear(a.watches)
 }
 
-// Unwatched changes the Cluster while no watch hears of it.
+// Unwatched changes the Cluster without notifying the watches.
 func (a *API) Unwatched(change func(*api.Cluster)) {
 	a.Mu.Lock()
 	defer a.Mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Clock is the time of the bubble that a test runs in, plus what a machine slept meanwhile.
+// Clock is the time of the test's synctest bubble, plus the time for which the node was suspended.
 type Clock struct {
 	start time.Time
 	slept atomic.Int64
@@ -22,10 +22,10 @@ func (c *Clock) Now() time.Duration {
 	return time.Since(c.start) + time.Duration(c.slept.Load())
 }
 
-// Suspend is a machine that sleeps: no timer advances, the clock does.
+// Suspend simulates a suspended node: the clock advances, but no timer does.
 func (c *Clock) Suspend(d time.Duration) { c.slept.Add(int64(d)) }
 
-// Background runs something until the test ends.
+// Background runs the functions until the test ends.
 func Background(t *testing.T, runs ...func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Voters answers for the other instances; without answers nobody does.
+// Voters responds for the other instances. An instance without an entry in Answers is unreachable.
 type Voters struct {
 	Mu       sync.Mutex
 	Clock    clock.Clock
@@ -20,7 +20,7 @@ type Voters struct {
 	Attached []string
 	Latency  time.Duration
 	Asked    []time.Duration
-	// live, when set, answers instead; reached is for its use.
+	// Live, if set, responds instead of Answers. Reached is for its use.
 	Reached atomic.Bool
 	Live    func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool)
 }
@@ -42,7 +42,7 @@ func (v *Voters) Vouch(ctx context.Context, instance string, q protocol.VouchQue
 	return a, ctx.Err()
 }
 
-// Confirm makes the given instances vouch from now on, and no other.
+// Confirm makes only the given instances confirm the lease from now on.
 func (v *Voters) Confirm(instances ...string) {
 	v.Mu.Lock()
 	defer v.Mu.Unlock()
@@ -52,7 +52,7 @@ func (v *Voters) Confirm(instances ...string) {
 	}
 }
 
-// Say makes one instance answer so.
+// Say sets the response of one instance.
 func (v *Voters) Say(a protocol.VouchAnswer) {
 	v.Mu.Lock()
 	defer v.Mu.Unlock()
@@ -73,7 +73,7 @@ func (v *Voters) Replicas(context.Context) ([]string, error) {
 	return v.Attached, nil
 }
 
-// Switch is a dead man's switch that only remembers.
+// Switch is a watchdog that only records its deadline.
 type Switch struct {
 	Mu     sync.Mutex
 	at     time.Duration // 0 when disarmed

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// Mount is a directory as the kubelet makes it: a link "..data" to the present version.
+// Mount is a directory in the kubelet's format: the link "..data" points to the current version.
 type Mount struct {
 	t       *testing.T
 	Dir     string
@@ -19,7 +19,7 @@ type Mount struct {
 // NewMount returns an empty Mount.
 func NewMount(t *testing.T) *Mount { return &Mount{t: t, Dir: t.TempDir()} }
 
-// Write makes a new version with the content of these files, by their names in the mount.
+// Write creates a new version. files maps each name in the mount to the file with its content.
 func (m *Mount) Write(files map[string]string) {
 	m.t.Helper()
 	m.version++
@@ -53,13 +53,13 @@ func ManagerFiles(p mysqltest.Pair, ca string) map[string]string {
 	return map[string]string{"tls.crt": p.Cert, "tls.key": p.Key, "ca.crt": ca}
 }
 
-// Mounts are all that a Pod has.
+// Mounts are all certificate mounts of a Pod.
 type Mounts struct {
 	Manager, Server, Replication, Trust *Mount
 	Trusted                             string
 }
 
-// NewMounts is those of an instance of that name.
+// NewMounts returns the mounts of the named instance.
 func NewMounts(t *testing.T, pki *mysqltest.PKI, name string) *Mounts {
 	t.Helper()
 	m := &Mounts{Manager: NewMount(t), Server: NewMount(t), Replication: NewMount(t), Trust: NewMount(t), Trusted: filepath.Join(t.TempDir(), "trusted")}

@@ -34,7 +34,7 @@ type Server struct {
 	calls   map[string]int
 }
 
-// New serves a Cluster, and its Lease with nobody as the holder, until the test ends.
+// New serves a Cluster and its Lease, which has no holder, until the test ends.
 func New(t testing.TB, cluster api.Cluster) *Server {
 	t.Helper()
 	s := &Server{t: t, changed: make(chan struct{}), version: 1000, cluster: cluster, calls: map[string]int{}, pods: map[string]metav1.ObjectMeta{}}
@@ -51,10 +51,10 @@ func New(t testing.TB, cluster api.Cluster) *Server {
 	return s
 }
 
-// Config is for a client.
+// Config returns the configuration for a client.
 func (s *Server) Config() *rest.Config { return &rest.Config{Host: s.http.URL} }
 
-// Hang makes the server answer nothing any more, or answer again.
+// Hang makes the server stop responding, or respond again.
 func (s *Server) Hang(hangs bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,17 +62,17 @@ func (s *Server) Hang(hangs bool) {
 	s.tell()
 }
 
-// Disconnect ends all connections.
+// Disconnect closes all connections.
 func (s *Server) Disconnect() { s.http.CloseClientConnections() }
 
-// Calls is how many requests there were, as "GET lease" or "PATCH cluster".
+// Calls counts the requests of one kind, such as "GET lease" or "PATCH cluster".
 func (s *Server) Calls(what string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.calls[what]
 }
 
-// Status is the Cluster's.
+// Status returns the Cluster's status.
 func (s *Server) Status() api.ClusterStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,7 @@ func (s *Server) Change(f func(*api.Cluster)) {
 	s.tell()
 }
 
-// SetPod makes a Pod known, with its metadata alone.
+// SetPod adds a Pod that has only metadata.
 func (s *Server) SetPod(m metav1.ObjectMeta) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +113,7 @@ func (s *Server) Lease() coordinationv1.Lease {
 	return *s.lease.DeepCopy()
 }
 
-// ChangeLease writes the Lease as somebody else does.
+// ChangeLease writes the Lease as another client would.
 func (s *Server) ChangeLease(f func(*coordinationv1.Lease)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,7 +127,7 @@ func (s *Server) next() string {
 	return strconv.Itoa(s.version)
 }
 
-// tell wakes the watches.
+// notify wakes the watches.
 func (s *Server) tell() {
 	close(s.changed)
 	s.changed = make(chan struct{})
@@ -149,7 +149,7 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// call counts, and never answers while the server hangs.
+// call counts a request, and never responds while the server hangs.
 func (s *Server) call(what string, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
@@ -157,7 +157,7 @@ func (s *Server) call(what string, next http.HandlerFunc) http.HandlerFunc {
 		hangs := s.hangs
 		s.mu.Unlock()
 		if hangs {
-			// Only once its body was read is it noticed that the client has gone.
+			// net/http notices that the client has disconnected only after the body was read.
 			_, _ = io.Copy(io.Discard, r.Body)
 			<-r.Context().Done()
 			return
@@ -173,7 +173,7 @@ func (s *Server) get(w http.ResponseWriter, object func() (any, string)) {
 	write(w, http.StatusOK, o)
 }
 
-// patchStatus takes the one kind of patch that an instance sends.
+// patchStatus accepts only the kind of patch that an instance sends.
 func (s *Server) patchStatus(w http.ResponseWriter, r *http.Request) {
 	if kind := r.Header.Get("Content-Type"); kind != string(types.MergePatchType) {
 		failure(w, http.StatusUnsupportedMediaType, metav1.StatusReasonUnsupportedMediaType, "not a merge patch: "+kind)
@@ -219,7 +219,7 @@ func (s *Server) putLease(w http.ResponseWriter, r *http.Request) {
 	write(w, http.StatusOK, &s.lease)
 }
 
-// watch begins with the present object. Of several changes at once the last is told.
+// watch starts with the current object. Of several simultaneous changes it sends only the last.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, name string, object func() (any, string)) {
 	q := r.URL.Query()
 	if q.Get("watch") == "" || q.Get("fieldSelector") != "metadata.name="+name || q.Get("resourceVersion") != "" {

@@ -12,21 +12,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Disk is an ext4 file system in a file, mounted through a loop device: a machine's disk, whose power can be cut.
+// Disk is an ext4 file system in a file, mounted through a loop device. It models a node's disk, whose power can be
+// cut.
 //
-// What programs write stays in this machine's memory until the inner file system gives it to the loop device, as it stays
-// in a real machine's memory until the disk has it. CutPower keeps what the device was given, and nothing else.
+// Writes stay in the page cache until the inner file system passes them to the loop device, as they would on a real
+// node. CutPower keeps only what the device has received.
 //
-// What this cannot show: a disk that forgets what it was given and was not told to flush. All that reached the device
-// counts as kept, so real disks may lose more; what is lost here is lost there.
+// It does not model a disk that loses unflushed writes from its own cache. Everything that reached the device is kept,
+// so a real disk loses at least as much, and possibly more.
 type Disk struct {
 	image, mount string
 }
 
-// diskSize leaves room for the data of an empty server, twice. The file has holes.
+// diskSize fits the data of an empty server twice. The file is sparse.
 const diskSize = 512 << 20
 
-// New makes a disk with the content of a folder. The test is skipped where there cannot be one.
+// New creates a disk with the content of a directory. It skips the test if the machine cannot provide one.
 func New(t *testing.T, content, mount string) *Disk {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -52,7 +53,7 @@ func New(t *testing.T, content, mount string) *Disk {
 	return d
 }
 
-// Copy is another disk with the same content, mounted in the same place until the test's end at the latest.
+// Copy returns another disk with the same content. It is mounted at the same path, at most until the test ends.
 func (d *Disk) Copy(t *testing.T) *Disk {
 	t.Helper()
 	c := &Disk{image: d.image + ".copy", mount: d.mount}
@@ -62,8 +63,8 @@ func (d *Disk) Copy(t *testing.T) *Disk {
 	return c
 }
 
-// CutPower ends all writing to the device at once, as it is when the power is cut. What the file system has not written it
-// never will, its journal included.
+// CutPower stops all writes to the device at once, as a power loss does. The file system never writes what is still
+// pending, including its journal.
 func (d *Disk) CutPower(t *testing.T) {
 	t.Helper()
 	root, err := os.Open(d.mount)
@@ -77,13 +78,13 @@ func (d *Disk) CutPower(t *testing.T) {
 	}
 }
 
-// Remount mounts what was on the device when CutPower was called. Nothing may run on it any more.
+// Remount mounts what was on the device when CutPower was called. No process may still use the disk.
 func (d *Disk) Remount(t *testing.T) {
 	t.Helper()
 	after := d.image + ".after"
-	// cp asks where the file has holes. What is just being given its blocks could be taken for one.
+	// cp looks for holes in the file, and could mistake a range whose blocks are still being allocated for one.
 	Shell(t, "sync "+d.image)
-	Shell(t, "cp --sparse=always "+d.image+" "+after) // before anything can be written by unmounting
+	Shell(t, "cp --sparse=always "+d.image+" "+after) // before the unmount can write anything
 	Shell(t, "umount "+d.mount)
 	Shell(t, "mv "+after+" "+d.image)
 	Shell(t, "mount -o loop "+d.image+" "+d.mount)
@@ -95,7 +96,7 @@ func (d *Disk) Remove() {
 	_ = os.Remove(d.image)
 }
 
-// Shell runs one command, whose words have no blanks in them.
+// Shell runs one command. Its arguments must not contain spaces.
 func Shell(t *testing.T, command string) {
 	t.Helper()
 	if out, ok := run(t.Context(), strings.Fields(command)...); !ok {

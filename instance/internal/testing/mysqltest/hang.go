@@ -15,8 +15,8 @@ import (
 	"github.com/onsi/gomega"
 )
 
-// Hang stops the server's process until resume is called or the test ends. A thread that runs on another
-// core when the signal is sent goes on for a moment, long enough to answer a query: Hang returns when every thread stands still.
+// Hang stops the server's process until resume is called or the test ends. It returns only when every thread has
+// stopped, because a thread on another core keeps running for a moment after the signal, long enough to answer a query.
 func (s *Server) Hang(t testing.TB) (resume func()) {
 	t.Helper()
 	pid := s.Supervisor.State().Pid
@@ -28,7 +28,7 @@ func (s *Server) Hang(t testing.TB) (resume func()) {
 	return resume
 }
 
-// moving are the threads of a process that are not stopped.
+// runningThreads returns the threads of a process that are not stopped.
 func moving(pid int) ([]string, error) {
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	if err != nil {
@@ -41,7 +41,7 @@ func moving(pid int) ([]string, error) {
 	for _, task := range tasks {
 		stat, err := os.ReadFile(task)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
-			continue // it ended since
+			continue // the thread has exited
 		}
 		if err != nil {
 			return nil, err

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Measure repeats something, and tells beside the time what the processors do for it, here and in each of the servers.
+// Measure runs a benchmark, and also reports the CPU time of this process and of each server.
 func Measure(b *testing.B, do func(), servers ...*Server) {
 	b.Helper()
 	b.ReportAllocs()
@@ -33,7 +33,7 @@ func Measure(b *testing.B, do func(), servers ...*Server) {
 	}
 }
 
-// ownCPU is what this process has used of the processors.
+// ownCPU returns the CPU time that this process has used.
 func ownCPU(b *testing.B) time.Duration {
 	b.Helper()
 	var r syscall.Rusage
@@ -41,7 +41,7 @@ func ownCPU(b *testing.B) time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// cpu is what the server has used of the processors, in hundredths of a second.
+// cpu returns the CPU time that the server has used, with a resolution of 10 ms.
 func (s *Server) cpu(b *testing.B) time.Duration {
 	b.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.Supervisor.State().Pid))

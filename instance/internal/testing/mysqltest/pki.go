@@ -14,7 +14,7 @@ import (
 // ReplicationSubject is the subject of the replication certificate, as the server writes it.
 const ReplicationSubject = "/CN=cnmsql-replication"
 
-// PKI is a certificate authority with its file.
+// PKI is a CA with its certificate file.
 type PKI struct {
 	// CA is the path of its certificate.
 	CA string
@@ -26,7 +26,7 @@ type PKI struct {
 // Pair is the paths of a certificate and its key.
 type Pair struct{ Cert, Key string }
 
-// NewPKI makes an authority.
+// NewPKI creates a CA.
 func NewPKI(t testing.TB) *PKI {
 	t.Helper()
 	p := &PKI{dir: t.TempDir(), authority: pkitest.New(t, "test-ca")}
@@ -34,13 +34,13 @@ func NewPKI(t testing.TB) *PKI {
 	return p
 }
 
-// Issue makes a certificate for 127.0.0.1 and localhost, for both sides of a connection.
+// Issue creates a client and server certificate for 127.0.0.1 and localhost.
 func (p *PKI) Issue(t testing.TB, commonName string) Pair {
 	t.Helper()
 	return p.Renew(t, commonName, 0)
 }
 
-// Renew is Issue with another end of validity; 0 is in a day.
+// Renew is Issue with another validity period; 0 means one day.
 func (p *PKI) Renew(t testing.TB, commonName string, validity time.Duration) Pair {
 	t.Helper()
 	own := p.authority.Issue(t, pkitest.Leaf{
@@ -50,7 +50,7 @@ func (p *PKI) Renew(t testing.TB, commonName string, validity time.Duration) Pai
 	return Pair{Cert: p.write(t, commonName+".crt", own.Certificate), Key: p.write(t, commonName+".key", own.Key)}
 }
 
-// Spoil makes the file of a certificate unreadable for the server.
+// Spoil corrupts a certificate file, so that the server cannot read it.
 func (p *PKI) Spoil(t testing.TB, commonName string) {
 	t.Helper()
 	p.write(t, commonName+".crt", []byte("no certificate"))

@@ -20,7 +20,7 @@ import (
 // RootVariable is the environment variable that names the root filesystem.
 const RootVariable = "CNMSQL_MYSQL_ROOT"
 
-// Root is the folder with the server; the test is skipped when there is none.
+// Root returns the directory with the server. It skips the test if there is none.
 func Root(t testing.TB) string {
 	t.Helper()
 	root := os.Getenv(RootVariable)
@@ -30,7 +30,7 @@ func Root(t testing.TB) string {
 	return root
 }
 
-// Flavor is what the server in Root says it is.
+// Flavor returns the flavor and version of the server in Root.
 func Flavor(t testing.TB) flavor.Server {
 	t.Helper()
 	Root(t)
@@ -60,7 +60,7 @@ var detect = sync.OnceValues(func() (flavor.Server, error) {
 	return flavor.Detect(text.String())
 })
 
-// Reaper is the one of this process.
+// Reaper returns the reaper of this process.
 var Reaper = sync.OnceValue(func() *mysqld.Reaper { return mysqld.NewReaper(logr.Discard()) })
 
 // mariadbNames are MariaDB's programs by MySQL's names, which its images lack.
@@ -92,12 +92,13 @@ func Command(root, program string, args ...string) mysqld.Command {
 	}, args)}
 }
 
-// Mysqld is the server with an option file.
+// Mysqld returns the command that runs the server with an option file.
 func Mysqld(root, cnf string) mysqld.Command {
 	return MysqldWith(root, "--defaults-file="+cnf, "--bind-address=127.0.0.1")
 }
 
-// MysqldWith is the server with these arguments, and those by which it finds its files in the root filesystem.
+// MysqldWith returns the command that runs the server with these arguments. It adds those that locate its files in the
+// root filesystem.
 func MysqldWith(root string, args ...string) mysqld.Command {
 	share := locate(root, "usr/share/mariadb", "usr/share/mysql")
 	c := Command(root, "usr/sbin/mysqld", args...)
@@ -112,7 +113,8 @@ func MysqldWith(root string, args ...string) mysqld.Command {
 	return c
 }
 
-// Log adds its lines to the test's log when the test is over, so that why it failed stands before them, not among hundreds.
+// Log adds its lines to the test's log only when the test is over, so that a failure is printed before them and not
+// among hundreds of lines.
 func Log(t testing.TB, name string) logr.Logger {
 	var mu sync.Mutex
 	var lines strings.Builder

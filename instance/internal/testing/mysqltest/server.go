@@ -30,7 +30,7 @@ var Accounts = provision.Accounts{
 	ReplicationSubject: ReplicationSubject,
 }
 
-// small keeps a server's memory and its start small.
+// small reduces a server's memory use and start time.
 var small = map[string]string{
 	"innodb_buffer_pool_size":                                  "64M",
 	"loose_innodb_redo_log_capacity":                           "32M",
@@ -57,7 +57,7 @@ var small = map[string]string{
 	"performance_schema_hosts_size":                            "10",
 }
 
-// Small returns the parameters that keep the memory and the start of the server in Root small.
+// Small returns the parameters that reduce the memory use and start time of the server in Root.
 func Small(t testing.TB) map[string]string {
 	t.Helper()
 	out := maps.Clone(small)
@@ -80,7 +80,7 @@ type Options struct {
 	Untuned bool
 	// Plugins are the declared ones.
 	Plugins []string
-	// PKI signs its certificate; nil makes an authority for this server alone.
+	// PKI signs the server's certificate. If it is nil, the server gets its own CA.
 	PKI *PKI
 	// MySQL are further options of the connection.
 	MySQL mysql.Options
@@ -103,7 +103,7 @@ type Server struct {
 	Interrupts atomic.Int64
 }
 
-// New prepares a server without data. It does not run yet; it ends with the test.
+// New prepares a server without data. It does not run yet, and is stopped when the test ends.
 func New(t testing.TB, name string, o Options) *Server {
 	t.Helper()
 	s := &Server{Root: Root(t), Name: name, Port: freePort(t), PKI: o.PKI, Reaper: Reaper()}
@@ -124,7 +124,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	m.Socket, m.User = s.Socket, Accounts.Control.User
 	m.Password = func() (string, error) { return Accounts.Control.Password, nil }
 	m.KeepUsers = []string{Accounts.Replication.User}
-	m.Timeout = cmp.Or(m.Timeout, time.Minute) // a test does not fail because its server is slow
+	m.Timeout = cmp.Or(m.Timeout, time.Minute) // a slow server must not fail a test
 	m.Interrupt = func(thread int) error {
 		s.Interrupts.Add(1)
 		return s.Supervisor.Interrupt(thread)
@@ -138,7 +138,7 @@ func New(t testing.TB, name string, o Options) *Server {
 		Prepare: func(context.Context) (mysqld.Command, error) { return s.Command(), nil },
 		Ready:   s.SQL.WaitReady,
 		BeforeStop: func(ctx context.Context) {
-			// As for an instance, this only saves time: the server may be slow, or ending by itself.
+			// As in an instance, this only saves time. It can fail if the server is slow or is already exiting.
 			if err := s.SQL.PrepareStop(ctx); err != nil {
 				m.Log.Error(err, "preparing the stop")
 			}
@@ -158,7 +158,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	return s
 }
 
-// Start makes a server from the template and waits until it answers.
+// Start creates a server from the template and waits until it accepts connections.
 func Start(t testing.TB, name string, o Options) *Server {
 	t.Helper()
 	s := New(t, name, o)
@@ -167,7 +167,7 @@ func Start(t testing.TB, name string, o Options) *Server {
 	return s
 }
 
-// Run starts the server and waits until it answers.
+// Run starts the server and waits until it accepts connections.
 func (s *Server) Run(t testing.TB) {
 	t.Helper()
 	s.Supervisor.Start()
@@ -203,7 +203,7 @@ func (s *Server) writeCnf(t testing.TB, o Options) {
 	check(t, os.WriteFile(s.Cnf, []byte(text), 0o600))
 }
 
-// Source is this server for a replica with the given replication certificate.
+// Source returns the settings for replicating from this server with the given client certificate.
 func (s *Server) Source(client Pair) mysql.Source {
 	return mysql.Source{
 		Host: "127.0.0.1", Port: uint16(s.Port),
@@ -212,7 +212,7 @@ func (s *Server) Source(client Pair) mysql.Source {
 	}
 }
 
-// Follow replicates from a source, whatever this server holds.
+// Follow replicates from a source, whatever transactions this server has.
 func (s *Server) Follow(ctx context.Context, source mysql.Source) error {
 	m, err := s.SQL.Read(ctx)
 	if err != nil {
@@ -221,31 +221,31 @@ func (s *Server) Follow(ctx context.Context, source mysql.Source) error {
 	return s.SQL.Follow(ctx, source, m.Held())
 }
 
-// DB is a client's connections as root through the socket.
+// DB connects as root through the socket.
 func (s *Server) DB(t testing.TB) *sql.DB {
 	t.Helper()
 	return s.Local(t, "root", Accounts.Root)
 }
 
-// Control is connections as the control account. On MariaDB only that account may set read_only.
+// Control connects as the control account. On MariaDB only that account may set read_only.
 func (s *Server) Control(t testing.TB) *sql.DB {
 	t.Helper()
 	return s.Local(t, Accounts.Control.User, Accounts.Control.Password)
 }
 
-// Local is connections through the socket.
+// Local connects through the socket.
 func (s *Server) Local(t testing.TB, user, password string) *sql.DB {
 	t.Helper()
 	return s.connect(t, "unix", s.Socket, user, password, nil)
 }
 
-// Client is connections over TCP with TLS.
+// Client connects over TCP with TLS.
 func (s *Server) Client(t testing.TB, user, password string) *sql.DB {
 	t.Helper()
 	return s.connect(t, "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port), user, password, &tls.Config{InsecureSkipVerify: true}) // #nosec G402 -- a server of this test
 }
 
-// Replica is connections as a replica makes them, with its certificate.
+// Replica connects as a replica does, with its certificate.
 func (s *Server) Replica(t testing.TB, client Pair) *sql.DB {
 	t.Helper()
 	certificate, err := tls.LoadX509KeyPair(client.Cert, client.Key)
@@ -278,7 +278,7 @@ func (s *Server) Exec(t testing.TB, statements ...string) {
 	}
 }
 
-// Query is the one value of a query as root.
+// Query runs a query as root and returns its only value.
 func (s *Server) Query(t testing.TB, query string) string {
 	t.Helper()
 	db := s.DB(t)
@@ -290,11 +290,11 @@ func (s *Server) Query(t testing.TB, query string) string {
 	return v.String
 }
 
-// ports counts those that this process has given out.
+// ports counts the ports that this process has allocated.
 var ports atomic.Int32
 
-// freePort is one that nobody listens on, and that nobody gets meanwhile: neither another test process nor, as the kernel
-// gives higher ones, somebody who asks for any.
+// freePort returns an unused port that stays free. No other test process takes it, and it is below the kernel's
+// ephemeral range.
 func freePort(t testing.TB) int {
 	t.Helper()
 	for range 100 {

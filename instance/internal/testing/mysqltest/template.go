@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-// FromTemplate gives the server the data of an initialised empty one, with a server_uuid of its own.
+// FromTemplate gives the server an empty, initialized data directory with its own server_uuid.
 func (s *Server) FromTemplate(t testing.TB) {
 	t.Helper()
 	check(t, copyDir(s.template(t), s.Layout.Data))
@@ -28,14 +28,14 @@ func (s *Server) FromTemplate(t testing.TB) {
 	}
 }
 
-// template is the data directory that all others are copied from. Test processes that run at once make it once.
+// template returns the data directory that all others are copied from. Concurrent test processes create it only once.
 func (s *Server) template(t testing.TB) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	check(t, err)
 	info, err := os.Stat(locate(s.Root, "usr/sbin/mariadbd", "usr/sbin/mysqld"))
 	check(t, err)
-	// The first number is that of what provision.Initialise makes: to be raised when it makes something else.
+	// The first number is the version of what provision.Initialise creates. Raise it when that changes.
 	key := sha256.Sum256(fmt.Appendf(nil, "3 %s %d %d %+v %v", s.Root, info.Size(), info.ModTime().UnixNano(), Accounts, Small(t)))
 	dir := filepath.Join(cache, "cnmsql", "mysqltest", fmt.Sprintf("%x", key[:8]))
 	check(t, os.MkdirAll(dir, 0o750))

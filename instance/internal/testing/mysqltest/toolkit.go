@@ -12,7 +12,7 @@ import (
 // ToolkitVariable is the environment variable that names an unpacked percona-toolkit.
 const ToolkitVariable = "CNMSQL_PERCONA_TOOLKIT"
 
-// PerconaTool is a program of percona-toolkit, run by this machine's perl; the test is skipped when there is none.
+// PerconaTool runs a program of percona-toolkit with this machine's perl. It skips the test if the toolkit is missing.
 func PerconaTool(t testing.TB, name string, args ...string) mysqld.Command {
 	t.Helper()
 	root := os.Getenv(ToolkitVariable)
@@ -26,7 +26,7 @@ func PerconaTool(t testing.TB, name string, args ...string) mysqld.Command {
 	return mysqld.Command{
 		Args: append([]string{"perl", filepath.Join(root, "usr/bin", name)}, args...),
 		Dir:  t.TempDir(),
-		// Nothing of what its user has configured.
+		// Ignore the user's configuration.
 		Env: []string{
 			"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "PERL5LIB=" + strings.Join(modules, ":"),
 			"LD_LIBRARY_PATH=" + lib, "MARIADB_PLUGIN_DIR=" + filepath.Join(lib, "libmariadb3/plugin"),

@@ -9,19 +9,19 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// Beats judges how long ago the source last sent something.
+// Beats measures how long ago the source last sent an event or a heartbeat.
 //
-// The server's own clock says it exactly, as long as nobody sets that clock back. Then the age would be
-// negative, and a source that is silent for an hour would look alive for as long. In that case it is
-// counted by the monotonic clock from when the sign of life was first seen here.
+// The server's clock gives the exact age, unless it is set back. The age would then be negative, and an unreachable
+// source would look alive for as long as the clock was set back. In that case Beats counts on the monotonic clock, from
+// when it first saw the event.
 type Beats struct {
 	mu   sync.Mutex
 	mark string
 	seen time.Time
 }
 
-// Age is in milliseconds, -1 when the source never sent anything. micros is the server's figure, mark
-// changes with every sign of life.
+// Age returns milliseconds, or -1 if the source has never sent anything. micros is the age that the server reports.
+// mark changes with every event or heartbeat.
 func (b *Beats) Age(micros, mark string, now time.Time) (int64, error) {
 	n, err := strconv.ParseInt(micros, 10, 64)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// defaultChannel is the row of the one channel that is ours, nil when none is configured.
+// defaultChannel returns the row of the default channel, the only one that the operator manages, or nil if it is not
+// configured.
 func defaultChannel(columns flavor.ReplicaColumns, list []map[string]string) map[string]string {
 	for _, r := range list {
 		if r[columns.Channel] == "" && r[columns.SourceHost] != "" {
@@ -52,7 +53,7 @@ func channelState(columns flavor.ReplicaColumns, show map[string]string) (*proto
 	return r, nil
 }
 
-// Runs reads whether a thread of a replica runs. A receiver that tries to connect does.
+// Runs parses whether a replication thread is running. A receiver that is still connecting counts as running.
 func Runs(text string) (bool, error) {
 	switch text {
 	case "Yes", "Connecting", "Preparing":

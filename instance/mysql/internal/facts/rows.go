@@ -24,7 +24,7 @@ func collect(rows *sql.Rows) ([][]map[string]string, error) {
 	}
 }
 
-// Row reads the present row by column names; NULL is absent.
+// Row returns the current row by column name. NULL columns are omitted.
 func Row(rows *sql.Rows) (map[string]string, error) {
 	names, err := rows.Columns()
 	if err != nil {

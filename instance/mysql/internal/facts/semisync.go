@@ -12,14 +12,14 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// The variables that decide whether a commit, and what a replica acknowledges, is on disk by then.
+// The variables that decide whether a commit is durable when it returns, and a relay log event when it is acknowledged.
 const (
 	SyncBinlog   = "sync_binlog"
 	FlushLog     = "innodb_flush_log_at_trx_commit"
 	SyncRelayLog = "sync_relay_log"
 )
 
-// SemiSync reads what the server has of it: without a plugin its variables are not there, and its numbers 0.
+// SemiSync parses the server's semi-sync state. Without the plugin its variables are missing, and the numbers are 0.
 func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protocol.SemiSync, error) {
 	v := map[string]string{}
 	for _, list := range [][]map[string]string{variables, status} {
@@ -68,8 +68,8 @@ func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protoco
 	}, unread
 }
 
-// outsiders are the servers that acknowledge commits and are no instances: they replicate with an account of their own. What such a
-// one acknowledges alone may be lost with the primary.
+// externalAckers returns the external replicas that acknowledge commits. They are not instances, and replicate with
+// their own account. A commit that only such a replica has acknowledged may be lost with the primary.
 func (f *Reader) outsiders(ctx context.Context) (all []string, err error) {
 	rows, err := f.DB.QueryContext(ctx, f.Dialect.Replication.Acknowledgers)
 	if err != nil {

@@ -60,8 +60,8 @@ func (f *Reader) replication(show, status map[string]string) (*protocol.Replicat
 	return r, err
 }
 
-// Globals is an error where the server says something that is not understood: it is not to be taken for writable, or for
-// something else that it is not.
+// Globals parses the global variables. An unexpected value is an error, so that the server is never mistaken for
+// writable, or for being in any other state.
 func Globals(d *flavor.Dialect, r map[string]string) (*protocol.MySQL, error) {
 	m := &protocol.MySQL{ServerUUID: r["uuid"]}
 	if m.ServerUUID == "" {
@@ -86,8 +86,8 @@ func Globals(d *flavor.Dialect, r map[string]string) (*protocol.MySQL, error) {
 	return m, nil
 }
 
-// workersError is what the applier stopped at, from the worker that met it: the coordinator only says that there was
-// something. Empty where no worker has an error, or it cannot be read.
+// workersError returns the error that stopped the applier. It reads the worker's error, because the coordinator only
+// reports that there was one. It is empty if no worker has an error, or the query fails.
 func (f *Reader) workersError(ctx context.Context) (text string) {
 	err := f.DB.QueryRowContext(ctx, f.Dialect.Replication.WorkerError).Scan(&text)
 	if err != nil {

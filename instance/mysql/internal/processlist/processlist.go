@@ -132,8 +132,8 @@ func (l *List) IsClient(c Session) bool {
 	return !l.IsReplica(c) && c.Command != "Daemon"
 }
 
-// runsEvent tells a scheduled event whose definer is the control account from the manager's own sessions, which have no
-// user database. On MariaDB such an event could write on a read-only server.
+// runsEvent distinguishes a scheduled event whose definer is the control account from the manager's own sessions, which
+// have no user database. On MariaDB such an event could write on a read-only server.
 func (c Session) runsEvent() bool {
 	return c.Command == "Connect" && c.Database != "" && c.Database != "information_schema"
 }

@@ -93,8 +93,8 @@ func Options(c *api.Cluster) mycnf.Archiving {
 	return mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(a.MaxBinlogSizeMB) << 20}
 }
 
-// setRetention applies the archiving options, or takes them back, without a restart. It never touches a server that
-// has not had them.
+// setRetention applies or reverts the archiving options without a restart. It never touches a server that has not had
+// them.
 func (p *Purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
 	options := Options(c)
 	own := c.ForInstance(p.Instance).Spec.MySQL

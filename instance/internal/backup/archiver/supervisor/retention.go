@@ -11,8 +11,8 @@ import (
 
 // applyRetention sets the variables that differ in the running server, and reports whether none is left to set.
 //
-// mysqld deadlocks for good if SET GLOBAL max_binlog_size runs while START REPLICA starts its threads. So the size is
-// left alone after a start, where my.cnf has set it, and a change waits until the server has settled in its role.
+// mysqld deadlocks permanently if SET GLOBAL max_binlog_size runs while START REPLICA starts its threads. So the size
+// is left alone after a start, where my.cnf has set it, and a change waits until the server has settled in its role.
 func (p *Purger) applyRetention(ctx context.Context, want mycnf.BinlogRetention) (done bool, err error) {
 	have, err := p.ReadRetention(ctx)
 	if err != nil {

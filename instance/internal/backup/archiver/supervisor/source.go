@@ -197,7 +197,7 @@ func (a *Source) Status() *protocol.Archive {
 		r = protocol.Archive{}
 	}
 	if generation != 0 && r.State == nil && (r.Check == nil || r.Check.Generation != generation) {
-		r.Check = &protocol.StoreCheck{Generation: generation} // It tells this manager from one that never checks.
+		r.Check = &protocol.StoreCheck{Generation: generation} // An empty check distinguishes this manager from one that never checks.
 	}
 	r.PurgedUncovered = branch.Plain(a.purgedUncovered)
 	return &r
