@@ -54,7 +54,7 @@ func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 			return result.RequeueAfter
 		}
 		// Its last word, that it acknowledges, is a moment old. The manager tells of the stall within half a second, see
-		// TestCommitsThatWaitInVainAreToldWithinHalfASecond.
+		// TestStalledCommitsAreReportedWithinHalfASecond.
 		semi.Stalled, m.silent = true, []string{"c1-3"}
 		if next := again(); next == 0 {
 			t.Error("it is not looked at again")

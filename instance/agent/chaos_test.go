@@ -150,7 +150,7 @@ var vouched int
 
 // Under any fault, the server is never writable while a rival may be. After a period without faults, an instance
 // accepts writes.
-func TestThereIsNeverASecondWriterAndSoonAFirst(t *testing.T) {
+func TestRandomFaultsNeverCauseTwoWritersAndWritesResume(t *testing.T) {
 	served, taken, asked := 0, 0, 0
 	for seed := range uint64(25) {
 		synctest.Test(t, func(t *testing.T) {

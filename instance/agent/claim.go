@@ -17,7 +17,7 @@ const claimTries = 4
 
 // withPeerQuery runs a step and queries the peers' GTID sets in parallel, because the next decision needs them and
 // clients are waiting. If the step fails, it does not wait for the responses.
-func (l *Loop) asking(ctx context.Context, m *moment, step func() error) error {
+func (l *Loop) withPeerQuery(ctx context.Context, m *moment, step func() error) error {
 	if p := m.facts.Peers; p != nil && p.SinceLease {
 		return step()
 	}
@@ -37,7 +37,7 @@ func (l *Loop) stopReceiver(ctx context.Context, m *moment) error {
 	if t := m.intent.Transition; t == nil || t.To != l.o.Name || t.Kind != role.Failover || !m.facts.Lease.Mine {
 		return stop()
 	}
-	return l.asking(ctx, m, stop)
+	return l.withPeerQuery(ctx, m, stop)
 }
 
 // claim records this instance as the primary in the Cluster's status, conditional on the version that it has just read.

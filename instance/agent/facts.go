@@ -51,8 +51,8 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	return i
 }
 
-// whom returns the peers to query. A replica compares itself only with the primary.
-func whom(c *api.Cluster, i role.Intent, instance string) []string {
+// peersToQuery returns the peers to query. A replica compares itself only with the primary.
+func peersToQuery(c *api.Cluster, i role.Intent, instance string) []string {
 	if t := i.Transition; i.CurrentPrimary == "" || i.CurrentPrimary == instance || (t != nil && t.To == instance) {
 		return kube.OtherInstances(c, instance)
 	}

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestWhatTheOperatorHasMarkedOfAPeerIsKnown(t *testing.T) {
+func TestPeersCarryTheirRecordedDivergence(t *testing.T) {
 	held := func(instance string) protocol.Report {
 		return protocol.Report{Instance: instance, MySQL: &protocol.MySQL{Executed: gtids(t, uuidA+":1-9,"+uuidB+":1")}}
 	}
@@ -21,7 +21,7 @@ func TestWhatTheOperatorHasMarkedOfAPeerIsKnown(t *testing.T) {
 	}
 }
 
-func TestAnInstanceKnowsThatItIsLeaving(t *testing.T) {
+func TestIntentShowsScaleDown(t *testing.T) {
 	for name, s := range map[string]api.ClusterStatus{
 		"it is being taken out":              {LeavingInstance: "c1-3", InstanceNames: []string{"c1-1", "c1-2", "c1-3"}},
 		"it was, and its Pod is still there": {InstanceNames: []string{"c1-1", "c1-2"}},
@@ -38,7 +38,7 @@ func TestAnInstanceKnowsThatItIsLeaving(t *testing.T) {
 
 // A single instance that is scaled up and gets semi-sync in the same change keeps accepting writes while its replicas
 // are cloned.
-func TestCommitsBeginToWaitOnlyWhenSomebodyCanAcknowledge(t *testing.T) {
+func TestCommitsWaitOnlyOnceAReplicaCanAcknowledge(t *testing.T) {
 	for _, tc := range []struct {
 		name       string
 		durability api.DataDurability
@@ -62,7 +62,7 @@ func TestCommitsBeginToWaitOnlyWhenSomebodyCanAcknowledge(t *testing.T) {
 	}
 }
 
-func TestOperatorAndInstancesAgreeOnWhetherAChangeOfPrimaryIsUnderWay(t *testing.T) {
+func TestOperatorAndInstancesAgreeOnPendingTransition(t *testing.T) {
 	c := &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c1-1", CurrentPrimaryGeneration: 3}}
 	for generation := int64(1); generation <= 6; generation++ {
 		c.Status.PrimaryTransition = &api.PrimaryTransition{Attempt: "a", Kind: api.TransitionSwitchover, From: "c1-1", To: "c1-2", Generation: generation}

@@ -22,7 +22,7 @@ func (w *world) fence(on bool) {
 	w.settle()
 }
 
-func TestAFencedPrimaryHandsOverAndStopsItsServer(t *testing.T) {
+func TestFencedPrimaryHandsOverAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -52,7 +52,7 @@ func TestAFencedPrimaryHandsOverAndStopsItsServer(t *testing.T) {
 	})
 }
 
-func TestAFencedPrimaryWaitsALittleForAReplicaThatHoldsEverything(t *testing.T) {
+func TestFencedPrimaryWaitsBrieflyForCaughtUpReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -73,7 +73,7 @@ func TestAFencedPrimaryWaitsALittleForAReplicaThatHoldsEverything(t *testing.T) 
 	})
 }
 
-func TestAFencedServerThatHangsIsKilled(t *testing.T) {
+func TestHungFencedServerIsKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -95,7 +95,7 @@ func TestAFencedServerThatHangsIsKilled(t *testing.T) {
 
 // A commit that waits for disk space keeps the server from becoming read-only, and no replica can be promoted
 // meanwhile.
-func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
+func TestFencedServerThatStaysWritableIsKilled(t *testing.T) {
 	for _, full := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -124,7 +124,7 @@ func TestAFencedServerThatDoesNotCloseIsKilled(t *testing.T) {
 }
 
 // A hung disk keeps the server from becoming read-only, and the killed process from exiting.
-func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
+func TestLeaseIsLeftToOthersIfKilledServerLingers(t *testing.T) {
 	for name, end := range map[string]func(*world){
 		"it is fenced":       func(w *world) { w.fence(true) },
 		"its Pod is stopped": func(w *world) { w.stop() },
@@ -155,7 +155,7 @@ func TestAServerThatOutlivesItsKillLeavesTheLeaseToOthers(t *testing.T) {
 }
 
 // A mysqld that runs during provisioning is not the instance's server yet.
-func TestAFenceLeavesTheMakingOfDataAlone(t *testing.T) {
+func TestFencingDoesNotStopProvisioningServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()

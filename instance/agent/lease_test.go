@@ -14,7 +14,7 @@ import (
 
 // The previous manager's deadlines and its server ended with it. A Lease that still names the Pod starts no new
 // deadlines.
-func TestAManagerThatIsStartedAgainWhileCutOffGainsNoTimeToWrite(t *testing.T) {
+func TestRestartDuringPartitionDoesNotExtendLease(t *testing.T) {
 	for name, c := range map[string]struct{ seen, vouched bool }{
 		"it reaches nobody":                        {},
 		"it has just seen the Lease with its name": {seen: true},
@@ -51,7 +51,7 @@ func TestAManagerThatIsStartedAgainWhileCutOffGainsNoTimeToWrite(t *testing.T) {
 	}
 }
 
-func TestAPrimaryWithoutAWatchdogGivesUpItsRole(t *testing.T) {
+func TestPrimaryWithoutWatchdogStepsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &agenttest.Switch{}
 		w := newWorld(t, func(o *holder.Options) { o.Switch = s })
@@ -83,7 +83,7 @@ func TestAPrimaryWithoutAWatchdogGivesUpItsRole(t *testing.T) {
 
 // The operator elects once an instance that the holder depends on reports that it is not confirming the lease. The
 // holder's round of requests has ended before that.
-func TestAnInstanceTellsWhetherAnotherMayWriteByItsWord(t *testing.T) {
+func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 	if leaseTimes.Word < leaseTimes.Promise+protocol.RefreshTimeout {
 		t.Errorf("a word counts for %s, and what is asked for then may have been read %s before", leaseTimes.Word, protocol.RefreshTimeout)
 	}
@@ -119,7 +119,7 @@ func TestAnInstanceTellsWhetherAnotherMayWriteByItsWord(t *testing.T) {
 }
 
 // With all its parts running, the instance stays writable through the outage and reports why.
-func TestAPrimaryServesThroughAnOutageOfTheAPIServer(t *testing.T) {
+func TestPrimaryStaysWritableDuringAPIOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -151,7 +151,7 @@ func TestAPrimaryServesThroughAnOutageOfTheAPIServer(t *testing.T) {
 }
 
 // An instance that has seen a primary transition refuses to confirm the lease, so the holder's lease runs out.
-func TestAnInstanceThatSeesATransitionRefuses(t *testing.T) {
+func TestKnownTransitionRefusesLeaseConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -173,7 +173,7 @@ func TestAnInstanceThatSeesATransitionRefuses(t *testing.T) {
 	})
 }
 
-func TestATargetThatHasVouchedWaitsForItsPromise(t *testing.T) {
+func TestTargetWaitsForItsConfirmationToExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()

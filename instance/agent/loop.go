@@ -65,30 +65,30 @@ type Loop struct {
 
 	peers *role.Peers
 	// timeline resolved the GTID sets in peers.
-	timeline  gtid.Timeline
-	asked     time.Duration
-	refusal   *role.Refusal
-	refusedAt time.Duration
-	retryAt   time.Duration // when to retry broken replication; 0 if it is not broken
-	retried   retried
-	primaryAt time.Duration // when this was last seen to be the primary
-	wasOne    bool          // whether it ever was
-	misledDue time.Duration // when to check for stale client sessions again
-	closing   closing
-	silent    clock.Since // mysqld runs but does not respond
-	unclosed  clock.Since // a fenced server is not read-only
-	killed    clock.Since // the server was killed and has not exited
-	handover  clock.Since // a fenced primary is read-only and has released the lease
-	leaving   clock.Since // scaling down takes this instance out
-	attempt   attempt     // of the current primary transition
-	acks      clock.Stall // commits wait for acknowledgements
-	applier   standstill
-	handing   handing // the step-down that is under way
-	reasserts atomic.Int64
-	letGo     atomic.Int64 // until when blocked commits should be released
-	waitKey   string       // the logged wait, without its digits
-	waitSince time.Duration
-	waitPause wait.Backoff
+	timeline      gtid.Timeline
+	asked         time.Duration
+	refusal       *role.Refusal
+	refusedAt     time.Duration
+	retryAt       time.Duration // when to retry broken replication; 0 if it is not broken
+	retried       retried
+	primaryAt     time.Duration // when this was last seen to be the primary
+	wasPrimary    bool          // whether it ever was
+	misroutedDue  time.Duration // when to check for stale client sessions again
+	readOnlyWatch readOnlyWatch
+	unresponsive  clock.Since // mysqld runs but does not respond
+	stillWritable clock.Since // a fenced server is not read-only
+	killed        clock.Since // the server was killed and has not exited
+	handover      clock.Since // a fenced primary is read-only and has released the lease
+	leaving       clock.Since // scaling down takes this instance out
+	attempt       attempt     // of the current primary transition
+	acks          clock.Stall // commits wait for acknowledgements
+	applier       applierStall
+	stepDownRun   stepDownRun // the step-down that is under way
+	reasserts     atomic.Int64
+	releaseUntil  atomic.Int64 // until when blocked commits should be released
+	waitKey       string       // the logged wait, without its digits
+	waitSince     time.Duration
+	waitPause     wait.Backoff
 }
 
 // NewLoop returns a Loop that is not running yet.
@@ -103,7 +103,7 @@ func (l *Loop) Run(ctx context.Context) error { return l.runner.Run(ctx) }
 
 // Wake makes the loop decide again now.
 func (l *Loop) Wake() {
-	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
+	l.stepDownRun.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	l.runner.Wake()
 }
 
@@ -136,7 +136,7 @@ func (l *Loop) steps(ctx context.Context) iter.Seq2[task, error] {
 			if d.Step.Kind == role.Rest || d.Step.Kind == role.Wait {
 				step.Pause = l.idle(&m, d)
 			} else {
-				step.Run = func(ctx context.Context) error { return l.carryOut(ctx, &m, d) }
+				step.Run = func(ctx context.Context) error { return l.runStep(ctx, &m, d) }
 				step.Done = func() { l.remember(&m, d) }
 			}
 			if !yield(step, nil) {
@@ -154,8 +154,8 @@ type live struct {
 	err     error
 }
 
-// aheadLasts is the maximum age of such a read. Reading mysqld in between may have been slow.
-const aheadLasts = time.Second
+// readAheadMaxAge is the maximum age of such a read. Reading mysqld in between may have been slow.
+const readAheadMaxAge = time.Second
 
 // readAhead starts an uncached read after the last step before the server is made writable. It runs in parallel with
 // the read of mysqld, because clients wait for both. It returns nil after any other step.
@@ -174,7 +174,7 @@ func (l *Loop) readAhead(ctx context.Context, m *moment, d role.Decision) <-chan
 // live returns the uncached Cluster, from a recent read-ahead if there is one.
 func (l *Loop) live(ctx context.Context, ahead <-chan live) (*api.Cluster, error) {
 	if ahead != nil {
-		if read := <-ahead; read.err == nil && l.o.Clock.Now()-read.begun <= aheadLasts {
+		if read := <-ahead; read.err == nil && l.o.Clock.Now()-read.begun <= readAheadMaxAge {
 			return read.cluster, nil
 		}
 	}
@@ -213,9 +213,9 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 
 // ask queries the peers that the next decision depends on.
 func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
-	names := whom(m.cluster, m.intent, l.o.Name)
+	names := peersToQuery(m.cluster, m.intent, l.o.Name)
 	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
-	p.Silent = silent(names, p.Answers)
+	p.Silent = unresponsive(names, p.Answers)
 	return p
 }
 

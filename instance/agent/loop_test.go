@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestTheFirstInstanceBecomesThePrimary(t *testing.T) {
+func TestFirstInstanceBecomesPrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.StoredCluster.Status = api.ClusterStatus{InstanceNames: []string{self}}
@@ -35,7 +35,7 @@ func TestTheFirstInstanceBecomesThePrimary(t *testing.T) {
 	})
 }
 
-func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
+func TestSwitchoverTargetAppliesWholeHandoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -75,7 +75,7 @@ func TestASwitchoverIsTakenOverWithEverythingTheOldPrimaryHad(t *testing.T) {
 }
 
 // Clients wait for both the peer query and the claim, so they run in parallel.
-func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
+func TestSwitchoverTargetQueriesPeersDuringClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -106,7 +106,7 @@ func TestTheTargetOfASwitchoverAsksTheOthersWhileItClaimsTheRole(t *testing.T) {
 }
 
 // Connecting to the API server only after the old primary is read-only would add to the write downtime.
-func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T) {
+func TestSwitchoverTargetContactsAPIServerBeforeHandoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -123,7 +123,7 @@ func TestTheTargetOfASwitchoverAsksTheAPIServerOnceBeforeTheHandoff(t *testing.T
 	})
 }
 
-func TestAFailoverTakesNoTimeWhenThereIsNothingToApply(t *testing.T) {
+func TestFailoverWithoutBacklogIsImmediate(t *testing.T) {
 	// The receiver may still be trying to connect to the lost node. Stopping it and querying that node's manager run in
 	// parallel.
 	for _, stop := range []time.Duration{0, 2 * time.Second} {
@@ -147,7 +147,7 @@ func TestAFailoverTakesNoTimeWhenThereIsNothingToApply(t *testing.T) {
 	}
 }
 
-func TestWritesAreOpenedOnlyAfterTheClaimIsStored(t *testing.T) {
+func TestServerIsWritableOnlyAfterClaimIsStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -166,7 +166,7 @@ func TestWritesAreOpenedOnlyAfterTheClaimIsStored(t *testing.T) {
 	})
 }
 
-func TestAClaimWhoseAnswerWasLostIsFoundInTheCluster(t *testing.T) {
+func TestClaimWithLostResponseIsFoundInCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -189,7 +189,7 @@ func TestAClaimWhoseAnswerWasLostIsFoundInTheCluster(t *testing.T) {
 	})
 }
 
-func TestAClaimIsNotHeldUpByAWriteOfSomethingElse(t *testing.T) {
+func TestClaimSurvivesUnrelatedConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -213,7 +213,7 @@ func TestAClaimIsNotHeldUpByAWriteOfSomethingElse(t *testing.T) {
 	})
 }
 
-func TestATransitionThatWasWithdrawnIsNotClaimed(t *testing.T) {
+func TestCancelledTransitionIsNotClaimed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -241,7 +241,7 @@ func TestATransitionThatWasWithdrawnIsNotClaimed(t *testing.T) {
 	})
 }
 
-func TestAPromotionIsRefusedForTheAttemptWhenAnotherHoldsMore(t *testing.T) {
+func TestPromotionIsRefusedIfPeerIsAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -271,7 +271,7 @@ func TestAPromotionIsRefusedForTheAttemptWhenAnotherHoldsMore(t *testing.T) {
 	})
 }
 
-func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
+func TestPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -308,7 +308,7 @@ func TestAPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 	})
 }
 
-func TestAnAbortedSwitchoverGivesTheOldPrimaryItsRoleBack(t *testing.T) {
+func TestAbortedSwitchoverRestoresOldPrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -326,7 +326,7 @@ func TestAnAbortedSwitchoverGivesTheOldPrimaryItsRoleBack(t *testing.T) {
 }
 
 // The second attempt gets the full delay: the time before it does not count.
-func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
+func TestSwitchoverCancelledEarlyDoesNotAffectClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -343,7 +343,7 @@ func TestASwitchoverThatIsCancelledInTimeCostsTheClientsNothing(t *testing.T) {
 }
 
 // Fencing, a shutdown or a failover ends the delay at once.
-func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
+func TestUrgentEventsEndStepDownDelay(t *testing.T) {
 	for name, comes := range map[string]func(*world){
 		"a failover": func(w *world) {
 			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Kind = api.TransitionFailover })
@@ -369,7 +369,7 @@ func TestWhatComesMeanwhileEndsTheTimeThatAPrimaryServesOn(t *testing.T) {
 	}
 }
 
-func TestAPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
+func TestPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // reported as full
@@ -381,7 +381,7 @@ func TestAPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {
 	})
 }
 
-func TestAPrimaryWhoseServerDiedReleasesAndResumes(t *testing.T) {
+func TestCrashedPrimaryReleasesLeaseAndResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -405,7 +405,7 @@ func TestAPrimaryWhoseServerDiedReleasesAndResumes(t *testing.T) {
 	})
 }
 
-func TestAPrimaryThatLostItsTailDoesNotResume(t *testing.T) {
+func TestPrimaryThatLostTransactionsDoesNotResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -426,7 +426,7 @@ func TestAPrimaryThatLostItsTailDoesNotResume(t *testing.T) {
 	})
 }
 
-func TestAPrimaryResumesAfterItsOwnFence(t *testing.T) {
+func TestPrimaryResumesAfterSelfFencing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -455,7 +455,7 @@ func TestAPrimaryResumesAfterItsOwnFence(t *testing.T) {
 	})
 }
 
-func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
+func TestExpiringLeaseKeepsServerReadOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -477,7 +477,7 @@ func TestWritesAreNotOpenedWithALeaseThatRunsOut(t *testing.T) {
 	})
 }
 
-func TestTheAPIServerIsAskedOnceMoreBeforeWritesAreOpened(t *testing.T) {
+func TestClusterIsRereadBeforeServerBecomesWritable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -496,7 +496,7 @@ func TestTheAPIServerIsAskedOnceMoreBeforeWritesAreOpened(t *testing.T) {
 	})
 }
 
-func TestAnswersOfBeforeTheLeaseDoNotCountAsLater(t *testing.T) {
+func TestPeerResponsesFromBeforeLeaseAreNotReused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.keeper.Observe(w.api.Hold(""), 0)
@@ -519,7 +519,7 @@ func TestAnswersOfBeforeTheLeaseDoNotCountAsLater(t *testing.T) {
 	})
 }
 
-func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) {
+func TestAckCountIsSetOnlyOnWritablePrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -566,7 +566,7 @@ func TestTheOperatorSetsTheAcknowledgementsOfAWritablePrimaryOnly(t *testing.T) 
 
 // On the operator's request the primary releases blocked commits. It then becomes writable again without the consent of
 // its peers.
-func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
+func TestPrimaryReleasesBlockedCommitsOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -596,7 +596,7 @@ func TestThePrimaryLetsCommitsGoThatNobodyCanAcknowledge(t *testing.T) {
 }
 
 // A failed step-down leaves the server writable. If it becomes read-only later, that is still an external change.
-func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T) {
+func TestFailedStepDownDoesNotHideExternalReadOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -620,7 +620,7 @@ func TestAFailedStepDownDoesNotHideThatSomebodyElseClosesTheServer(t *testing.T)
 }
 
 // While a large statement is rolled back, SET GLOBAL super_read_only waits for up to an hour, and clients are refused.
-func TestAStepDownEndsWithTheChangeOfPrimaryThatItIsFor(t *testing.T) {
+func TestStepDownIsAbortedWithItsTransition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()

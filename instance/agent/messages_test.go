@@ -29,7 +29,7 @@ func (w *world) logLines() func(message string) (lines []string) {
 	}
 }
 
-func TestTheMessageOfAReassertIsLoggedOncePerReassert(t *testing.T) {
+func TestReassertIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		lines := w.logLines()
@@ -49,7 +49,7 @@ func TestTheMessageOfAReassertIsLoggedOncePerReassert(t *testing.T) {
 	})
 }
 
-func TestTheMessageOfARefusedPrimaryIsLoggedWhenItsRecordCannotBeRead(t *testing.T) {
+func TestRefusedReassertIsLoggedForUnreadablePromotion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		lines := w.logLines()

@@ -38,25 +38,25 @@ func (l *Loop) observe(ctx context.Context) moment {
 		}
 	}
 	l.resolve(&m, &f)
-	f.Closed = l.closedByOther(m.cluster, f.MySQL)
+	f.Closed = l.externallyReadOnly(m.cluster, f.MySQL)
 	f.Lease = l.leaseFacts()
 	now := l.o.Clock.Now()
 	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
-	f.ServerStuck = l.silent.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
-		l.unclosed.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
+	f.ServerStuck = l.unresponsive.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
+		l.stillWritable.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
 	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
-	f.LetGo = int64(now) < l.letGo.Load()
+	f.LetGo = int64(now) < l.releaseUntil.Load()
 	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
 	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
 	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent, now)
-	f.Misled = l.misled(ctx, &f, m.intent, now)
+	f.Misled = l.hasMisroutedClients(ctx, &f, m.intent, now)
 	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
 	f.RetryDue = l.retryDue(f.MySQL, now)
 	if m.intent.CurrentPrimary == l.o.Name {
-		l.wasOne, l.primaryAt = true, now
+		l.wasPrimary, l.primaryAt = true, now
 	}
-	f.LatelyPrimary = l.wasOne && now-l.primaryAt < pace.RoutesLag
+	f.LatelyPrimary = l.wasPrimary && now-l.primaryAt < pace.RoutesLag
 	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
 		l.refusal = nil
 	}

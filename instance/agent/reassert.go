@@ -12,47 +12,47 @@ import (
 
 // readOnlyWatch detects that the server was made read-only externally: this manager made it writable, the same process
 // still runs, and neither a role step nor self-fencing has made it read-only since.
-type closing struct {
+type readOnlyWatch struct {
 	opened   int    // PID of the server that was made writable; 0 once it is read-only
 	fences   uint64 // the self-fencing count at that time
-	byOther  int    // PID of the server that was made read-only externally, or 0
+	external int    // PID of the server that was made read-only externally, or 0
 	recorded bool   // the pending reassert is recorded on the Lease
 }
 
 // externallyReadOnly returns the state of the pending reassert, or nil if the server was not made read-only externally.
-func (l *Loop) closedByOther(cluster *api.Cluster, m *protocol.MySQL) *role.Closed {
-	c := &l.closing
+func (l *Loop) externallyReadOnly(cluster *api.Cluster, m *protocol.MySQL) *role.Closed {
+	c := &l.readOnlyWatch
 	pid := l.o.Instance.State().Pid
 	if c.opened != 0 && m != nil && !m.Writable() {
 		// m was read before the count, so the count includes any self-fencing that m reflects.
 		if c.opened == pid && l.o.Keeper.Fences() == c.fences {
 			l.o.Log.Info("the server was made read-only outside the operator")
-			c.byOther, c.recorded = pid, false
+			c.external, c.recorded = pid, false
 		}
 		c.opened = 0
 	}
-	if c.byOther == 0 || c.byOther != pid {
-		c.byOther = 0
+	if c.external == 0 || c.external != pid {
+		c.external = 0
 		return nil
 	}
 	return &role.Closed{Wait: untilReassert(cluster, l.o.Keeper.Recorded(api.AnnotationReasserted), time.Now()), Recorded: c.recorded}
 }
 
 // trackWritable updates the readOnlyWatch after a successful step.
-func (l *Loop) rememberOpening(done role.StepKind) {
-	c := &l.closing
+func (l *Loop) trackWritable(done role.StepKind) {
+	c := &l.readOnlyWatch
 	switch done {
 	case role.OpenWrites:
-		if c.byOther != 0 {
+		if c.external != 0 {
 			l.reasserts.Add(1)
 		}
-		*c = closing{opened: l.o.Instance.State().Pid, fences: l.o.Keeper.Fences()}
+		*c = readOnlyWatch{opened: l.o.Instance.State().Pid, fences: l.o.Keeper.Fences()}
 	case role.RecordReassert:
 		c.recorded = true
 		l.o.Log.Info(api.LogReassert, "site", l.o.Name)
 	case role.Claim, role.Follow:
 		// The primary role has moved, so making the server writable later is no reassert.
-		c.byOther = 0
+		c.external = 0
 	default:
 	}
 }
@@ -77,7 +77,7 @@ func untilReassert(cluster *api.Cluster, record string, now time.Time) time.Dura
 }
 
 // unresponsive returns the instances that were queried and did not respond.
-func silent(asked []string, answers []role.Peer) []string {
+func unresponsive(asked []string, answers []role.Peer) []string {
 	return slices.DeleteFunc(slices.Clone(asked), func(name string) bool {
 		return slices.ContainsFunc(answers, func(a role.Peer) bool { return a.Instance == name })
 	})

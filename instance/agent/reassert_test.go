@@ -41,7 +41,7 @@ func (w *world) opensWithin(d time.Duration) bool {
 	return false
 }
 
-func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
+func TestExternalReadOnlyIsRevertedAndCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := closed(t)
 		if !w.opensWithin(10 * time.Second) {
@@ -68,7 +68,7 @@ func TestAServerThatSomebodyElseClosedIsOpenedAgainAndCounted(t *testing.T) {
 	})
 }
 
-func TestTheRecordIsWrittenBeforeTheServerIsOpened(t *testing.T) {
+func TestReassertIsRecordedBeforeServerIsWritable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := closed(t)
 		early := false
@@ -83,7 +83,7 @@ func TestTheRecordIsWrittenBeforeTheServerIsOpened(t *testing.T) {
 	})
 }
 
-func TestTheMinimumTimeIsTheFailoverPolicys(t *testing.T) {
+func TestReassertIntervalFollowsFailoverPolicy(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	c := &api.Cluster{}
 	stamp := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339) }
@@ -111,7 +111,7 @@ func TestTheMinimumTimeIsTheFailoverPolicys(t *testing.T) {
 }
 
 // A server that this manager made read-only, or that started read-only, becomes writable at once. That is no reassert.
-func TestOwnClosingsAreNoReassert(t *testing.T) {
+func TestOwnReadOnlyIsNoReassert(t *testing.T) {
 	for name, close := range map[string]func(*world){
 		"a fence": func(w *world) {
 			w.api.Outage(true, false)
@@ -150,7 +150,7 @@ func TestOwnClosingsAreNoReassert(t *testing.T) {
 	}
 }
 
-func TestASilentInstanceHoldsUpTheReassert(t *testing.T) {
+func TestUnreachablePeerDelaysReassert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()

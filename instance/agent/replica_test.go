@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestAServerThatBecameWritableIsDemoted(t *testing.T) {
+func TestWritableReplicaIsDemoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -23,7 +23,7 @@ func TestAServerThatBecameWritableIsDemoted(t *testing.T) {
 	})
 }
 
-func TestAHealthyReplicaIsQuiet(t *testing.T) {
+func TestHealthyReplicaIsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -53,7 +53,7 @@ func TestAHealthyReplicaIsQuiet(t *testing.T) {
 	})
 }
 
-func TestADivergedReplicaDoesNotSpin(t *testing.T) {
+func TestDivergedReplicaDoesNotSpin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -79,7 +79,7 @@ func TestADivergedReplicaDoesNotSpin(t *testing.T) {
 	})
 }
 
-func TestAFormerPrimaryWithoutThePluginToAcknowledgeFollowsAllTheSame(t *testing.T) {
+func TestFormerPrimaryFollowsWithoutSemiSyncPlugin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -100,7 +100,7 @@ func TestAFormerPrimaryWithoutThePluginToAcknowledgeFollowsAllTheSame(t *testing
 	})
 }
 
-func TestAStepThatFailsIsTriedAgainWithPauses(t *testing.T) {
+func TestFailedStepIsRetriedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -120,7 +120,7 @@ func TestAStepThatFailsIsTriedAgainWithPauses(t *testing.T) {
 	})
 }
 
-func TestABrokenChannelIsTriedAgainEveryHalfMinute(t *testing.T) {
+func TestBrokenChannelIsRetriedEvery30Seconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -139,7 +139,7 @@ func TestABrokenChannelIsTriedAgainEveryHalfMinute(t *testing.T) {
 	})
 }
 
-func TestAnOutageOfTheAPIServerDoesNotTouchAReplica(t *testing.T) {
+func TestAPIOutageDoesNotAffectReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()

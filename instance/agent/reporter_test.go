@@ -49,7 +49,7 @@ func (w *world) listen() *listener {
 	return l
 }
 
-func TestAWatchBeginsWithThePresentReport(t *testing.T) {
+func TestStreamStartsWithCurrentReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -62,7 +62,7 @@ func TestAWatchBeginsWithThePresentReport(t *testing.T) {
 	})
 }
 
-func TestAQuietInstanceIsHeardEveryHeartbeat(t *testing.T) {
+func TestIdleInstanceReportsEveryHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -84,7 +84,7 @@ func TestAQuietInstanceIsHeardEveryHeartbeat(t *testing.T) {
 	})
 }
 
-func TestTransactionsAloneAreToldOnceASecond(t *testing.T) {
+func TestGTIDChangesAreReportedOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -105,7 +105,7 @@ func TestTransactionsAloneAreToldOnceASecond(t *testing.T) {
 	})
 }
 
-func TestADeadServerIsToldAtOnce(t *testing.T) {
+func TestDeadServerIsReportedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -127,7 +127,7 @@ func TestADeadServerIsToldAtOnce(t *testing.T) {
 	})
 }
 
-func TestAServerThatDoesNotAnswerHasNoFacts(t *testing.T) {
+func TestUnresponsiveServerHasNoState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -143,7 +143,7 @@ func TestAServerThatDoesNotAnswerHasNoFacts(t *testing.T) {
 	})
 }
 
-func TestAFreshReportIsReadForTheQuestion(t *testing.T) {
+func TestFreshReportRereadsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -167,7 +167,7 @@ func TestAFreshReportIsReadForTheQuestion(t *testing.T) {
 	})
 }
 
-func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
+func TestProvisioningProgressIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		agenttest.Background(t, w.keeper.Run, w.watcher.Run, w.loop.Run, w.reporter.Run)
@@ -189,7 +189,7 @@ func TestAnInstanceThatIsBeingMadeSaysHowFarItIs(t *testing.T) {
 }
 
 // The manager must exit even if its volume hangs.
-func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
+func TestHungFileSystemBlocksNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		answer := make(chan struct{})
@@ -215,7 +215,7 @@ func TestAFileSystemThatDoesNotAnswerHoldsNothingUp(t *testing.T) {
 	})
 }
 
-func TestAVolumeThatTakesNothingForSecondsHangs(t *testing.T) {
+func TestVolumeBlockedForSecondsIsReportedHung(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		disk := make(chan struct{}, 1) // full while the disk hangs

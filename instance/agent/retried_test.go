@@ -10,7 +10,7 @@ import (
 
 // Between the restart and the next occurrence of the error the server looks healthy. The operator would route clients
 // to it, and report a new fault each time.
-func TestAnErrorIsNotForgottenBecauseReplicationWasStartedAgain(t *testing.T) {
+func TestReplicationErrorSurvivesRetry(t *testing.T) {
 	for name, tc := range map[string]struct {
 		later func(*protocol.MySQL)
 		still bool

@@ -55,7 +55,7 @@ func TestRetryPausesDoubleUpToTheLimit(t *testing.T) {
 	}
 }
 
-func TestAPassIsBoundedAndLockBlocksTheNext(t *testing.T) {
+func TestPassIsBoundedAndLockBlocksTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var done atomic.Int64
 		r := startRunner(t, task{Run: func(context.Context) error { return nil }, Done: func() { done.Add(1) }})

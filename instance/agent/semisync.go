@@ -32,7 +32,7 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 }
 
 // releaseRequestTTL is how long a request to release blocked commits stays valid.
-const letGoLasts = 10 * time.Second
+const releaseRequestTTL = 10 * time.Second
 
 // SetSemiSync changes how many acknowledgements a writable primary waits for. It runs between two steps of the role
 // loop. A request to release blocked commits is left to a later step.
@@ -80,6 +80,6 @@ func (l *Loop) SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) 
 
 // ReleaseCommits makes a primary whose commits wait step down and resume. Their clients get an error.
 func (l *Loop) ReleaseCommits() {
-	l.letGo.Store(int64(l.o.Clock.Now()) + int64(letGoLasts))
+	l.releaseUntil.Store(int64(l.o.Clock.Now()) + int64(releaseRequestTTL))
 	l.Wake()
 }

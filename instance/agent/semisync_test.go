@@ -12,7 +12,7 @@ import (
 
 func closeByHand(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true }
 
-func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) {
+func TestPrimaryKeepsAckCountDespiteLateWatch(t *testing.T) {
 	for name, then := range map[string]func(*world){
 		"an earlier request arrives": func(w *world) { w.refuses(1) },
 		"it opens anew":              func(w *world) { w.server.alter(closeByHand) },
@@ -38,7 +38,7 @@ func TestAPrimaryKeepsToAnAnnouncedNumberThatItsWatchHasNotToldOf(t *testing.T) 
 	}
 }
 
-func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T) {
+func TestPrimaryEnablesSemiSyncDespiteLateWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -53,7 +53,7 @@ func TestAPrimaryOpensWithAcknowledgementsThatItsWatchHasNotToldOf(t *testing.T)
 	})
 }
 
-func TestASwitchOffThatWasOvertakenIsNotCarriedOut(t *testing.T) {
+func TestStaleDecisionDoesNotDisableSemiSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()

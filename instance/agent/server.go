@@ -71,10 +71,10 @@ type Server interface {
 type Instance struct {
 	Process
 
-	changed func()
-	mu      sync.Mutex
-	ready   bool
-	making  *protocol.Provision
+	changed  func()
+	mu       sync.Mutex
+	ready    bool
+	progress *protocol.Provision
 
 	// turn is held while the supervisor is stopped or restarted.
 	turn    sync.Mutex
@@ -85,13 +85,13 @@ type Instance struct {
 
 // NewInstance returns an Instance that is not provisioned yet. changed is called whenever provisioning advances.
 func NewInstance(p Process, changed func()) *Instance {
-	return &Instance{Process: p, changed: changed, making: &protocol.Provision{Step: protocol.StepLocking}}
+	return &Instance{Process: p, changed: changed, progress: &protocol.Provision{Step: protocol.StepLocking}}
 }
 
 // Progress records the current provisioning step, or nil if there is none.
 func (i *Instance) Progress(p *protocol.Provision) {
 	i.mu.Lock()
-	i.making = p
+	i.progress = p
 	i.mu.Unlock()
 	i.changed()
 }
@@ -99,7 +99,7 @@ func (i *Instance) Progress(p *protocol.Provision) {
 // Provisioned records that provisioning is complete. From now on the server has a role.
 func (i *Instance) Provisioned() {
 	i.mu.Lock()
-	i.ready, i.making = true, nil
+	i.ready, i.progress = true, nil
 	i.mu.Unlock()
 	i.changed()
 }
@@ -187,7 +187,7 @@ func (i *Instance) Stage() (mysqld.State, *protocol.Provision) {
 	if !i.ready && st.Server != protocol.ServerStopping {
 		st.Server = protocol.ServerProvisioning
 	}
-	return st, i.making
+	return st, i.progress
 }
 
 // ServerFencer stops an instance's server from accepting writes, on behalf of the lease holder.

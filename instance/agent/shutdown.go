@@ -88,10 +88,10 @@ func (s *Shutdown) giveUpRole(order *stop.Order) bool {
 	hasPeers := cluster != nil && len(kube.OtherInstances(cluster, s.o.Name)) > 0 && !s.o.Watcher.Deleted()
 	if writable && hasPeers {
 		s.o.Log.Info("waiting for a switchover", "atMost", smart.String())
-		patience, impatient := order.Patience()
-		defer impatient()
-		s.until(patience, smart, func() bool {
-			return s.unrelieved() || !s.primary(ctx) || s.hangs() || s.noRoom()
+		switchover, cancel := order.SwitchoverWait()
+		defer cancel()
+		s.until(switchover, smart, func() bool {
+			return s.noSwitchoverComes() || !s.primary(ctx) || s.hangs() || s.noRoom()
 		})
 	}
 	s.o.Stopping.StepDown()
@@ -114,9 +114,9 @@ func (s *Shutdown) giveUpRole(order *stop.Order) bool {
 	return readOnly
 }
 
-// unrelieved reports whether no switchover will come: the Cluster is deleted or hibernated, a rollout restarts the
+// noSwitchoverComes reports whether no switchover will come: the Cluster is deleted or hibernated, a rollout restarts the
 // primary in place, or a failover waits.
-func (s *Shutdown) unrelieved() bool {
+func (s *Shutdown) noSwitchoverComes() bool {
 	c := s.o.Watcher.Cluster()
 	return s.o.Watcher.Deleted() || c != nil && (c.Hibernated() || c.RestartsInPlace(s.o.Name) || failoverWaits(c))
 }
@@ -228,10 +228,10 @@ func (s *Shutdown) awaitStep(ctx context.Context) {
 }
 
 // until polls a condition until it is true, for at most bound.
-func (s *Shutdown) until(ctx context.Context, bound time.Duration, so func() bool) {
+func (s *Shutdown) until(ctx context.Context, bound time.Duration, done func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()
-	for !so() && ctx.Err() == nil {
+	for !done() && ctx.Err() == nil {
 		clock.Sleep(ctx, stopPoll)
 	}
 }

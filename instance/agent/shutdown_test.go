@@ -64,7 +64,7 @@ func (e *ending) took() time.Duration {
 	}
 }
 
-func TestAReplicaStopsAtOnce(t *testing.T) {
+func TestReplicaStopsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -77,7 +77,7 @@ func TestAReplicaStopsAtOnce(t *testing.T) {
 }
 
 // A server that gets SIGTERM while it starts replication may wait forever for the thread that it starts.
-func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
+func TestShutdownWaitsForReplicationStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -92,7 +92,7 @@ func TestAServerIsNotStoppedWhileItStartsReplication(t *testing.T) {
 }
 
 // The kubelet signals once, and a signal that reaches PID 1 before it has a handler is lost.
-func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
+func TestDeletionBeforeSignalHandlerStopsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -113,7 +113,7 @@ func TestAStopThatWasOrderedBeforeTheManagerListenedIsObeyed(t *testing.T) {
 }
 
 // The signal of the same deletion may still arrive. It must not count as a second signal.
-func TestTheSignalOfAStopThatIsUnderWayIsNoHurry(t *testing.T) {
+func TestSignalOfKnownDeletionIsNotASecondSignal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -133,7 +133,7 @@ func TestTheSignalOfAStopThatIsUnderWayIsNoHurry(t *testing.T) {
 	})
 }
 
-func TestAStoppingPrimaryWaitsForTheOperatorToMoveTheRole(t *testing.T) {
+func TestStoppingPrimaryWaitsForSwitchover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -154,7 +154,7 @@ func TestAStoppingPrimaryWaitsForTheOperatorToMoveTheRole(t *testing.T) {
 	})
 }
 
-func TestAStoppingPrimaryThatNobodyRelievesStepsDownByItself(t *testing.T) {
+func TestStoppingPrimaryStepsDownWithoutSwitchover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -171,7 +171,7 @@ func TestAStoppingPrimaryThatNobodyRelievesStepsDownByItself(t *testing.T) {
 }
 
 // The operator, which clears finished transitions, may be down as well.
-func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.T) {
+func TestStoppingPrimaryStepsDownDespiteFinishedTransition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -190,7 +190,7 @@ func TestAPrimaryStepsDownThoughTheChangeThatMadeItOneIsStillWritten(t *testing.
 }
 
 // It cannot become writable again, because its Pod is being stopped.
-func TestAStoppingPrimaryThatSomebodyClosedHandsOverAtOnce(t *testing.T) {
+func TestStoppingReadOnlyPrimaryHandsOverAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -209,7 +209,7 @@ func TestAStoppingPrimaryThatSomebodyClosedHandsOverAtOnce(t *testing.T) {
 }
 
 // A node that shuts down stops its Pods within its own time limit, without deleting them.
-func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
+func TestNodeShutdownIsReportedAndShortensWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -226,7 +226,7 @@ func TestAPrimaryWhoseMachineShutsDownTellsSoAndStepsDownSooner(t *testing.T) {
 }
 
 // It keeps the role, and a replica receives everything that it committed.
-func TestThePrimaryOfAHibernatedClusterDoesNotWait(t *testing.T) {
+func TestHibernatingPrimaryDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -245,7 +245,7 @@ func TestThePrimaryOfAHibernatedClusterDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestAPrimaryWithoutOthersDoesNotWait(t *testing.T) {
+func TestSinglePrimaryDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -258,7 +258,7 @@ func TestAPrimaryWithoutOthersDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestALeaseThatCannotBeGivenBackHoldsNoStopUp(t *testing.T) {
+func TestFailedLeaseReleaseDoesNotBlockShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -271,7 +271,7 @@ func TestALeaseThatCannotBeGivenBackHoldsNoStopUp(t *testing.T) {
 	})
 }
 
-func TestAPodOfADeletedClusterWaitsForNobody(t *testing.T) {
+func TestPodOfDeletedClusterDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -286,7 +286,7 @@ func TestAPodOfADeletedClusterWaitsForNobody(t *testing.T) {
 	})
 }
 
-func TestASecondSignalEndsTheWaiting(t *testing.T) {
+func TestSecondSignalEndsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -301,7 +301,7 @@ func TestASecondSignalEndsTheWaiting(t *testing.T) {
 	})
 }
 
-func TestAStoppedPrimaryWaitsForOneReplicaToHoldEverything(t *testing.T) {
+func TestStoppingPrimaryWaitsForOneCaughtUpReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -337,7 +337,7 @@ func TestAStoppedPrimaryWaitsForOneReplicaToHoldEverything(t *testing.T) {
 	})
 }
 
-func TestAServerThatIsNotReadOnlyIsKilledNotStopped(t *testing.T) {
+func TestWritableServerIsKilledNotShutDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -355,7 +355,7 @@ func TestAServerThatIsNotReadOnlyIsKilledNotStopped(t *testing.T) {
 	})
 }
 
-func TestAServerThatAnswersNothingIsKilledSoon(t *testing.T) {
+func TestUnresponsiveServerIsKilledSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -375,7 +375,7 @@ func TestAServerThatAnswersNothingIsKilledSoon(t *testing.T) {
 }
 
 // Commits that wait for disk space keep the server from becoming read-only, so waiting does not help.
-func TestAServerOnAFullVolumeIsKilledSoon(t *testing.T) {
+func TestServerOnFullVolumeIsKilledSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -394,7 +394,7 @@ func TestAServerOnAFullVolumeIsKilledSoon(t *testing.T) {
 	})
 }
 
-func TestTheShutdownStaysWithinTheGracePeriod(t *testing.T) {
+func TestShutdownStaysWithinGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -410,7 +410,7 @@ func TestTheShutdownStaysWithinTheGracePeriod(t *testing.T) {
 	})
 }
 
-func TestTheGraceIsThatOfThePodAndNotWhatTheClusterSaysSince(t *testing.T) {
+func TestGracePeriodComesFromPodNotSpec(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -426,7 +426,7 @@ func TestTheGraceIsThatOfThePodAndNotWhatTheClusterSaysSince(t *testing.T) {
 	})
 }
 
-func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
+func TestStoppingTargetReleasesLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
@@ -450,7 +450,7 @@ func TestATargetThatIsStoppedGivesTheLeaseBack(t *testing.T) {
 }
 
 // A server that fails to start must not hold its Pod for the whole grace period of half an hour.
-func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
+func TestPodWithoutRunningServerStopsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -464,7 +464,7 @@ func TestAPodWhoseServerIsNotRunningEndsAtOnce(t *testing.T) {
 }
 
 // The primary keeps sending committed transactions as long as a replica makes progress.
-func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
+func TestStoppingPrimaryWaitsWhileReplicaCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.primary()
@@ -489,7 +489,7 @@ func TestAStoppedPrimaryWaitsForAReplicaThatComesCloser(t *testing.T) {
 }
 
 // The Pod was force-deleted, and the operator never saw it terminating: it waits for the lease and starts no switchover.
-func TestAStoppingPrimaryReleasesTheLeaseThatAFailoverWaitsFor(t *testing.T) {
+func TestStoppingPrimaryReleasesLeaseForWaitingFailover(t *testing.T) {
 	for _, reason := range []string{api.ReasonLeaseHeld, api.ReasonPrimaryFailed} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)

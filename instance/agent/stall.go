@@ -22,13 +22,13 @@ func acksOverdue(s *clock.Stall, m *protocol.MySQL, timeoutMillis int64, now tim
 	return waited >= time.Duration(timeoutMillis)*time.Millisecond+pace.AckMargin
 }
 
-// standstill measures how long the applier has made no progress on a backlog.
-type standstill struct {
+// applierStall measures how long the applier has made no progress on a backlog.
+type applierStall struct {
 	since    clock.Since
 	executed gtid.Set
 }
 
-func (s *standstill) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
+func (s *applierStall) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
 	if !m.Executed.Equal(s.executed) {
 		s.since, s.executed = clock.Since{}, m.Executed
 	}
@@ -40,7 +40,7 @@ func (s *standstill) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
 func (l *Loop) applierLocked(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
 	promoting := i.Transition != nil && i.Transition.To == l.o.Name && f.Lease.Mine
 	if f.MySQL == nil || !promoting && !i.Awaited && !role.BacklogDelaysFollow(*f, i) {
-		l.applier = standstill{}
+		l.applier = applierStall{}
 		return false
 	}
 	if l.applier.lasts(f.MySQL, now) < pace.ApplierBound {

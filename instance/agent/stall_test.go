@@ -24,7 +24,7 @@ func (w *world) awaitsTwo() *listener {
 func (l *listener) stalled() bool { return l.lines[len(l.lines)-1].MySQL.SemiSync.Stalled }
 
 // A lost replica must be excluded within a second. The operator needs the other half.
-func TestCommitsThatWaitInVainAreToldWithinHalfASecond(t *testing.T) {
+func TestStalledCommitsAreReportedWithinHalfASecond(t *testing.T) {
 	for offset := time.Duration(0); offset < 100*time.Millisecond; offset += 30 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -51,7 +51,7 @@ func TestCommitsThatWaitInVainAreToldWithinHalfASecond(t *testing.T) {
 	}
 }
 
-func TestCommitsThatWaitUnderLoadAreNoStall(t *testing.T) {
+func TestWaitingCommitsUnderLoadAreNoStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		l := w.awaitsTwo()
@@ -65,7 +65,7 @@ func TestCommitsThatWaitUnderLoadAreNoStall(t *testing.T) {
 	})
 }
 
-func TestAPrimaryThatWaitsForOneReplicaDoesNotLook(t *testing.T) {
+func TestNoStallPollingWithOneAck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		l := w.awaitsTwo()
@@ -81,7 +81,7 @@ func TestAPrimaryThatWaitsForOneReplicaDoesNotLook(t *testing.T) {
 }
 
 // A changed timeout takes effect without a restart, and before either side of semi-sync is enabled.
-func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
+func TestChangedAckTimeoutReachesRunningServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -98,7 +98,7 @@ func TestATimeoutThatChangesReachesTheRunningServer(t *testing.T) {
 }
 
 // mysqld would keep them waiting for the timeout that applied when they began, and all other commits behind them.
-func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
+func TestWaitingCommitsObeyNewTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -119,7 +119,7 @@ func TestCommitsThatWaitAlreadyGoOnWhenANewTimeoutIsOver(t *testing.T) {
 
 // Their clients saw them succeed, and the server waits for acknowledgements again at once. A later failover must know
 // of them.
-func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
+func TestUnacknowledgedCommitsAreReportedUntilRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -149,7 +149,7 @@ func TestCommitsThatWereLetGoAreToldUntilThatIsOnRecord(t *testing.T) {
 
 // This happens when a user disables and enables semi-sync, or the plugin falls back to asynchronous replication by
 // itself.
-func TestThatSemiSyncWasOffForAMomentIsTold(t *testing.T) {
+func TestBriefSemiSyncFallbackIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -169,7 +169,7 @@ func TestThatSemiSyncWasOffForAMomentIsTold(t *testing.T) {
 	})
 }
 
-func TestCommitsThatAreAcknowledgedAreNotOverdue(t *testing.T) {
+func TestAcknowledgedCommitsAreNotOverdue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
@@ -188,7 +188,7 @@ func TestCommitsThatAreAcknowledgedAreNotOverdue(t *testing.T) {
 	})
 }
 
-func TestClientsDoNotHoldUpAPromotion(t *testing.T) {
+func TestClientsDoNotBlockPromotion(t *testing.T) {
 	for name, locked := range map[string]bool{"a table that a client has locked": true, "a large transaction": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

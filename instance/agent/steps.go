@@ -36,8 +36,8 @@ func (l *Loop) Pause(ctx context.Context) (resume func(), err error) {
 	return l.runner.Unlock, nil
 }
 
-// carryOut runs one step, unless mysqld has stopped since the decision.
-func (l *Loop) carryOut(ctx context.Context, m *moment, d role.Decision) error {
+// runStep runs one step, unless mysqld has stopped since the decision.
+func (l *Loop) runStep(ctx context.Context, m *moment, d role.Decision) error {
 	if m.facts.ServerRunning && !l.o.Instance.Running() {
 		return fmt.Errorf("%w: mysqld has exited or is about to stop", errStale)
 	}
@@ -84,7 +84,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 		return l.semiSync(ctx, m, d.Step.Kind)
 	case role.Claim:
 		// The peers must be queried before the server is made writable. In a switchover that has not happened yet.
-		return l.asking(ctx, m, func() error { return l.claim(ctx, m, d) })
+		return l.withPeerQuery(ctx, m, func() error { return l.claim(ctx, m, d) })
 	case role.OpenWrites:
 		return l.open(ctx)
 	case role.RecordReassert:
@@ -92,7 +92,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.AdmitClients:
 		return s.AdmitClients(ctx)
 	case role.EndSessions:
-		l.applier = standstill{}
+		l.applier = applierStall{}
 		return s.KillClients(ctx)
 	case role.EndMisled:
 		return s.KillRefusedWriters(ctx)
@@ -104,20 +104,20 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	return fmt.Errorf("unknown step %q", d.Step.Kind)
 }
 
-// handing is a running step-down for a primary transition. The zero value is none.
-type handing struct {
+// stepDownRun is a running step-down for a primary transition. The zero value is none.
+type stepDownRun struct {
 	mu  sync.Mutex
 	end context.CancelFunc
 }
 
-func (h *handing) set(end context.CancelFunc) {
+func (h *stepDownRun) set(end context.CancelFunc) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.end = end
 }
 
 // endIfWithdrawn aborts the step-down if the transition was cancelled.
-func (h *handing) endIfWithdrawn(c *api.Cluster, name string) {
+func (h *stepDownRun) endIfWithdrawn(c *api.Cluster, name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.end != nil && c != nil && c.Status.PendingTransition() == nil && c.Status.CurrentPrimary == name {
@@ -133,9 +133,9 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 	}
 	asked, end := context.WithCancel(ctx)
 	defer end()
-	l.handing.set(end)
-	defer l.handing.set(nil)
-	l.handing.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
+	l.stepDownRun.set(end)
+	defer l.stepDownRun.set(nil)
+	l.stepDownRun.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
 	err := l.demote(asked, s.Reads)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w: the primary transition was cancelled", errStale)
@@ -145,9 +145,9 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 
 // demote makes the server read-only. If the server stays writable, external changes are still detected afterwards.
 func (l *Loop) demote(ctx context.Context, reads bool) error {
-	l.letGo.Store(0)
-	opened := l.closing.opened
-	l.closing.opened = 0
+	l.releaseUntil.Store(0)
+	opened := l.readOnlyWatch.opened
+	l.readOnlyWatch.opened = 0
 	serving, end := l.o.Instance.Serving(ctx)
 	err := l.o.Server.Demote(serving, mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: reads})
 	end()
@@ -159,7 +159,7 @@ func (l *Loop) demote(ctx context.Context, reads bool) error {
 	serving, end = l.o.Instance.Serving(ctx)
 	defer end()
 	if m, readErr := l.o.Server.Read(serving); readErr == nil && m.Writable() {
-		l.closing.opened = opened
+		l.readOnlyWatch.opened = opened
 	}
 	return err
 }
@@ -209,7 +209,7 @@ func (l *Loop) open(ctx context.Context) error {
 // remember records what later decisions need to know about this step.
 func (l *Loop) remember(m *moment, d role.Decision) {
 	now := l.o.Clock.Now()
-	l.rememberOpening(d.Step.Kind)
+	l.trackWritable(d.Step.Kind)
 	switch d.Step.Kind {
 	case role.StartReplica, role.StartApplier, role.Follow:
 		if l.retryAt != 0 {

@@ -109,7 +109,7 @@ func (c *cluster) putBase(r *repository.Repository, donor *member, set gtid.Set)
 	c.api.Change(func(o *api.Cluster) { o.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
 }
 
-func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *testing.T) {
+func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, false)
 	r, m := c.archiveTo(), c.bootstrap()
@@ -186,7 +186,7 @@ func TestArchivingIsTurnedOnAndOffWithoutARestartAndUploadsTheRestAtShutdown(t *
 	c.expectRecovery(r, executed)
 }
 
-func TestANewPrimaryArchivesWhatOnlyTheFormerOneHasLogged(t *testing.T) {
+func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	mysqltest.Extended(t)
 	inNamespaces(t)
 	t.Parallel()

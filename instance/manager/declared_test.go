@@ -6,7 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func TestAccountChangesWaitFromTheStartOfASwitchoverToItsPromotion(t *testing.T) {
+func TestAccountChangesWaitDuringSwitchover(t *testing.T) {
 	cluster := func(transition *api.PrimaryTransition) *api.Cluster {
 		return &api.Cluster{Status: api.ClusterStatus{CurrentPrimaryGeneration: 4, PrimaryTransition: transition}}
 	}

@@ -28,7 +28,7 @@ func (g *testGroup) migratesItsSchema() {
 		setParameter(o, "sql_require_primary_key", "OFF")
 		o.Spec.MySQL.LoadTimeZones = true
 	})
-	is.Eventually(g.primary.variable, groupPatience).WithArguments("sql_require_primary_key").Should(Equal("OFF"))
+	is.Eventually(g.primary.variable, groupTimeout).WithArguments("sql_require_primary_key").Should(Equal("OFF"))
 	g.must(asApp("CREATE TABLE app.migrated (id INT)"))
 	is.Expect(asApp("INSERT INTO app.migrated VALUES (0)")).To(failsWith(refusedByGroup))
 	g.must(asApp("ALTER TABLE app.migrated ADD PRIMARY KEY (id)"))
@@ -36,7 +36,7 @@ func (g *testGroup) migratesItsSchema() {
 	g.primary.awaitTimeZones()
 	executed := g.primary.commit()
 	for _, m := range g.members {
-		m.await("caught up", groupPatience, func(r protocol.Report) bool { return online(r) && r.MySQL.Executed.Contains(executed) })
+		m.await("caught up", groupTimeout, func(r protocol.Report) bool { return online(r) && r.MySQL.Executed.Contains(executed) })
 		is.Expect(m.column("SELECT id FROM app.migrated")).To(ConsistOf("1"))
 		m.awaitTimeZones()
 	}

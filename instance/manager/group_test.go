@@ -23,7 +23,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestNoDataIsCreatedForAGroupThatWasBootstrapped(t *testing.T) {
+func TestNoDataIsCreatedForBootstrappedGroup(t *testing.T) {
 	for _, recovers := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			d, c := recoveringData(t.TempDir())
@@ -41,7 +41,7 @@ func TestNoDataIsCreatedForAGroupThatWasBootstrapped(t *testing.T) {
 }
 
 // The steps share one group, because forming it takes most of the time.
-func TestAGroupThroughItsLife(t *testing.T) {
+func TestGroupLifecycle(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "Group Replication")
 	mysqltest.Extended(t)
 	t.Parallel()
@@ -109,8 +109,8 @@ func (g *testGroup) appliesDeclarations() {
 	other := g.secondary()
 	NewWithT(g.t).Eventually(func() []string {
 		return other.column("SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_NAME = 'disabled_events'")
-	}, groupPatience).ShouldNot(BeEmpty())
-	NewWithT(g.t).Eventually(func() []string { return other.column("SELECT events FROM heartbeat.disabled_events") }, groupPatience).Should(HaveLen(1))
+	}, groupTimeout).ShouldNot(BeEmpty())
+	NewWithT(g.t).Eventually(func() []string { return other.column("SELECT events FROM heartbeat.disabled_events") }, groupTimeout).Should(HaveLen(1))
 	expect(other.column("SELECT User FROM mysql.user")).To(ContainElement("clerk"))
 
 	g.api.Change(func(o *api.Cluster) {
@@ -118,7 +118,7 @@ func (g *testGroup) appliesDeclarations() {
 		setParameter(o, "group_replication_member_expel_timeout", "1")
 	})
 	for _, m := range g.members {
-		r := m.await("reloaded", groupPatience, func(r protocol.Report) bool {
+		r := m.await("reloaded", groupTimeout, func(r protocol.Report) bool {
 			return r.Server.Reload != nil && r.Server.Reload.Revision == m.watcher.Cluster().Revision() &&
 				m.watcher.Cluster().Spec.MySQL.Parameters["wait_timeout"] != "" && r.Server.Reload.Outcome != protocol.ReloadPending
 		})
@@ -137,7 +137,7 @@ func (g *testGroup) switchesOver() {
 		g.mirror(old)
 	})
 	NewWithT(g.t).Expect(g.primary.Instance).To(Equal(target.Instance))
-	NewWithT(g.t).Eventually(func() []string { return target.column("SELECT STATUS FROM information_schema.EVENTS") }, groupPatience).
+	NewWithT(g.t).Eventually(func() []string { return target.column("SELECT STATUS FROM information_schema.EVENTS") }, groupTimeout).
 		Should(ConsistOf("ENABLED"))
 	g.expectLedger()
 	g.awaitArchived()
@@ -147,7 +147,7 @@ func (g *testGroup) survivesAKilledPrimary() {
 	old := g.primary
 	g.whileWriting(func() {
 		old.supervisor.Kill()
-		old.await("out of the group", groupPatience, func(r protocol.Report) bool { return !online(r) })
+		old.await("out of the group", groupTimeout, func(r protocol.Report) bool { return !online(r) })
 		ready, _ := old.probe("/readyz")
 		alive, _ := old.probe("/livez")
 		NewWithT(g.t).Expect([]int{ready, alive}).To(Equal([]int{http.StatusServiceUnavailable, http.StatusOK}))
@@ -171,7 +171,7 @@ func (g *testGroup) rotatesPasswords() {
 	// The others must log in to the member that rejoins.
 	m := g.secondary()
 	m.supervisor.Restart(time.Minute)
-	m.await("out of the group", groupPatience, func(r protocol.Report) bool { return !online(r) })
+	m.await("out of the group", groupTimeout, func(r protocol.Report) bool { return !online(r) })
 	g.awaitWhole()
 }
 
@@ -181,7 +181,7 @@ func (g *testGroup) survivesAnOutage() {
 			m.supervisor.Kill()
 		}
 		for _, m := range g.members {
-			m.await("restarted", groupPatience, func(r protocol.Report) bool { return r.Group() != nil && !r.Group().Joined() })
+			m.await("restarted", groupTimeout, func(r protocol.Report) bool { return r.Group() != nil && !r.Group().Joined() })
 		}
 		g.restart(func(*api.GroupReplicationStatus, gtid.Set) {})
 	})
@@ -194,7 +194,7 @@ func (g *testGroup) losesTransactions() {
 	survivor := g.secondary()
 	fence := func(names ...string) { g.api.Change(func(o *api.Cluster) { o.Status.FencedInstances = names }) }
 	fence(survivor.Instance)
-	survivor.await("fenced", groupPatience, func(r protocol.Report) bool { return r.Server.State == protocol.ServerFenced })
+	survivor.await("fenced", groupTimeout, func(r protocol.Report) bool { return r.Server.State == protocol.ServerFenced })
 	g.primary.commit("INSERT INTO app.ledger VALUES (-1)", "INSERT INTO app.ledger VALUES (-2)")
 	g.backUp("lost", g.primary, rotatedAccounts[api.BuiltinReplication].Current)
 	g.awaitArchived()
@@ -240,7 +240,7 @@ func (g *testGroup) isRestored() {
 func (g *testGroup) awaitArchived() {
 	g.t.Helper()
 	executed, generation := g.primary.commit(), g.api.Status().CurrentPrimaryGeneration
-	r := g.primary.await("archived", groupPatience, func(r protocol.Report) bool {
+	r := g.primary.await("archived", groupTimeout, func(r protocol.Report) bool {
 		return covering(executed)(r) && r.Archive.State.Generation == generation && r.Archive.State.Recoverable
 	})
 	if s := r.Archive.State; !s.Disowned.IsEmpty() || !s.Missing.IsEmpty() {

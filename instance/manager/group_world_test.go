@@ -20,7 +20,7 @@ import (
 )
 
 // groupTimeout bounds every wait for a group. A join takes seconds, and much longer on a loaded machine.
-const groupPatience = 2 * time.Minute
+const groupTimeout = 2 * time.Minute
 
 // testGroup is a Cluster in the mode groupReplication. The test is its operator.
 type testGroup struct {
@@ -54,7 +54,7 @@ func (g *testGroup) add(n int) *member {
 	g.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = append(o.Status.InstanceNames, name) })
 	m := g.start(n)
 	g.members[name] = m
-	r := m.await("provisioned", groupPatience, func(r protocol.Report) bool { return r.MySQL != nil && r.Provision == nil })
+	r := m.await("provisioned", groupTimeout, func(r protocol.Report) bool { return r.MySQL != nil && r.Provision == nil })
 	if n > 1 && r.Group().Joined() {
 		g.t.Errorf("%s joined before it was admitted", name)
 	}
@@ -62,7 +62,7 @@ func (g *testGroup) add(n int) *member {
 		s := o.Status.GroupReplication
 		s.Admitted = append(s.Admitted, name)
 	})
-	m.await("ONLINE", groupPatience, online)
+	m.await("ONLINE", groupTimeout, online)
 	return m
 }
 
@@ -86,14 +86,14 @@ func (g *testGroup) mirror(former ...*member) {
 			}
 		}
 		return false
-	}, groupPatience, 5*time.Millisecond).Should(BeTrue(), "no new primary")
+	}, groupTimeout, 5*time.Millisecond).Should(BeTrue(), "no new primary")
 	g.api.Change(func(o *api.Cluster) {
 		s := &o.Status
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PrimaryTransition = g.primary.Instance, s.CurrentPrimaryGeneration+1, nil
 		s.GroupReplication.Bootstrapped, s.GroupReplication.ViewID = true, string(view)
 	})
 	generation := g.api.Status().CurrentPrimaryGeneration
-	g.primary.await("in the new generation", groupPatience, func(r protocol.Report) bool { return r.Role.Generation == generation })
+	g.primary.await("in the new generation", groupTimeout, func(r protocol.Report) bool { return r.Role.Generation == generation })
 }
 
 // awaitWhole waits until every member is ONLINE and has executed what the primary has now.
@@ -101,7 +101,7 @@ func (g *testGroup) awaitWhole() {
 	g.t.Helper()
 	executed := g.primary.commit()
 	for _, m := range g.members {
-		m.await("caught up", groupPatience, func(r protocol.Report) bool { return online(r) && r.MySQL.Executed.Contains(executed) })
+		m.await("caught up", groupTimeout, func(r protocol.Report) bool { return online(r) && r.MySQL.Executed.Contains(executed) })
 	}
 }
 
@@ -122,7 +122,7 @@ func (g *testGroup) restart(change func(s *api.GroupReplicationStatus, held gtid
 	var target string
 	var most gtid.Set
 	for _, m := range g.members {
-		a := m.await("stopped for the bootstrap", groupPatience, func(r protocol.Report) bool {
+		a := m.await("stopped for the bootstrap", groupTimeout, func(r protocol.Report) bool {
 			a := r.Membership.Bootstrap
 			return a != nil && a.Attempt == attempt && a.Outcome == protocol.BootstrapStopped
 		}).Membership.Bootstrap
@@ -158,7 +158,7 @@ func (g *testGroup) whileWriting(do func()) {
 		}
 	}
 	awaitWrites := func() {
-		NewWithT(g.t).Eventually(written.Load, groupPatience).Should(BeNumerically(">", written.Load()+10))
+		NewWithT(g.t).Eventually(written.Load, groupTimeout).Should(BeNumerically(">", written.Load()+10))
 	}
 	awaitWrites()
 	do()

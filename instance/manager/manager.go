@@ -99,13 +99,13 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 	}
 	m := assemble(c, client, reaper, guard, log)
 	defer m.server.Close()
-	words, err := leaveWords(terminationLog, os.Getpid(), m.boot)
+	message, err := startTerminationMessage(terminationLog, os.Getpid(), m.boot)
 	if err != nil {
 		log.Info("cannot write the termination message; if this container is killed as primary, failover waits for the lease to expire", "reason", err.Error())
 	}
 	log.Info("starting", "version", c.Version, "cluster", c.Cluster, "podUID", c.PodUID)
 	err = m.run(signals)
-	words.say(err)
+	message.addError(err)
 	return err
 }
 
@@ -133,7 +133,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.access = storecheck.New(c.Paths.Store, cluster, func() { m.reporter.Wake() }, log.WithName("store"))
 	m.accounts = m.newAccountKeeper()
 	m.supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
-		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.answers, Log: log.WithName("mysqld"),
+		Dialect: c.Dialect, Reaper: reaper, Prepare: m.prepare, Ready: m.awaitServer, Log: log.WithName("mysqld"),
 	})
 	m.settings, m.configurer.Reloader = m.newSettingsWatcher(), m.newReloader()
 	m.timeZones, m.bufferPool = m.newTimeZoneLoader(), m.newBufferPoolKeeper()
@@ -196,7 +196,7 @@ func (m *manager) podStopping(client kube.API) func(context.Context) (bool, erro
 }
 
 // awaitServer waits until the server accepts the manager's login.
-func (m *manager) answers(ctx context.Context) error {
+func (m *manager) awaitServer(ctx context.Context) error {
 	return m.accounts.AwaitLogin(ctx, m.answered)
 }
 

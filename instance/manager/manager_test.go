@@ -263,7 +263,7 @@ func (m *member) probe(path string) (int, string) {
 	return response.StatusCode, string(body)
 }
 
-func TestTheFirstInstanceServesResumesAndStops(t *testing.T) {
+func TestFirstInstanceServesResumesAndStops(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, false)
 	m := c.bootstrap()
@@ -361,7 +361,7 @@ func corrupted(c *cluster) {
 	c.must(os.WriteFile(file, whole, 0o640))
 }
 
-func TestInstancesJoinAndChangeTheRole(t *testing.T) {
+func TestInstancesJoinAndChangePrimary(t *testing.T) {
 	inNamespaces(t)
 	t.Parallel()
 	for _, semiSync := range []string{"off", "switched on later"} {

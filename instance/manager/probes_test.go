@@ -65,7 +65,7 @@ func (l late) Report() protocol.Report {
 }
 
 // During an API server outage a replica uses the last seen lag limit. It uses a new one once the outage is over.
-func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
+func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
 	const patience = 15 * time.Second
 	g := gomega.NewWithT(t)
 	of := api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "u"}, Spec: api.ClusterSpec{Instances: 3}}
@@ -118,7 +118,7 @@ func TestTheLastBoundOfTheLagStandsThroughAnOutageOfTheAPIServer(t *testing.T) {
 
 // The kubelet probes from the start, when no certificate is mounted, no server runs and the API server does not
 // respond.
-func TestProbesAndMetricsAreAnsweredWithoutAnythingElse(t *testing.T) {
+func TestProbesAndMetricsWorkWithoutDependencies(t *testing.T) {
 	inNamespaces(t) // the manager uses its real ports
 	s := apitest.New(t, api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "u"}})
 	s.Hang(true)

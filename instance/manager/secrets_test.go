@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnEmptyValueOfASecretIsIgnored(t *testing.T) {
+func TestEmptySecretValueIsIgnored(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "control", "password")
 	if err := os.Mkdir(filepath.Dir(file), 0o700); err != nil {

@@ -32,7 +32,7 @@ func (m *member) client() *sql.DB {
 
 // The only acknowledging replica loses its data while an application writes. The commit that waits for it would block
 // its re-clone until spec.mysql.semiSync.timeoutMillis expires.
-func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
+func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "CLONE") // see TestACopyFinishesAlthoughCommitsWaitForTheJoiner
 	inNamespaces(t)
 	t.Parallel()
@@ -94,7 +94,7 @@ func TestTheOnlyAcknowledgingReplicaIsClonedAnewWhileCommitsWait(t *testing.T) {
 }
 
 // A replica receives a commit without acknowledging it, and reconnects. No later commit comes to acknowledge it with.
-func TestACommitThatNoReplicaWillAcknowledgeIsReleased(t *testing.T) {
+func TestUnacknowledgeableCommitIsReleased(t *testing.T) {
 	mysqltest.Extended(t)
 	mysqltest.OnlyMySQL(t, "releasing commits without a restart") // see package ackrequest
 	inNamespaces(t)

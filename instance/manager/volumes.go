@@ -28,7 +28,7 @@ func volume(name, path string) []protocol.Volume {
 		}
 		return nil
 	}
-	failure := try(filepath.Join(path, "cnmsql-trial"))
+	failure := probeWrite(filepath.Join(path, "cnmsql-trial"))
 	block := uint64(max(s.Bsize, 0)) // #nosec G115 -- not negative
 	return []protocol.Volume{{
 		Name: name, SizeBytes: s.Blocks * block, AvailableBytes: s.Bavail * block, ReadOnly: s.Flags&unix.ST_RDONLY != 0, Error: failure,
@@ -54,7 +54,7 @@ func diskFailure(err error) string {
 // probeWrite writes and syncs one byte, and returns the disk error, if any. It blocks if the disk hangs; statfs shows
 // whether the disk is full. It always overwrites the same byte, which needs no free space and no entry in the file
 // system's journal.
-func try(path string) (failure string) {
+func probeWrite(path string) (failure string) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		defer f.Close()

@@ -12,7 +12,7 @@ import (
 )
 
 // Each volume is reported with the figures of its file system. The binary log volume is reported only if it exists.
-func TestVolumesAreThoseThatTheServerWritesTo(t *testing.T) {
+func TestDataAndBinlogVolumesAreReported(t *testing.T) {
 	dir := t.TempDir()
 	p := Paths{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "binlog")}
 	read := func() (all []protocol.Volume) {
@@ -52,12 +52,12 @@ func TestVolumesAreThoseThatTheServerWritesTo(t *testing.T) {
 	}
 }
 
-func TestADiskThatFailsIsToldFromOneThatMerelyRefuses(t *testing.T) {
+func TestDiskFailureIsDistinguishedFromOtherErrors(t *testing.T) {
 	// Address 0 of a process is never mapped.
-	if got := try("/proc/self/mem"); got != unix.EIO.Error() {
+	if got := probeWrite("/proc/self/mem"); got != unix.EIO.Error() {
 		t.Errorf("an error of input or output: %q", got)
 	}
-	if got := try(filepath.Join(t.TempDir(), "absent", "trial")); got != "" {
+	if got := probeWrite(filepath.Join(t.TempDir(), "absent", "trial")); got != "" {
 		t.Errorf("a directory that is not there: %q", got)
 	}
 }

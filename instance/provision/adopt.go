@@ -17,7 +17,7 @@ type Adoption struct {
 	Pending bool
 }
 
-func (m *maker) adoption(ctx context.Context) Adoption {
+func (m *provisioner) adoption(ctx context.Context) Adoption {
 	if m.p.Adoption == nil {
 		return Adoption{}
 	}
@@ -26,7 +26,7 @@ func (m *maker) adoption(ctx context.Context) Adoption {
 
 // formerState returns the volume's state if it has this instance's name but belongs to another Cluster. A state that
 // cannot be read is left for inspect to report.
-func (m *maker) formerState() *State {
+func (m *provisioner) formerState() *State {
 	s, _ := ReadState(m.p.Layout.State)
 	if s == nil || s.ClusterUID == m.p.ClusterUID || s.Instance != m.p.Instance {
 		return nil
@@ -35,7 +35,7 @@ func (m *maker) formerState() *State {
 }
 
 // adoptable returns the volume's state if the Cluster has adopted the volume and the state does not show it yet.
-func (m *maker) adoptable(ctx context.Context) *State {
+func (m *provisioner) adoptable(ctx context.Context) *State {
 	if s := m.formerState(); s != nil && slices.Contains(m.adoption(ctx).From, s.ClusterUID) {
 		return s
 	}
@@ -43,7 +43,7 @@ func (m *maker) adoptable(ctx context.Context) *State {
 }
 
 // adopt makes an adopted volume this Cluster's. It changes only the UID in the state file. The volume must be locked.
-func (m *maker) adopt(ctx context.Context) error {
+func (m *provisioner) adopt(ctx context.Context) error {
 	s := m.adoptable(ctx)
 	if s == nil {
 		return nil
@@ -58,11 +58,11 @@ func (m *maker) adopt(ctx context.Context) error {
 }
 
 // awaitAdoption leaves a volume without complete data untouched until there is a primary to clone.
-func (m *maker) awaitAdoption(ctx context.Context) error {
+func (m *provisioner) awaitAdoption(ctx context.Context) error {
 	for m.adoption(ctx).Pending {
 		m.attempts, m.lastError = 0, ""
-		m.tell(protocol.StepAwaitingAdoption, 0)
-		if !clock.Sleep(ctx, lookAgain) {
+		m.report(protocol.StepAwaitingAdoption, 0)
+		if !clock.Sleep(ctx, pollInterval) {
 			return fmt.Errorf("waiting for the adopting Cluster to have a primary: %w", ctx.Err())
 		}
 	}

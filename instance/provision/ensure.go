@@ -13,7 +13,7 @@ import (
 )
 
 // pollInterval is how often a blocked start checks whether it can proceed.
-const lookAgain = time.Second
+const pollInterval = time.Second
 
 // stopTime bounds the shutdown of a server whose data is discarded.
 const stopTime = 10 * time.Second
@@ -42,7 +42,7 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 	if p.Standstill == 0 {
 		p.Standstill = time.Hour
 	}
-	m := &maker{p: p, backoff: p.newBackoff()}
+	m := &provisioner{p: p, backoff: p.newBackoff()}
 	for {
 		v, err := m.lock(ctx)
 		if err != nil {
@@ -70,7 +70,7 @@ func (p Plan) newBackoff() wait.Backoff {
 }
 
 // provisioner creates the data on one volume.
-type maker struct {
+type provisioner struct {
 	p         Plan
 	backoff   wait.Backoff
 	step      string
@@ -84,12 +84,12 @@ type maker struct {
 }
 
 // lock waits until the volume is locked. It retries after an error, which the user may fix.
-func (m *maker) lock(ctx context.Context) (*Volume, error) {
+func (m *provisioner) lock(ctx context.Context) (*Volume, error) {
 	m.step = protocol.StepLocking
 	for {
 		v, err := lockVolume(ctx, m.p.Layout.State, func() {
 			m.lastError = "another instance manager has locked the volume"
-			m.tell(protocol.StepLocking, 0)
+			m.report(protocol.StepLocking, 0)
 			m.p.Log.Info("waiting for another instance manager to unlock the volume")
 		})
 		if err == nil {
@@ -102,7 +102,7 @@ func (m *maker) lock(ctx context.Context) (*Volume, error) {
 	}
 }
 
-func (m *maker) run(ctx context.Context) error {
+func (m *provisioner) run(ctx context.Context) error {
 	for {
 		err := m.once(ctx)
 		if err == nil {
@@ -122,7 +122,7 @@ func (m *maker) run(ctx context.Context) error {
 }
 
 // failed records a failed attempt and backs off. It returns an error only if ctx ends.
-func (m *maker) failed(ctx context.Context, err error) error {
+func (m *provisioner) failed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("provisioning: %w", err)
 	}
@@ -131,7 +131,7 @@ func (m *maker) failed(ctx context.Context, err error) error {
 	if m.recovering {
 		m.cause = protocol.CauseOf(err)
 	}
-	m.tell(m.step, m.percent)
+	m.report(m.step, m.percent)
 	pause := m.backoff.Step()
 	m.p.Log.Error(err, "provisioning failed", "attempt", m.attempts, "retryIn", pause.String())
 	if !clock.Sleep(ctx, pause) {
@@ -142,7 +142,7 @@ func (m *maker) failed(ctx context.Context, err error) error {
 
 // refused reports why the volume is refused, and waits until that reason is gone or has changed. It returns an error
 // only if ctx ends.
-func (m *maker) refused(ctx context.Context, r *Refusal) error {
+func (m *provisioner) refused(ctx context.Context, r *Refusal) error {
 	m.p.Log.Error(r, "cannot use the volume; waiting for it to be fixed", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
 	state := protocol.Provision{Step: r.Reason}
@@ -155,7 +155,7 @@ func (m *maker) refused(ctx context.Context, r *Refusal) error {
 		if !clock.Sleep(ctx, backoff.Step()) {
 			return fmt.Errorf("provisioning: %w", r)
 		}
-		_, err := m.look()
+		_, err := m.inspect()
 		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r || m.adoptable(ctx) != nil {
 			return nil
 		}
@@ -163,7 +163,7 @@ func (m *maker) refused(ctx context.Context, r *Refusal) error {
 }
 
 // inspect returns the action that the volume needs in its current state.
-func (m *maker) look() (todo, error) {
+func (m *provisioner) inspect() (todo, error) {
 	s, err := ReadState(m.p.Layout.State)
 	if err != nil {
 		return "", err
@@ -175,11 +175,11 @@ func (m *maker) look() (todo, error) {
 	return decide(s, m.p.ClusterUID, m.p.Instance, found)
 }
 
-func (m *maker) once(ctx context.Context) error {
+func (m *provisioner) once(ctx context.Context) error {
 	if err := m.adopt(ctx); err != nil {
 		return err
 	}
-	what, err := m.look()
+	what, err := m.inspect()
 	if err != nil {
 		return err
 	}
@@ -195,14 +195,14 @@ func (m *maker) once(ctx context.Context) error {
 	if err := m.awaitUnfenced(ctx); err != nil {
 		return err
 	}
-	return m.makeData(ctx)
+	return m.createData(ctx)
 }
 
 // awaitUnfenced blocks provisioning while the instance is fenced.
-func (m *maker) awaitUnfenced(ctx context.Context) error {
+func (m *provisioner) awaitUnfenced(ctx context.Context) error {
 	for m.p.Fenced(ctx) {
-		m.tell(protocol.StepFenced, 0)
-		if !clock.Sleep(ctx, lookAgain) {
+		m.report(protocol.StepFenced, 0)
+		if !clock.Sleep(ctx, pollInterval) {
 			return fmt.Errorf("waiting for the instance to be unfenced: %w", ctx.Err())
 		}
 	}
@@ -211,8 +211,8 @@ func (m *maker) awaitUnfenced(ctx context.Context) error {
 
 // createData initializes an empty server before the origin is known, so that it is ready when the Cluster decides. Only
 // a recovery needs no empty server.
-func (m *maker) makeData(ctx context.Context) error {
-	m.tell(protocol.StepWaiting, 0)
+func (m *provisioner) createData(ctx context.Context) error {
+	m.report(protocol.StepWaiting, 0)
 	accounts, err := m.p.Accounts(ctx)
 	if err != nil {
 		return fmt.Errorf("reading the accounts: %w", err)
@@ -226,7 +226,7 @@ func (m *maker) makeData(ctx context.Context) error {
 			return err
 		}
 	}
-	m.tell(protocol.StepWaiting, 0)
+	m.report(protocol.StepWaiting, 0)
 	origin, err := m.p.Origin(ctx)
 	if err != nil {
 		return fmt.Errorf("choosing between initdb, clone and recovery: %w", err)
@@ -243,7 +243,7 @@ func (m *maker) makeData(ctx context.Context) error {
 	case InitDB:
 		err = m.initDB(ctx, accounts)
 	case Join:
-		if err = m.note(Joining); err == nil {
+		if err = m.setStage(Joining); err == nil {
 			err = m.join(ctx)
 		}
 	default:
@@ -252,12 +252,12 @@ func (m *maker) makeData(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return m.insist(ctx, func() error { return m.note(Complete) })
+	return m.retryStep(ctx, func() error { return m.setStage(Complete) })
 }
 
 // retryStep repeats a short step until it succeeds. An error would discard all the data, which may have taken hours to
 // create.
-func (m *maker) insist(ctx context.Context, step func() error) error {
+func (m *provisioner) retryStep(ctx context.Context, step func() error) error {
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
 	for {
@@ -266,16 +266,16 @@ func (m *maker) insist(ctx context.Context, step func() error) error {
 			return nil
 		}
 		m.p.Log.Error(err, "the last provisioning step failed; retrying")
-		if !clock.Sleep(ctx, lookAgain) {
+		if !clock.Sleep(ctx, pollInterval) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}
 }
 
-func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
+func (m *provisioner) emptyServer(ctx context.Context, accounts Accounts) error {
 	started := time.Now()
-	m.tell(protocol.StepInitialising, 0)
-	if err := m.note(Initialising); err != nil {
+	m.report(protocol.StepInitialising, 0)
+	if err := m.setStage(Initialising); err != nil {
 		return err
 	}
 	if err := m.p.Layout.wipeData(); err != nil {
@@ -295,13 +295,13 @@ func (m *maker) emptyServer(ctx context.Context, accounts Accounts) error {
 }
 
 // limited bounds a step in which the server may hang. No probe restarts the container during provisioning.
-func (m *maker) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+func (m *provisioner) limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := m.p.Limit()
 	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s (spec.maxStartDelay)", limit))
 }
 
-func (m *maker) initDB(ctx context.Context, accounts Accounts) error {
-	m.tell(protocol.StepInitialising, 0)
+func (m *provisioner) initDB(ctx context.Context, accounts Accounts) error {
+	m.report(protocol.StepInitialising, 0)
 	database, err := m.p.Database(ctx)
 	if err != nil {
 		return fmt.Errorf("reading spec.bootstrap.initdb: %w", err)
@@ -312,11 +312,11 @@ func (m *maker) initDB(ctx context.Context, accounts Accounts) error {
 	return database.fill(ctx, m.p.Server, accounts.Root)
 }
 
-func (m *maker) note(s Stage) error {
+func (m *provisioner) setStage(s Stage) error {
 	return writeState(m.p.Layout.State, State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
 }
 
-func (m *maker) stopServer() {
+func (m *provisioner) stopServer() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
 	if err := m.p.Supervisor.Stop(ctx); err != nil {
@@ -324,12 +324,12 @@ func (m *maker) stopServer() {
 	}
 }
 
-func (m *maker) tell(step string, percent int32) {
+func (m *provisioner) report(step string, percent int32) {
 	m.progress(protocol.Provision{Step: step, Percent: percent})
 }
 
 // progress reports the current step together with the last failure.
-func (m *maker) progress(now protocol.Provision) {
+func (m *provisioner) progress(now protocol.Provision) {
 	m.step, m.percent = now.Step, now.Percent
 	now.Attempts, now.LastError, now.Cause = m.attempts, m.lastError, m.cause
 	m.p.Progress(&now)

@@ -109,7 +109,7 @@ func stage(t testing.TB, s *mysqltest.Server) provision.Stage {
 }
 
 // The subtests follow one volume through its life. Each starts from the state that the previous one left.
-func TestTheFirstInstance(t *testing.T) {
+func TestFirstInstance(t *testing.T) {
 	parameters := map[string]string{"autocommit": "OFF", "sql_mode": "NO_BACKSLASH_ESCAPES,ONLY_FULL_GROUP_BY", "innodb_force_primary_key": "ON"}
 	if mysqltest.IsMySQL(t) {
 		parameters = map[string]string{
@@ -224,7 +224,7 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 		"SELECT COUNT(*) FROM my_app.u":                                                                "2",
 		"SELECT COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'my_app'":             "2",
 	})
-	hasRoomForItsOwnAccounts(t, s)
+	internalAccountsIgnoreLimits(t, s)
 	owner := s.Client(t, "owner", ownerPassword)
 	if err := owner.PingContext(t.Context()); err == nil || !m.Offline {
 		t.Errorf("a server that has no role yet lets clients in: %v", err)
@@ -253,7 +253,7 @@ func ownerCreatesStoredPrograms(t *testing.T, s *mysqltest.Server) {
 }
 
 // Limits that the user sets for all accounts lock out neither the manager nor the replicas.
-func hasRoomForItsOwnAccounts(t *testing.T, s *mysqltest.Server) {
+func internalAccountsIgnoreLimits(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
 	before := s.Query(t, "SELECT @@global.max_user_connections")
 	s.Exec(t, "SET GLOBAL max_user_connections = 1")
@@ -289,7 +289,7 @@ func startedAgain(t *testing.T, s *mysqltest.Server) {
 }
 
 // The message asks the user to empty the volume. Nothing else is needed.
-func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *testing.T) {
+func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 	g := gomega.NewWithT(t)
 	s := mysqltest.New(t, "c1-1", mysqltest.Options{})
 	file := filepath.Join(s.Layout.Data, "precious")
@@ -332,7 +332,7 @@ func TestForeignDataAreRefusedAndNotTouchedUntilSomebodyEmptiesTheVolume(t *test
 	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
 }
 
-func TestAJoinerIsACloneOfThePrimary(t *testing.T) {
+func TestJoinerClonesPrimary(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "CLONE")
 	g := gomega.NewWithT(t)
 	pki := mysqltest.NewPKI(t)
@@ -398,7 +398,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	donor, tell := p.Donor, p.Progress
+	donor, report := p.Donor, p.Progress
 	p.Donor = func(ctx context.Context) (mysql.Source, error) {
 		if err := p.Server.Execute(ctx, "SET GLOBAL clone_max_data_bandwidth = 1"); err != nil { // MiB/s
 			t.Fatal(err)
@@ -406,7 +406,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 		return donor(ctx)
 	}
 	p.Progress = func(w *protocol.Provision) {
-		tell(w)
+		report(w)
 		if w != nil && w.Percent > 0 {
 			t.Logf("cut short at %d percent", w.Percent)
 			cancel()
@@ -430,7 +430,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 	return strings.TrimSpace(text)
 }
 
-func TestACloneThatStandsStillIsBegunAnew(t *testing.T) {
+func TestStalledCloneIsRestarted(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "CLONE")
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})

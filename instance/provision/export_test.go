@@ -30,6 +30,6 @@ func (a Accounts) Statements() []string { return a.statements(flavor.Default()) 
 func (d Database) Statements(literal bool) []string { return d.statements(flavor.Default(), literal) }
 
 // RetryStep is retryStep.
-func (p Plan) Insist(ctx context.Context, step func() error) error {
-	return (&maker{p: p}).insist(ctx, step)
+func (p Plan) RetryStep(ctx context.Context, step func() error) error {
+	return (&provisioner{p: p}).retryStep(ctx, step)
 }

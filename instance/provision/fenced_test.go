@@ -18,7 +18,7 @@ import (
 )
 
 // The recreated Pod of a fenced instance does not start its server, not even briefly.
-func TestCompleteDataOfAFencedInstanceAreNotServed(t *testing.T) {
+func TestFencedInstanceStartsNoServer(t *testing.T) {
 	layout := provision.Layout{State: t.TempDir(), Data: t.TempDir()}
 	err := errors.Join(
 		provision.WriteState(layout.State, provision.State{ClusterUID: "c", Instance: "c1-2", Stage: provision.Complete}),
@@ -49,7 +49,7 @@ func TestCompleteDataOfAFencedInstanceAreNotServed(t *testing.T) {
 	}
 }
 
-func TestNoDataAreMadeWhileTheInstanceIsFenced(t *testing.T) { synctest.Test(t, noDataAreMade) }
+func TestFencedInstanceCreatesNoData(t *testing.T) { synctest.Test(t, noDataAreMade) }
 
 func noDataAreMade(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())

@@ -23,17 +23,17 @@ const stallAfter = 5 * time.Second
 const maxFailedStarts = 3
 
 // errStalled means that a clone was aborted because it made no progress.
-var errStandstill = errors.New("the clone stalled")
+var errStalled = errors.New("the clone stalled")
 
 // startServer starts the server and waits until it accepts connections.
-func (m *maker) startServer(ctx context.Context) error {
+func (m *provisioner) startServer(ctx context.Context) error {
 	before := m.p.Supervisor.State().Restarts
 	m.p.Supervisor.Start()
 	return m.await(ctx, before, func(mysqld.State) bool { return true })
 }
 
 // await waits for a running server that satisfies want. It fails if the server keeps exiting or takes too long.
-func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State) bool) error {
+func (m *provisioner) await(ctx context.Context, restarts int, want func(mysqld.State) bool) error {
 	ctx, cancel := m.limited(ctx)
 	defer cancel()
 	failed := func(st mysqld.State) bool { return st.Restarts >= restarts+maxFailedStarts }
@@ -50,7 +50,7 @@ func (m *maker) await(ctx context.Context, restarts int, want func(mysqld.State)
 }
 
 // remedy returns the usual advice for a new server that exits, or "" if a signal killed it.
-func (m *maker) remedy(st mysqld.State) string {
+func (m *provisioner) remedy(st mysqld.State) string {
 	if st.LastSignal != 0 {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (m *maker) remedy(st mysqld.State) string {
 
 // join makes this server a clone of the primary. An attempt that failed before it dropped any data is repeated on the
 // same server. After any other error the data is unusable.
-func (m *maker) join(ctx context.Context) error {
+func (m *provisioner) join(ctx context.Context) error {
 	if m.p.Copy != nil {
 		return m.joinByCopy(ctx)
 	}
@@ -67,19 +67,19 @@ func (m *maker) join(ctx context.Context) error {
 		return err
 	}
 	for {
-		m.tell(protocol.StepWaiting, 0)
+		m.report(protocol.StepWaiting, 0)
 		donor, err := m.p.Donor(ctx)
 		if err != nil {
 			return fmt.Errorf("finding an instance to clone: %w", err)
 		}
-		m.tell(protocol.StepCloning, 0)
+		m.report(protocol.StepCloning, 0)
 		m.p.Log.Info("cloning", "host", donor.Host)
 		before := m.p.Supervisor.State()
 		err = m.clone(ctx, donor)
 		if err == nil {
 			return m.finishClone(ctx, before)
 		}
-		if errors.Is(err, errStandstill) {
+		if errors.Is(err, errStalled) {
 			// The server may hang in the clone, and accepts no other clone meanwhile.
 			return err
 		}
@@ -93,7 +93,7 @@ func (m *maker) join(ctx context.Context) error {
 }
 
 // joinByCopy gets the data from Plan.Copy and starts the server on it.
-func (m *maker) joinByCopy(ctx context.Context) error {
+func (m *provisioner) joinByCopy(ctx context.Context) error {
 	donor, err := m.p.Donor(ctx)
 	if err != nil {
 		return fmt.Errorf("finding an instance to clone: %w", err)
@@ -101,24 +101,24 @@ func (m *maker) joinByCopy(ctx context.Context) error {
 	if err := m.p.Layout.wipeData(); err != nil {
 		return err
 	}
-	m.tell(protocol.StepCloning, 0)
+	m.report(protocol.StepCloning, 0)
 	if err := m.p.Copy(ctx, donor, m.progress); err != nil {
 		return fmt.Errorf("cloning from %s: %w", donor.Host, err)
 	}
 	for _, dir := range m.p.Layout.directories() {
-		if err := m.insist(ctx, func() error { return flush(dir) }); err != nil {
+		if err := m.retryStep(ctx, func() error { return flush(dir) }); err != nil {
 			return err
 		}
 	}
-	m.tell(protocol.StepRestarting, 100)
+	m.report(protocol.StepRestarting, 100)
 	if err := m.startServer(ctx); err != nil {
 		return err
 	}
-	return m.insist(ctx, func() error { return m.setPosition(ctx) })
+	return m.retryStep(ctx, func() error { return m.setPosition(ctx) })
 }
 
 // setPosition tells the server which transactions its copy holds. The data is not marked complete before that is durable.
-func (m *maker) setPosition(ctx context.Context) error {
+func (m *provisioner) setPosition(ctx context.Context) error {
 	tools := m.p.Dialect.DataTools()
 	if tools == nil {
 		return nil
@@ -136,7 +136,7 @@ func (m *maker) setPosition(ctx context.Context) error {
 }
 
 // clone copies the donor's data and reports the progress. It aborts a clone that stalls.
-func (m *maker) clone(ctx context.Context, donor mysql.Source) error {
+func (m *provisioner) clone(ctx context.Context, donor mysql.Source) error {
 	cloning, end := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -154,7 +154,7 @@ func (m *maker) clone(ctx context.Context, donor mysql.Source) error {
 }
 
 // watchClone reports the progress of a clone until ctx ends, and aborts the clone if it stalls.
-func (m *maker) watchClone(ctx context.Context, end context.CancelCauseFunc) {
+func (m *provisioner) watchClone(ctx context.Context, end context.CancelCauseFunc) {
 	var last mysql.CloneProgress
 	since := time.Now()
 	for clock.Sleep(ctx, progressPoll) {
@@ -165,22 +165,22 @@ func (m *maker) watchClone(ctx context.Context, end context.CancelCauseFunc) {
 		still := time.Since(since)
 		m.progress(protocol.Provision{Step: protocol.StepCloning, Percent: last.Percent, Stalled: still >= stallAfter})
 		if still >= m.p.Standstill {
-			end(fmt.Errorf("%w at %d percent for %s", errStandstill, last.Percent, m.p.Standstill))
+			end(fmt.Errorf("%w at %d percent for %s", errStalled, last.Percent, m.p.Standstill))
 			return
 		}
 	}
 }
 
 // finishClone waits for the server to start on the cloned data, and checks that the clone is complete.
-func (m *maker) finishClone(ctx context.Context, before mysqld.State) error {
-	m.tell(protocol.StepRestarting, 100)
+func (m *provisioner) finishClone(ctx context.Context, before mysqld.State) error {
+	m.report(protocol.StepRestarting, 100)
 	another := func(st mysqld.State) bool { return st.Pid != before.Pid }
 	if err := m.await(ctx, before.Restarts, another); err != nil {
 		return err
 	}
 	var c mysql.CloneStatus
 	known := false
-	err := m.insist(ctx, func() (err error) {
+	err := m.retryStep(ctx, func() (err error) {
 		c, known, err = m.p.Server.CloneStatus(ctx)
 		return err
 	})

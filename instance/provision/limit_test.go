@@ -45,9 +45,9 @@ func untilAttempt(t *testing.T, p provision.Plan, n int32) protocol.Provision {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	tell, failed := p.Progress, protocol.Provision{}
+	report, failed := p.Progress, protocol.Provision{}
 	p.Progress = func(w *protocol.Provision) {
-		tell(w)
+		report(w)
 		if w != nil && w.Attempts == n && failed.Attempts == 0 {
 			failed = *w
 			cancel()
@@ -62,7 +62,7 @@ func untilAttempt(t *testing.T, p provision.Plan, n int32) protocol.Provision {
 	return failed
 }
 
-func TestAnInitialisationThatHangsIsEndedAndSaid(t *testing.T) {
+func TestHungInitializationIsAbortedAndReported(t *testing.T) {
 	p, _ := scripted(t, "exec sleep 1000")
 	p.Limit = func() time.Duration { return 50 * time.Millisecond }
 	failed := untilAttempt(t, p, 2)
@@ -71,7 +71,7 @@ func TestAnInitialisationThatHangsIsEndedAndSaid(t *testing.T) {
 	}
 }
 
-func TestANewServerThatNeverAnswersIsEndedAndSaid(t *testing.T) {
+func TestUnresponsiveNewServerIsStoppedAndReported(t *testing.T) {
 	p, _ := scripted(t, `case "$*" in *initialize*) exit 0;; *) exec sleep 1000;; esac`)
 	p.Limit = func() time.Duration { return 2 * time.Second }
 	failed := untilAttempt(t, p, 1)
@@ -83,7 +83,7 @@ func TestANewServerThatNeverAnswersIsEndedAndSaid(t *testing.T) {
 	}
 }
 
-func TestParametersAreNotBlamedForANewServerThatIsKilled(t *testing.T) {
+func TestKilledNewServerDoesNotBlameParameters(t *testing.T) {
 	p, _ := scripted(t, `case "$*" in *initialize*) exit 0;; *) kill -9 $$;; esac`)
 	failed := untilAttempt(t, p, 1)
 	if !strings.Contains(failed.LastError, "signal 9 (killed)") || strings.Contains(failed.LastError, "parameters") {
@@ -91,7 +91,7 @@ func TestParametersAreNotBlamedForANewServerThatIsKilled(t *testing.T) {
 	}
 }
 
-func TestANewServerThatKeepsEndingIsSaidWithWhatHelps(t *testing.T) {
+func TestCrashingNewServerIsReportedWithRemedy(t *testing.T) {
 	p, _ := scripted(t, `case "$*" in *initialize*) exit 0;; *) exit 1;; esac`)
 	failed := untilAttempt(t, p, 1)
 	for _, part := range []string{"mysqld fails to start on the new data", "spec.mysql.parameters", "kubectl logs c1-1 -c mysql"} {

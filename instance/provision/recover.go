@@ -37,7 +37,7 @@ var errRequestChanged = errors.New("spec.bootstrap.recovery has changed")
 
 // recoverData recovers the data and starts the server on it. Until the data is complete, only a private scratch server
 // runs: nothing can connect, replicate or archive.
-func (m *maker) recoverData(ctx context.Context) error {
+func (m *provisioner) recoverData(ctx context.Context) error {
 	if m.p.Recovery == nil {
 		return errors.New("this manager is not set up for recovery")
 	}
@@ -51,11 +51,11 @@ func (m *maker) recoverData(ctx context.Context) error {
 	if err != nil {
 		return transfer.VolumeFull(err, "spec.storage.size")
 	}
-	err = m.insist(ctx, func() error {
+	err = m.retryStep(ctx, func() error {
 		return cmp.Or(flush(m.p.Layout.Data), writeRecovered(m.p.Layout.State, outcome))
 	})
 	if err == nil {
-		err = m.insist(ctx, func() error { return m.note(Complete) })
+		err = m.retryStep(ctx, func() error { return m.setStage(Complete) })
 	}
 	if err != nil {
 		return err
@@ -63,14 +63,14 @@ func (m *maker) recoverData(ctx context.Context) error {
 	m.p.Log.Info("recovered", "archiveID", outcome.ArchiveID, "backupID", outcome.BackupID, "end", outcome.End.String(), "endTime", outcome.EndTime)
 	m.recovering = false
 	m.forgetFailure()
-	m.tell(protocol.StepRestarting, 100)
+	m.report(protocol.StepRestarting, 100)
 	return m.startServer(ctx)
 }
 
 // recoverRequested carries out the current request, and aborts if the user changes it.
-func (m *maker) recoverRequested(ctx context.Context) (protocol.Recovered, error) {
+func (m *provisioner) recoverRequested(ctx context.Context) (protocol.Recovered, error) {
 	// At this stage, Command checks the current spec with the server instead of reusing an older my.cnf.
-	if err := m.note(Initialising); err != nil {
+	if err := m.setStage(Initialising); err != nil {
 		return protocol.Recovered{}, err
 	}
 	request, err := m.p.Recovery.Request(ctx)
@@ -81,7 +81,7 @@ func (m *maker) recoverRequested(ctx context.Context) (protocol.Recovered, error
 	watched := make(chan struct{})
 	go func() {
 		defer close(watched)
-		for clock.Sleep(running, lookAgain) {
+		for clock.Sleep(running, pollInterval) {
 			if errors.Is(m.stillRequested(running, request), errRequestChanged) {
 				abort(errRequestChanged)
 			}
@@ -100,7 +100,7 @@ func (m *maker) recoverRequested(ctx context.Context) (protocol.Recovered, error
 	return outcome, m.stillRequested(ctx, request)
 }
 
-func (m *maker) stillRequested(ctx context.Context, request protocol.Recovery) error {
+func (m *provisioner) stillRequested(ctx context.Context, request protocol.Recovery) error {
 	now, err := m.p.Recovery.Request(ctx)
 	switch {
 	case !m.p.Recovery.Expected(), err == nil && !sameData(request, now):
@@ -120,7 +120,7 @@ func sameData(a, b protocol.Recovery) bool {
 	return place(a) == place(b) && a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs)
 }
 
-func (m *maker) restore(ctx context.Context, request protocol.Recovery) (protocol.Recovered, error) {
+func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (protocol.Recovered, error) {
 	r, err := m.planRecovery(ctx, request)
 	if err != nil {
 		return protocol.Recovered{}, err
@@ -146,7 +146,7 @@ func (m *maker) restore(ctx context.Context, request protocol.Recovery) (protoco
 	}, nil
 }
 
-func (m *maker) replay(ctx context.Context, r restore.Restore, s *restore.Server, target protocol.Target) (warning string, err error) {
+func (m *provisioner) replay(ctx context.Context, r restore.Restore, s *restore.Server, target protocol.Target) (warning string, err error) {
 	if err := r.Replay(ctx, s, r.Plan.End); err != nil {
 		return "", err
 	}
@@ -160,8 +160,8 @@ func (m *maker) replay(ctx context.Context, r restore.Restore, s *restore.Server
 }
 
 // planRecovery finds everything that can refuse a recovery before any data is downloaded.
-func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r restore.Restore, err error) {
-	m.tell(protocol.StepPlanning, 0)
+func (m *provisioner) planRecovery(ctx context.Context, request protocol.Recovery) (r restore.Restore, err error) {
+	m.report(protocol.StepPlanning, 0)
 	server, err := m.p.Recovery.Server(ctx)
 	if err != nil {
 		return r, err
@@ -189,7 +189,7 @@ func (m *maker) planRecovery(ctx context.Context, request protocol.Recovery) (r 
 }
 
 // recoveryProgress reports a step of the recovery. A failure is reported until a later attempt gets past its step.
-func (m *maker) recoveryProgress(p protocol.Progress) {
+func (m *provisioner) recoveryProgress(p protocol.Progress) {
 	order := []string{protocol.StepPlanning, protocol.StepRestoring, protocol.StepReplaying}
 	if slices.Index(order, p.Step) > slices.Index(order, m.failedStep) {
 		m.lastError, m.cause = "", ""
@@ -203,6 +203,6 @@ func (m *maker) recoveryProgress(p protocol.Progress) {
 	m.progress(now)
 }
 
-func (m *maker) forgetFailure() {
+func (m *provisioner) forgetFailure() {
 	m.attempts, m.lastError, m.cause, m.backoff = 0, "", "", m.p.newBackoff()
 }

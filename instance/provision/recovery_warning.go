@@ -17,7 +17,7 @@ const withoutKey = "(CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)) N
 
 // review holds the scheduled events of an earlier point, and returns what needs the user's attention. Nothing here
 // refuses a recovery: the other data is right, and each finding can be fixed in the running Cluster.
-func (m *maker) review(ctx context.Context, s *restore.Server, target protocol.Target) (string, error) {
+func (m *provisioner) review(ctx context.Context, s *restore.Server, target protocol.Target) (string, error) {
 	var warnings []string
 	if target.Kind != protocol.TargetLatest {
 		held, err := holdEvents(ctx, s.Server, m.p.Dialect.OrDefault())
@@ -35,7 +35,7 @@ func (m *maker) review(ctx context.Context, s *restore.Server, target protocol.T
 	return strings.Join(slices.DeleteFunc(append(warnings, group...), func(w string) bool { return w == "" }), " "), err
 }
 
-func (m *maker) reviewForGroup(ctx context.Context, s *restore.Server) ([]string, error) {
+func (m *provisioner) reviewForGroup(ctx context.Context, s *restore.Server) ([]string, error) {
 	server, err := m.p.Recovery.Server(ctx)
 	if err != nil || server.Mode != mycnf.GroupReplication {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 var errNoOwner = errors.New("correct spec.bootstrap.recovery.owner or the username in its secret")
 
 // takeOver makes recovered data this Cluster's. It writes no binary log: replicas get the result by cloning.
-func (m *maker) takeOver(ctx context.Context, s *scratch.Server) error {
+func (m *provisioner) takeOver(ctx context.Context, s *scratch.Server) error {
 	for {
 		err := m.resetAccounts(ctx, s)
 		if err == nil {
@@ -46,7 +46,7 @@ func (m *maker) takeOver(ctx context.Context, s *scratch.Server) error {
 }
 
 // newAccounts reads and checks this Cluster's credentials.
-func (m *maker) newAccounts(ctx context.Context) (Accounts, Account, error) {
+func (m *provisioner) newAccounts(ctx context.Context) (Accounts, Account, error) {
 	accounts, err := m.p.Accounts(ctx)
 	if err == nil {
 		err = accounts.validate()
@@ -64,7 +64,7 @@ func (m *maker) newAccounts(ctx context.Context) (Accounts, Account, error) {
 	return accounts, owner, nil
 }
 
-func (m *maker) resetAccounts(ctx context.Context, s *scratch.Server) error {
+func (m *provisioner) resetAccounts(ctx context.Context, s *scratch.Server) error {
 	accounts, owner, err := m.newAccounts(ctx)
 	if err != nil {
 		return err

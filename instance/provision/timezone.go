@@ -30,7 +30,7 @@ func (d Database) loadTimeZones(ctx context.Context, s *mysql.Server) error {
 }
 
 // recoverTimeZones adds the zones that the source lacked, so that a named default_time_zone holds from the first write.
-func (m *maker) recoverTimeZones(ctx context.Context, s *scratch.Server) error {
+func (m *provisioner) recoverTimeZones(ctx context.Context, s *scratch.Server) error {
 	in, err := m.p.Recovery.Server(ctx)
 	if err != nil || mycnf.NamedTimeZone(in.Parameters, in.AdditionalFiles) == "" {
 		return err

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-func TestWhatAVolumeNeeds(t *testing.T) {
+func TestDecideVolumeAction(t *testing.T) {
 	state := func(s provision.Stage) *provision.State {
 		return &provision.State{ClusterUID: "c", Instance: "c1-1", Stage: s}
 	}
@@ -55,7 +55,7 @@ func TestWhatAVolumeNeeds(t *testing.T) {
 	}
 }
 
-func TestTheStateIsReadAsItWasWritten(t *testing.T) {
+func TestStateRoundTrips(t *testing.T) {
 	dir := t.TempDir()
 	if s, err := provision.ReadState(dir); s != nil || err != nil {
 		t.Fatalf("the state of a new volume: %+v, %v", s, err)
@@ -82,7 +82,7 @@ func TestTheStateIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestLostAndFoundIsNothingAndStays(t *testing.T) {
+func TestLostAndFoundIsIgnoredAndKept(t *testing.T) {
 	dir := t.TempDir()
 	l := provision.Layout{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "log")}
 	for _, d := range []string{l.Data, l.Binlog} {
@@ -154,7 +154,7 @@ var healthy = provision.Accounts{
 	ReplicationSubject: "/CN=cnmsql-replication",
 }
 
-func TestTheAccountsOfANewServer(t *testing.T) {
+func TestAccountsOfNewServer(t *testing.T) {
 	everywhere := healthy
 	everywhere.RootEverywhere = true
 	want := []string{
@@ -176,7 +176,7 @@ func TestTheAccountsOfANewServer(t *testing.T) {
 	}
 }
 
-func TestPasswordsThatCannotWorkAreNamedAndNotShown(t *testing.T) {
+func TestUnusablePasswordsAreNamedButNotShown(t *testing.T) {
 	if err := healthy.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func TestPasswordsThatCannotWorkAreNamedAndNotShown(t *testing.T) {
 	}
 }
 
-func TestTheContentOfANewDatabaseServer(t *testing.T) {
+func TestContentOfNewServer(t *testing.T) {
 	d := provision.Database{Name: "my_app`1%", CharacterSet: "utf8mb4", Collation: "utf8mb4_bin", Owner: provision.Account{User: "o'wner", Password: "p"}}
 	want := []string{
 		"CREATE DATABASE `my_app``1%` CHARACTER SET 'utf8mb4' COLLATE 'utf8mb4_bin'",
@@ -226,7 +226,7 @@ func TestTheContentOfANewDatabaseServer(t *testing.T) {
 	}
 }
 
-func TestUnknownOptionsAreNoErrorWhileInitialising(t *testing.T) {
+func TestUnknownOptionsAreIgnoredWhileInitializing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "my.cnf")
 	text := "# comment\n\n[mysqld]\nport = 1\nloose-x=1\n ; other\n!include x\nskip_name_resolve\n"
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -257,11 +257,11 @@ func TestUnknownOptionsAreNoErrorWhileInitialising(t *testing.T) {
 }
 
 // A slow disk can make the last query time out after a clone that took hours.
-func TestAStepAfterTheDataAreMadeIsRepeated(t *testing.T) {
+func TestStepAfterDataCreationIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := provision.Plan{Limit: func() time.Duration { return time.Minute }, Log: logr.Discard()}
 		tries := 0
-		err := p.Insist(t.Context(), func() error {
+		err := p.RetryStep(t.Context(), func() error {
 			if tries++; tries < 3 {
 				return errors.New("too slow")
 			}
@@ -270,7 +270,7 @@ func TestAStepAfterTheDataAreMadeIsRepeated(t *testing.T) {
 		if err != nil || tries != 3 {
 			t.Errorf("%v after %d tries", err, tries)
 		}
-		if err := p.Insist(t.Context(), func() error { return errors.New("no room") }); err == nil || !strings.Contains(err.Error(), "no room") || !strings.Contains(err.Error(), "spec.maxStartDelay") {
+		if err := p.RetryStep(t.Context(), func() error { return errors.New("no room") }); err == nil || !strings.Contains(err.Error(), "no room") || !strings.Contains(err.Error(), "spec.maxStartDelay") {
 			t.Error(err)
 		}
 	})

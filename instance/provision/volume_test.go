@@ -18,7 +18,7 @@ import (
 )
 
 // A force-deleted Pod may still be running when the next one starts on its volume.
-func TestAVolumeThatAnotherManagerHoldsIsWaitedFor(t *testing.T) {
+func TestLockedVolumeIsAwaited(t *testing.T) {
 	synctest.Test(t, aHeldVolumeIsWaitedFor)
 }
 

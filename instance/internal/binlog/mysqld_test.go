@@ -33,7 +33,7 @@ func workload(tags bool) []string {
 	return statements
 }
 
-func TestTransactionsBeginWhereTheServerSaysTheyDo(t *testing.T) {
+func TestTransactionOffsetsMatchServer(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "transaction_length") // Its files are in testdata, and package archiver reads a running one.
 	s := mysqltest.Start(t, "binlog", mysqltest.Options{})
 	version := s.Query(t, "SELECT VERSION()")

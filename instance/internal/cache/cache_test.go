@@ -10,7 +10,7 @@ import (
 
 const queryWait = 100 * time.Millisecond
 
-func TestABlockedOrFailedRefreshLeavesThePreviousValue(t *testing.T) {
+func TestBlockedOrFailedQueryLeavesPreviousValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b Value[int]
 		calls, answers := 0, make(chan error, 1)
@@ -39,7 +39,7 @@ func TestABlockedOrFailedRefreshLeavesThePreviousValue(t *testing.T) {
 	})
 }
 
-func TestABlockedQueryDelaysOneReadAndIsNotRepeated(t *testing.T) {
+func TestMinIntervalLimitsBlockedAndFailedQueries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c Value[int]
 		queries, answers := 0, make(chan error, 1)

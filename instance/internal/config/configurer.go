@@ -69,17 +69,17 @@ type Configurer struct {
 	writing  sync.Mutex
 	archived bool
 
-	mu      sync.Mutex
-	silent  bool      // the server that was started last has not accepted a connection
-	waitEnd time.Time // when clusterWait ends
-	server  *flavor.Server
-	version string               // resourceVersion of the Cluster that was evaluated last
-	now     report.Configuration // for that version
-	target  reload.Wanted        // for that version
+	mu          sync.Mutex
+	unconfirmed bool      // the server that was started last has not accepted a connection
+	waitEnd     time.Time // when clusterWait ends
+	server      *flavor.Server
+	version     string               // resourceVersion of the Cluster that was evaluated last
+	now         report.Configuration // for that version
+	target      reload.Wanted        // for that version
 	// checkedHash is the hash of the current spec's my.cnf, which now.Refused refers to.
-	judgedHash string
-	starts     int
-	trial      trial
+	checkedHash string
+	starts      int
+	trial       trial
 }
 
 // Layout returns the server's directories. It checks the volumes only once, because a later check could block on a hung
@@ -100,7 +100,7 @@ func (c *Configurer) Prepare(ctx context.Context) (mysqld.Command, error) {
 	if err := checkDataFlavor(c.Dialect.OrDefault(), c.Layout().Data); err != nil {
 		return command, err
 	}
-	if err := forgetSocket(c.Paths.Socket()); err != nil {
+	if err := removeSocketLock(c.Paths.Socket()); err != nil {
 		return command, err
 	}
 	if err := c.Paths.resetTmpDir(); err != nil {
@@ -208,7 +208,7 @@ func (c *Configurer) Fenced(ctx context.Context) bool {
 // removeSocketLock removes the socket's lock file, which a killed container leaves on the volume. The file has the old
 // server's PID. In this container that may be any process, and mysqld would then refuse to start. No server is running
 // at this point.
-func forgetSocket(path string) error {
+func removeSocketLock(path string) error {
 	if err := os.Remove(path + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing a stale socket lock: %w", err)
 	}
@@ -217,7 +217,7 @@ func forgetSocket(path string) error {
 
 func (c *Configurer) started(hash string) {
 	c.mu.Lock()
-	c.now.Running, c.version, c.silent = hash, "", true
+	c.now.Running, c.version, c.unconfirmed = hash, "", true
 	c.starts++
 	c.mu.Unlock()
 }
@@ -225,7 +225,7 @@ func (c *Configurer) started(hash string) {
 // Answered records that the server that was started last accepts connections.
 func (c *Configurer) Answered() {
 	c.mu.Lock()
-	c.silent = false
+	c.unconfirmed = false
 	c.mu.Unlock()
 }
 
@@ -233,9 +233,9 @@ func (c *Configurer) Answered() {
 // this process began. It is false during provisioning, which the spec may be what blocks.
 func (c *Configurer) ran() bool {
 	c.mu.Lock()
-	silent := c.silent
+	unconfirmed := c.unconfirmed
 	c.mu.Unlock()
-	return !silent && c.Stage() == provision.Complete
+	return !unconfirmed && c.Stage() == provision.Complete
 }
 
 // Stage returns the provisioning stage, or "" if there is no data or the state file cannot be read.
@@ -249,7 +249,7 @@ func (c *Configurer) Stage() provision.Stage {
 
 // Configuration describes the running and the wanted my.cnf. Unknown fields are empty.
 func (c *Configurer) Configuration() report.Configuration {
-	now, target := c.judged()
+	now, target := c.evaluate()
 	if c.Reloader != nil {
 		now.Reload = c.Reloader.Report(target)
 	}
@@ -257,14 +257,14 @@ func (c *Configurer) Configuration() report.Configuration {
 }
 
 // evaluate returns the state of the configuration. It recomputes it if the Cluster has changed.
-func (c *Configurer) judged() (report.Configuration, reload.Wanted) {
+func (c *Configurer) evaluate() (report.Configuration, reload.Wanted) {
 	cluster := c.Cluster()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cluster != nil && c.server != nil && c.version != cluster.ResourceVersion {
 		c.version = cluster.ResourceVersion
 		c.targetLocked(cluster)
-		c.judgeLocked(cluster)
+		c.checkSpecLocked(cluster)
 	}
 	target := c.target
 	target.Start, target.Running, target.Hash = c.starts, c.now.Running, c.now.Wanted
@@ -286,9 +286,9 @@ func (c *Configurer) targetLocked(cluster *api.Cluster) {
 
 // checkSpecLocked checks whether mysqld would start with the current spec. A rollout needs to know that before it gives
 // the spec to any instance. c.mu is held.
-func (c *Configurer) judgeLocked(cluster *api.Cluster) {
+func (c *Configurer) checkSpecLocked(cluster *api.Cluster) {
 	text, sum, err := c.renderLocked(cluster)
-	c.now.Refused, c.judgedHash = "", sum
+	c.now.Refused, c.checkedHash = "", sum
 	switch {
 	case err != nil:
 		c.now.Refused = err.Error()
@@ -307,7 +307,7 @@ func (c *Configurer) renderLocked(cluster *api.Cluster) (text, sum string, err e
 	if text, err = mycnf.Render(input); err != nil {
 		return "", protocol.ConfigInvalid, err
 	}
-	if c.lacksSemiSyncAlone(input) {
+	if c.differsOnlyInSemiSync(input) {
 		return text, c.now.Running, nil
 	}
 	return text, hash(text), nil
@@ -315,7 +315,7 @@ func (c *Configurer) renderLocked(cluster *api.Cluster) (text, sum string, err e
 
 // differsOnlyInSemiSync reports whether the running server has the wanted configuration except for the semi-sync
 // options. Those are set at run time (mysql.Server.TuneSemiSync), so they need no restart. c.mu is held.
-func (c *Configurer) lacksSemiSyncAlone(wanted mycnf.Input) bool {
+func (c *Configurer) differsOnlyInSemiSync(wanted mycnf.Input) bool {
 	if !wanted.SemiSync.Enabled {
 		return false
 	}
@@ -327,9 +327,9 @@ func (c *Configurer) lacksSemiSyncAlone(wanted mycnf.Input) bool {
 // WorthRetrying reports whether the Cluster has a new configuration that is not known to be invalid. A server that fails
 // to start should then be started again at once.
 func (c *Configurer) WorthRetrying() bool {
-	now, _ := c.judged()
+	now, _ := c.evaluate()
 	c.mu.Lock()
-	refused := now.Wanted == protocol.ConfigInvalid || now.Refused != "" && c.judgedHash == now.Wanted
+	refused := now.Wanted == protocol.ConfigInvalid || now.Refused != "" && c.checkedHash == now.Wanted
 	c.mu.Unlock()
 	return now.Wanted != "" && !refused && now.Running != now.Wanted
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // newConfigurer returns a Configurer whose directories do not exist.
-func judge(t *testing.T, cluster func() *api.Cluster) *Configurer {
+func newConfigurer(t *testing.T, cluster func() *api.Cluster) *Configurer {
 	t.Helper()
 	server, err := flavor.Detect("8.4.3")
 	if err != nil {
@@ -36,10 +36,10 @@ func judge(t *testing.T, cluster func() *api.Cluster) *Configurer {
 	}
 }
 
-func TestASpecificationThatNoServerStartsWithIsToldWhileTheServerRuns(t *testing.T) {
+func TestInvalidSpecIsReportedWhileServerRuns(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1", Generation: 1}, Spec: api.ClusterSpec{Instances: 3}}
 	cluster.Default()
-	c := judge(t, func() *api.Cluster { return cluster })
+	c := newConfigurer(t, func() *api.Cluster { return cluster })
 	wanted := c.Configuration().Wanted
 	if now := c.Configuration(); wanted == "" || wanted == protocol.ConfigInvalid || now.Refused != "" {
 		t.Fatalf("a valid one: %+v", now)
@@ -60,10 +60,10 @@ func TestASpecificationThatNoServerStartsWithIsToldWhileTheServerRuns(t *testing
 	}
 }
 
-func TestSemiSyncIsSwitchedOnWithoutARestart(t *testing.T) {
+func TestSemiSyncIsEnabledWithoutRestart(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 3}}
 	cluster.Default()
-	c := judge(t, func() *api.Cluster { return cluster })
+	c := newConfigurer(t, func() *api.Cluster { return cluster })
 	c.started(c.Configuration().Wanted)
 	cluster.ResourceVersion, cluster.Spec.MinSyncReplicas = "2", 1
 	cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
@@ -79,7 +79,7 @@ func TestSemiSyncIsSwitchedOnWithoutARestart(t *testing.T) {
 
 // A later version may reject a setting that an earlier one accepted. An instance with data still starts in a new Pod,
 // and reports what it omits. A new server is never initialized with only part of its settings.
-func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
+func TestInstanceWithDataStartsWithoutRejectedSettings(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1", Generation: 1}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
 	cluster.Spec.MySQL.Parameters = map[string]string{"expire_logs_days": "7", "max_allowed_packet": "128M"}
@@ -118,7 +118,7 @@ func TestAnInstanceWithDataComesBackWithoutWhatIsRefused(t *testing.T) {
 }
 
 // A killed container leaves the lock file of its server's socket, with a PID that now belongs to another process.
-func TestAServerIsStartedWithoutTheSocketLockOfAKilledContainer(t *testing.T) {
+func TestStaleSocketLockIsRemoved(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
 	server, err := flavor.Detect("8.4.3")
@@ -150,7 +150,7 @@ func TestAServerIsStartedWithoutTheSocketLockOfAKilledContainer(t *testing.T) {
 
 // Changes since the Pod was created may need a different Pod, such as one with more memory. So a killed server restarts
 // with its previous configuration, and with the current one only if that fails.
-func TestAKilledServerIsStartedAsItWas(t *testing.T) {
+func TestKilledServerRestartsWithPreviousConfig(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
 	server, err := flavor.Detect("8.4.3")
@@ -198,10 +198,10 @@ func TestAKilledServerIsStartedAsItWas(t *testing.T) {
 
 // Otherwise a whole server would be initialized and fail to start, with an error about a parameter that the user has
 // since removed.
-func TestNoDataAreMadeForASpecificationThatNoServerStartsWith(t *testing.T) {
+func TestInvalidSpecPreventsInitialization(t *testing.T) {
 	cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: 1}}
 	cluster.Default()
-	c := judge(t, func() *api.Cluster { return cluster })
+	c := newConfigurer(t, func() *api.Cluster { return cluster })
 	c.Paths.Data, c.Paths.Run, c.Reaper = t.TempDir(), t.TempDir(), mysqltest.Reaper()
 	c.Mysqld = func(args ...string) mysqld.Command {
 		const refuses = `! grep '^unknown_' "${1#--defaults-file=}"`

@@ -67,7 +67,7 @@ func (c *Configurer) program(ctx context.Context) (flavor.Server, error) {
 // detect runs the server binary to read its flavor and version.
 func (c *Configurer) detect(ctx context.Context) (flavor.Server, error) {
 	d := c.Dialect.OrDefault()
-	exit, lines, err := c.ask(ctx, d.Programs.Version...)
+	exit, lines, err := c.runBinary(ctx, d.Programs.Version...)
 	if err != nil {
 		return flavor.Server{}, fmt.Errorf("spec.imageName: reading the server version: %w", explainMissingServer(d, err))
 	}
@@ -86,7 +86,7 @@ func (c *Configurer) detect(ctx context.Context) (flavor.Server, error) {
 }
 
 // runBinary runs the server binary and returns its output. With the arguments used here it opens no port and no data.
-func (c *Configurer) ask(ctx context.Context, args ...string) (mysqld.Exit, []string, error) {
+func (c *Configurer) runBinary(ctx context.Context, args ...string) (mysqld.Exit, []string, error) {
 	var lines []string
 	var mu sync.Mutex
 	command := c.Mysqld(args...)

@@ -20,7 +20,7 @@ func configurerOf(t *testing.T, f flavor.Flavor, command ...string) *Configurer 
 	cluster := &api.Cluster{Spec: api.ClusterSpec{Flavor: api.Flavor(f)}}
 	cluster.Name, cluster.Namespace = "c", "ns"
 	cluster.Default()
-	c := judge(t, func() *api.Cluster { return cluster })
+	c := newConfigurer(t, func() *api.Cluster { return cluster })
 	c.Paths.Data, c.Paths.Run, c.Reaper, c.server = t.TempDir(), t.TempDir(), mysqltest.Reaper(), nil
 	c.Mysqld = func(args ...string) mysqld.Command { return mysqld.Command{Args: slices.Concat(command, args)} }
 	var err error

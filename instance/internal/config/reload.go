@@ -32,7 +32,7 @@ func (c *Configurer) Files() reload.Files { return optionFiles{c} }
 type optionFiles struct{ *Configurer }
 
 func (f optionFiles) Wanted() reload.Wanted {
-	_, target := f.judged()
+	_, target := f.evaluate()
 	return target
 }
 

@@ -79,7 +79,7 @@ func (c *Configurer) try(ctx context.Context, text string) (refused string, err 
 		defer func() { _ = os.RemoveAll(dir) }()
 		args = append(args, "--datadir="+dir, "--log-bin="+dir+"/binlog", "--log-bin-index="+dir+"/binlog.index")
 	}
-	exit, lines, err := c.ask(ctx, args...)
+	exit, lines, err := c.runBinary(ctx, args...)
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w", programs.Server, strings.Join(programs.Validate, " "), err)
 	}

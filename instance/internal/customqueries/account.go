@@ -54,7 +54,7 @@ func account(queries []protocol.CustomQuery, password string) protocol.DeclaredA
 }
 
 // accountSync remembers what the primary last did to the account.
-type keeper struct {
+type accountSync struct {
 	ensure func(context.Context, protocol.DeclaredAccount) error
 	last   protocol.DeclaredAccount
 	// next is when last is applied again, and err why that failed before.
@@ -63,7 +63,7 @@ type keeper struct {
 }
 
 // apply applies the account if it has changed or a check is due.
-func (k *keeper) keep(ctx context.Context, want protocol.DeclaredAccount) {
+func (k *accountSync) apply(ctx context.Context, want protocol.DeclaredAccount) {
 	if reflect.DeepEqual(want, k.last) && (time.Now().Before(k.next) || want.Absent && k.err == nil) {
 		return
 	}

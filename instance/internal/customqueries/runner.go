@@ -59,8 +59,8 @@ type Runner struct {
 	o     Options
 	woken clock.Signal
 	// client and accountSync belong to Run.
-	client client
-	keeper keeper
+	client      client
+	accountSync accountSync
 
 	mu sync.Mutex
 	// set is nil until the operator has sent one, so a manager that starts leaves the account alone.
@@ -83,7 +83,7 @@ type entry struct {
 
 // New returns a Runner without queries.
 func New(o Options) *Runner {
-	r := &Runner{o: o, woken: clock.NewSignal(), keeper: keeper{ensure: o.EnsureAccount}}
+	r := &Runner{o: o, woken: clock.NewSignal(), accountSync: accountSync{ensure: o.EnsureAccount}}
 	r.client = client{dialect: o.Dialect.OrDefault(), socket: o.Socket, timeout: timeLimit, password: func() (string, error) {
 		control, err := o.ControlPassword()
 		return Password(control), err
@@ -151,18 +151,18 @@ func (r *Runner) step(ctx context.Context) bool {
 	}
 	state := r.o.State()
 	if state != Primary {
-		r.keeper = keeper{ensure: r.o.EnsureAccount}
+		r.accountSync = accountSync{ensure: r.o.EnsureAccount}
 	} else if password, err := r.client.password(); err == nil {
-		r.keeper.keep(ctx, account(set.Queries, password))
+		r.accountSync.apply(ctx, account(set.Queries, password))
 	}
-	e, room := r.due(set, state, r.o.Interval())
+	e, limit := r.due(set, state, r.o.Interval())
 	if e == nil {
 		return false
 	}
 	rows, err := r.client.run(ctx, e.query)
 	var metrics []prometheus.Metric
 	if err == nil {
-		metrics, err = series(e.query, rows, room)
+		metrics, err = series(e.query, rows, limit)
 	}
 	if ctx.Err() == nil && r.o.State() == state {
 		r.record(e, metrics, err)
@@ -173,13 +173,13 @@ func (r *Runner) step(ctx context.Context) bool {
 func (e *entry) runsIn(s State) bool { return s == Primary || s == ReadOnly && !e.query.Primary }
 
 // due returns the next query and how many series it may have. It discards results that no longer apply.
-func (r *Runner) due(set *protocol.QuerySet, state State, interval time.Duration) (next *entry, room int) {
+func (r *Runner) due(set *protocol.QuerySet, state State, interval time.Duration) (next *entry, limit int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.set != set {
 		return nil, 0 // the account may lack a new database; Replace has woken Run
 	}
-	now, room := time.Now(), maxSeries
+	now, limit := time.Now(), maxSeries
 	for _, e := range r.entries {
 		if !e.runsIn(state) {
 			e.metrics, e.ranAt, e.refusals = nil, time.Time{}, 0
@@ -188,16 +188,16 @@ func (r *Runner) due(set *protocol.QuerySet, state State, interval time.Duration
 			}
 			continue
 		}
-		room -= len(e.metrics)
+		limit -= len(e.metrics)
 		isDue := e.ranAt.IsZero() || now.Sub(e.ranAt) >= interval || !e.retryAt.IsZero() && now.After(e.retryAt)
 		if isDue && (next == nil || e.ranAt.Before(next.ranAt)) {
 			next = e
 		}
 	}
 	if next != nil {
-		room += len(next.metrics)
+		limit += len(next.metrics)
 	}
-	return next, room
+	return next, limit
 }
 
 func (r *Runner) record(e *entry, metrics []prometheus.Metric, err error) {
@@ -215,8 +215,8 @@ func (r *Runner) record(e *entry, metrics []prometheus.Metric, err error) {
 			e.retryAt = e.ranAt.Add(retryPause)
 			return
 		}
-		if r.keeper.err != nil {
-			failure += fmt.Sprintf("; the monitor account could not be updated: %.200s", r.keeper.err.Error())
+		if r.accountSync.err != nil {
+			failure += fmt.Sprintf("; the monitor account could not be updated: %.200s", r.accountSync.err.Error())
 		}
 	}
 	if failure != e.failure {

@@ -29,12 +29,12 @@ type column struct {
 
 // series turns rows into at most limit metrics. A NULL value is no sample, and a NULL label is empty. Errors quote no
 // data.
-func series(q protocol.CustomQuery, r result, room int) ([]prometheus.Metric, error) {
+func series(q protocol.CustomQuery, r result, limit int) ([]prometheus.Metric, error) {
 	labels, values, err := locate(q, r.columns)
 	if err != nil {
 		return nil, err
 	}
-	if len(r.rows)*len(values) > room {
+	if len(r.rows)*len(values) > limit {
 		return nil, resultErrorf("would exceed the limit of %d series for all custom queries", maxSeries)
 	}
 	names := make([]string, len(labels))

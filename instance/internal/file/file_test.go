@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestWhoReadsAFileThatIsReplacedSeesTheFormerContentOrTheNew(t *testing.T) {
+func TestReplaceIsAtomicForReaders(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "my.cnf")
 	// A temporary file from a crash does not get in the way.
 	left := os.WriteFile(path+".new", []byte("half of what was to be there"), 0o600)

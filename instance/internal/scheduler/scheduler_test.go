@@ -80,7 +80,7 @@ func (e *testEvents) seen() (looks, lines int) {
 	return e.looks, len(e.lines)
 }
 
-func TestScheduledEventsAreLookedAfterOnTheWritablePrimaryAlone(t *testing.T) {
+func TestEventsAreCheckedOnlyOnWritablePrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newTestEvents(t)
 		e.becomes(role.Replica, false)
@@ -103,7 +103,7 @@ func TestScheduledEventsAreLookedAfterOnTheWritablePrimaryAlone(t *testing.T) {
 	})
 }
 
-func TestScheduledEventsAreTriedAgainWithPausesAndAFailureIsToldOnce(t *testing.T) {
+func TestFailedCheckIsRetriedWithBackoffAndLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newTestEvents(t)
 		e.fails(errors.New("no space left"))
@@ -131,7 +131,7 @@ func TestScheduledEventsAreTriedAgainWithPausesAndAFailureIsToldOnce(t *testing.
 }
 
 // A step-down aborts the running statement.
-func TestALookThatAStepDownEndsIsNoFailure(t *testing.T) {
+func TestCheckAbortedByStepDownIsNoFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newTestEvents(t)
 		e.stuck = make(chan struct{})

@@ -109,7 +109,7 @@ func deletedBefore(ctx context.Context, o Options, deleted chan<- struct{}) {
 
 // SwitchoverWait returns the context for waiting for a switchover. It ends with Hurry, and soon if the Pod is not being
 // deleted. It does not wait for the API server, because a force-deleted Pod has only a second left.
-func (o *Order) Patience() (context.Context, context.CancelFunc) {
+func (o *Order) SwitchoverWait() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(o.Hurry)
 	go func() {
 		if !o.announced(ctx) {

@@ -67,14 +67,14 @@ func (w *watch) check(ctx context.Context) {
 		return // the operator reports the Secret
 	}
 	w.checks++
-	if w.checkOutsider(ctx, all) {
+	if w.checkNonMember(ctx, all) {
 		return
 	}
 	repairsOnline := w.o.Primary() || w.o.Server.Dialect().Accounts.LocalRepair
 	if !repairsOnline {
 		w.hashes, w.unlogged = nil, nil
 	}
-	findings, err := w.look(ctx, all, repairsOnline)
+	findings, err := w.examine(ctx, all, repairsOnline)
 	if err != nil {
 		w.o.Log.V(1).Info("cannot check the internal accounts", "error", err.Error())
 		w.last = nil
@@ -111,7 +111,7 @@ func (w *watch) overtaken(all []Account, findings []finding) bool {
 }
 
 // examine inspects the accounts, and adds what the grant tables alone do not show.
-func (w *watch) look(ctx context.Context, all []Account, repairsOnline bool) ([]finding, error) {
+func (w *watch) examine(ctx context.Context, all []Account, repairsOnline bool) ([]finding, error) {
 	findings, err := inspect(ctx, w.o.Server, all)
 	if err != nil {
 		return nil, err
@@ -214,7 +214,7 @@ func (w *watch) repair(ctx context.Context, all []Account, findings []finding) e
 // verify checks the accounts after a change of our own, and takes their new hashes.
 func (w *watch) verify(ctx context.Context, all []Account) error {
 	w.hashes, w.last = nil, nil
-	findings, err := w.look(ctx, all, true)
+	findings, err := w.examine(ctx, all, true)
 	if left := problems(findings); len(left) > 0 {
 		return fmt.Errorf("after the repair, %s", strings.Join(left, " and "))
 	}

@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// TestAPrimaryAndItsReplica runs all parts on one pair of servers. After each, the replica must have applied everything.
-func TestAPrimaryAndItsReplica(t *testing.T) {
+// TestApplierOnPrimaryAndReplica runs all parts on one pair of servers. After each, the replica must have applied everything.
+func TestApplierOnPrimaryAndReplica(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	for _, part := range []struct {

@@ -92,7 +92,7 @@ func (a *Applier) prepare(ctx context.Context) ([]string, error) {
 	if !m.SemiSync.CanAcknowledge() {
 		return nil, classify(mysql.ErrUnacknowledged)
 	}
-	if err := a.empowerWriter(ctx); err != nil {
+	if err := a.grantToWriter(ctx); err != nil {
 		return nil, fmt.Errorf("granting privileges to the account that writes: %w", classify(err))
 	}
 	preamble := slices.Clone(a.d.Session)
@@ -105,7 +105,7 @@ func (a *Applier) prepare(ctx context.Context) ([]string, error) {
 
 // grantToWriter gives the writer every privilege that it may have to grant, which excludes Dialect.Bypass. The grant is
 // not logged, so it is no transaction, and each primary makes its own when it first changes an account.
-func (a *Applier) empowerWriter(ctx context.Context) error {
+func (a *Applier) grantToWriter(ctx context.Context) error {
 	if a.d.Writer == nil {
 		return nil
 	}

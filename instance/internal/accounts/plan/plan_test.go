@@ -74,7 +74,7 @@ func (s situation) next(t *testing.T, f flavor.Flavor) []string {
 	return sql
 }
 
-func TestTheNextStatements(t *testing.T) {
+func TestNextStatements(t *testing.T) {
 	const u = "'u'@'%'"
 	old := func(s *situation, discardAt int64, grace time.Duration) {
 		s.have.Old, s.have.Mark.DiscardAt, s.grace = []grantsql.Credential{{Hash: "o"}}, discardAt, grace
@@ -151,7 +151,7 @@ func TestTheNextStatements(t *testing.T) {
 	}
 }
 
-func TestAPasswordThatWasSetByHandGetsNoGracePeriod(t *testing.T) {
+func TestManuallySetPasswordGetsNoGracePeriod(t *testing.T) {
 	s := converged(flavor.MySQL)
 	s.have.PasswordMatches, s.have.Current.Hash, s.grace = false, "by hand", time.Hour
 	if got := s.next(t, flavor.MySQL); !slices.Equal(got, []string{"ALTER USER 'u'@'%' IDENTIFIED BY 'p'"}) {
@@ -159,7 +159,7 @@ func TestAPasswordThatWasSetByHandGetsNoGracePeriod(t *testing.T) {
 	}
 }
 
-func TestASchemaIsComparedByMeaning(t *testing.T) {
+func TestSchemaComparisonResolvesAliases(t *testing.T) {
 	type declared = protocol.DeclaredSchema
 	schema := func(characterSet, collation string) plan.Schema {
 		return plan.Schema{Name: "a", CharacterSet: characterSet, Collation: collation}

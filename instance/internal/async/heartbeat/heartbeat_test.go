@@ -18,9 +18,9 @@ import (
 )
 
 // testHeartbeatTable is a fake heartbeat table.
-type testStamper struct {
+type testHeartbeatTable struct {
 	mu     sync.Mutex
-	stamps []int64 // the generation of each write
+	writes []int64 // the generation of each write
 	fills  int
 	stuck  chan struct{} // if not nil, a write blocks on it
 	fail   error         // the error of each write
@@ -28,7 +28,7 @@ type testStamper struct {
 	unread error
 }
 
-func (s *testStamper) Stamp(ctx context.Context, generation int64) error {
+func (s *testHeartbeatTable) Stamp(ctx context.Context, generation int64) error {
 	s.mu.Lock()
 	stuck, fail := s.stuck, s.fail
 	s.mu.Unlock()
@@ -42,34 +42,34 @@ func (s *testStamper) Stamp(ctx context.Context, generation int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if fail == nil {
-		s.stamps = append(s.stamps, generation)
+		s.writes = append(s.writes, generation)
 	}
 	return fail
 }
 
-func (s *testStamper) FillStamps(context.Context) (int, error) {
+func (s *testHeartbeatTable) FillStamps(context.Context) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.fills++
 	return 0, s.fail
 }
 
-func (s *testStamper) Stamps(context.Context) ([]mysql.Stamp, error) {
+func (s *testHeartbeatTable) Stamps(context.Context) ([]mysql.Stamp, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.rows, s.unread
 }
 
-func (s *testStamper) count() int {
+func (s *testHeartbeatTable) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.stamps)
+	return len(s.writes)
 }
 
 // beating is a running Heartbeat and its inputs.
 type beating struct {
 	*Heartbeat
-	server  *testStamper
+	server  *testHeartbeatTable
 	mu      sync.Mutex
 	report  protocol.Report
 	cluster *api.Cluster
@@ -77,7 +77,7 @@ type beating struct {
 
 func newBeating(t *testing.T) *beating {
 	t.Helper()
-	b := &beating{server: &testStamper{}, cluster: &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c"}}}
+	b := &beating{server: &testHeartbeatTable{}, cluster: &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c"}}}
 	b.cluster.Default()
 	b.cluster.Status.CurrentPrimary, b.cluster.Status.CurrentPrimaryGeneration = "c-1", 4
 	b.Heartbeat = New(Options{
@@ -124,13 +124,13 @@ func (b *beating) start(t *testing.T) {
 	})
 }
 
-func TestAPrimaryStampsEachIntervalAndFillsGapsOnceInAGeneration(t *testing.T) {
+func TestPrimaryWritesEachIntervalAndFillsGapsOncePerGeneration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.start(t)
 		time.Sleep(9500 * time.Millisecond)
-		if n := b.server.count(); n != 10 || b.server.fills != 1 || b.server.stamps[9] != 4 {
-			t.Errorf("%d stamps in 10 s, of %v; %d times gaps were filled", n, b.server.stamps, b.server.fills)
+		if n := b.server.count(); n != 10 || b.server.fills != 1 || b.server.writes[9] != 4 {
+			t.Errorf("%d stamps in 10 s, of %v; %d times gaps were filled", n, b.server.writes, b.server.fills)
 		}
 		b.primary(5)
 		time.Sleep(2 * time.Second)
@@ -144,7 +144,7 @@ func TestAPrimaryStampsEachIntervalAndFillsGapsOnceInAGeneration(t *testing.T) {
 	})
 }
 
-func TestAStampThatWaitsIsToldAndNotRepeated(t *testing.T) {
+func TestBlockedWriteIsReportedAndNotRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.server.stuck = make(chan struct{})
@@ -164,7 +164,7 @@ func TestAStampThatWaitsIsToldAndNotRepeated(t *testing.T) {
 	})
 }
 
-func TestNoStampIsBegunThatNobodyWouldAcknowledge(t *testing.T) {
+func TestNoWriteStartsWithoutAcknowledgingReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.server.fail = mysql.ErrUnacknowledged
@@ -184,7 +184,7 @@ func TestNoStampIsBegunThatNobodyWouldAcknowledge(t *testing.T) {
 	})
 }
 
-func TestAStampThatFailsIsToldUntilOneSucceeds(t *testing.T) {
+func TestFailedWriteIsReportedUntilSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.server.fail = errors.New("no space left")
@@ -204,7 +204,7 @@ func TestAStampThatFailsIsToldUntilOneSucceeds(t *testing.T) {
 	})
 }
 
-func TestAServerThatHasBecomeReadOnlyIsNoFailure(t *testing.T) {
+func TestReadOnlyServerIsNoFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.server.fail = mysql.ErrReadOnly
@@ -216,7 +216,7 @@ func TestAServerThatHasBecomeReadOnlyIsNoFailure(t *testing.T) {
 	})
 }
 
-func TestAPrimaryStampsAtOnceAndAReplicaByWhoeverStampedLast(t *testing.T) {
+func TestNewPrimaryWritesAtOnceAndReplicaUsesLatestWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).replica()
 		b.cluster.Spec.Replication.Heartbeat.Interval.Duration = time.Minute
@@ -260,7 +260,7 @@ func TestAPrimaryStampsAtOnceAndAReplicaByWhoeverStampedLast(t *testing.T) {
 	})
 }
 
-func TestOfAClockThatIsAheadNobodyIsAhead(t *testing.T) {
+func TestLagIsNeverNegative(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).replica()
 		b.server.rows = []mysql.Stamp{{ServerID: 1, Generation: 4, At: time.Now().Add(time.Hour)}}
@@ -272,7 +272,7 @@ func TestOfAClockThatIsAheadNobodyIsAhead(t *testing.T) {
 	})
 }
 
-func TestALagThatCannotBeReadIsNotKnown(t *testing.T) {
+func TestUnreadableLagIsUnknown(t *testing.T) {
 	for name, change := range map[string]func(*beating){
 		"no stamp":                      func(b *beating) { b.server.rows = nil },
 		"a table that cannot be read":   func(b *beating) { b.server.rows, b.server.unread = nil, errors.New("gone away") },
@@ -302,7 +302,7 @@ func TestALagThatCannotBeReadIsNotKnown(t *testing.T) {
 	}
 }
 
-func TestAStampThatAStepDownEndsIsNoFailure(t *testing.T) {
+func TestWriteAbortedByStepDownIsNoFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.server.stuck, b.server.fail = make(chan struct{}), errors.New("bad connection")
@@ -317,7 +317,7 @@ func TestAStampThatAStepDownEndsIsNoFailure(t *testing.T) {
 	})
 }
 
-func TestWithoutTheHeartbeatNothingIsStampedOrKnown(t *testing.T) {
+func TestDisabledHeartbeatWritesAndReportsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBeating(t).primary(4)
 		b.cluster.Spec.Replication.Heartbeat.Enabled = new(false)

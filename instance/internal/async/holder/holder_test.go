@@ -67,7 +67,7 @@ func (k *fixture) holds() time.Duration {
 	return start
 }
 
-func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
+func TestHolderRenewsEveryFiveSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		start := k.holds()
@@ -93,7 +93,7 @@ func TestTheHolderRenewsEveryFiveSeconds(t *testing.T) {
 }
 
 // Another client keeps writing the Lease under the holder's name, so every renewal gets a conflict.
-func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
+func TestConflictingRenewalsFailAndPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -121,7 +121,7 @@ func TestRenewalsThatMeetOnlyConflictsFailAndPauseBetweenTries(t *testing.T) {
 
 // A healthy holder is one whose calls are answered within their timeout, with one lost now and then. An
 // observer sees each change up to a second late and judges by its own clock.
-func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
+func TestHealthyLeaseNeverLooksExpired(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
@@ -163,7 +163,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 	}
 }
 
-func TestExpiryIsJudgedByOnesOwnClock(t *testing.T) {
+func TestExpiryUsesLocalClock(t *testing.T) {
 	for name, renewTime := range map[string]time.Duration{"hours ago": -9 * time.Hour, "in hours": 9 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestExpiryIsJudgedByOnesOwnClock(t *testing.T) {
 	}
 }
 
-func TestTheLeaseIsTakenByTheRules(t *testing.T) {
+func TestAcquireFollowsLeaseRules(t *testing.T) {
 	cases := []struct {
 		name   string
 		holder string
@@ -230,7 +230,7 @@ func TestTheLeaseIsTakenByTheRules(t *testing.T) {
 	}
 }
 
-func TestWhoTakesTheLeaseNamesItsProcess(t *testing.T) {
+func TestAcquireRecordsManagerProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -241,7 +241,7 @@ func TestWhoTakesTheLeaseNamesItsProcess(t *testing.T) {
 	})
 }
 
-func TestTheLeaseIsNotTakenWhenItWasRenewedUnseen(t *testing.T) {
+func TestUnseenRenewalPreventsAcquire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.api.Hold("a/1")
@@ -260,7 +260,7 @@ func TestTheLeaseIsNotTakenWhenItWasRenewedUnseen(t *testing.T) {
 	})
 }
 
-func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
+func TestReleaseRecordsHandoffAndKeepsLeaseObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -302,7 +302,7 @@ func TestAReleaseRecordsTheHandoffAndKeepsTheLease(t *testing.T) {
 	})
 }
 
-func TestAReleaseThatIsSeenBeforeItsAnswerIsNoLoss(t *testing.T) {
+func TestReleaseSeenBeforeResponseIsNoLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -323,7 +323,7 @@ func TestAReleaseThatIsSeenBeforeItsAnswerIsNoLoss(t *testing.T) {
 	})
 }
 
-func TestAReleaseThatFailedCanBeTakenBack(t *testing.T) {
+func TestLeaseCanBeReacquiredAfterFailedRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -341,7 +341,7 @@ func TestAReleaseThatFailedCanBeTakenBack(t *testing.T) {
 	})
 }
 
-func TestAReleaseThatMeetsAnotherHolderDoesNothing(t *testing.T) {
+func TestReleaseLeavesOtherHolderAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -355,7 +355,7 @@ func TestAReleaseThatMeetsAnotherHolderDoesNothing(t *testing.T) {
 	})
 }
 
-func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
+func TestRenewalWithLostResponseBlocksNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -373,7 +373,7 @@ func TestARenewalWhoseAnswerWasLostDoesNotStandInTheWay(t *testing.T) {
 	})
 }
 
-func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
+func TestReleaseWaitsForRunningRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -392,7 +392,7 @@ func TestAReleaseWaitsForTheRenewalUnderWay(t *testing.T) {
 	})
 }
 
-func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
+func TestOlderLeaseNeverReplacesNewer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		old := k.api.Hold("")
@@ -412,7 +412,7 @@ func TestAnOlderStateNeverReplacesANewerOne(t *testing.T) {
 
 // A single instance that keeps its lease writes it once. When the Cluster is scaled up, it renews before any new
 // instance could consider the lease expired.
-func TestALeaseThatIsKeptIsNotRenewedUntilOthersAreAskedFor(t *testing.T) {
+func TestKeptLeaseIsNotRenewedUntilScaleUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		c := &api.Cluster{Spec: api.ClusterSpec{EnablePrimaryLease: new(false)}, Status: api.ClusterStatus{InstanceNames: []string{"b"}, CurrentPrimary: "b"}}
@@ -438,7 +438,7 @@ func TestALeaseThatIsKeptIsNotRenewedUntilOthersAreAskedFor(t *testing.T) {
 	})
 }
 
-func TestALeaseIsKeptOnlyWithoutOthers(t *testing.T) {
+func TestLeaseIsKeptOnlyWithoutPeers(t *testing.T) {
 	for _, tc := range []struct {
 		enabled *bool
 		names   []string

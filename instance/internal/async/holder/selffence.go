@@ -34,7 +34,7 @@ func (h *Holder) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { h.renewals(ctx) })
 	group.Go(func() { h.enforceDeadlines(ctx) })
-	if h.vouching() {
+	if h.confirmsLease() {
 		group.Go(func() { h.confirmations(ctx) })
 	}
 	group.Wait()

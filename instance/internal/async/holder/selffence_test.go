@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
 )
 
-func TestAnOutageMakesTheServerReadOnlyWithinTenSeconds(t *testing.T) {
+func TestOutageMakesServerReadOnlyWithinTenSeconds(t *testing.T) {
 	for name, outage := range map[string]func(*agenttest.API){
 		"refusing": func(a *agenttest.API) { a.Outage(true, false) },
 		"hanging":  func(a *agenttest.API) { a.Outage(false, true) },
@@ -41,7 +41,7 @@ func TestAnOutageMakesTheServerReadOnlyWithinTenSeconds(t *testing.T) {
 	}
 }
 
-func TestTheDeadlineCountsFromTheStartOfTheLastSuccess(t *testing.T) {
+func TestDeadlineCountsFromStartOfLastRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.api.Latency = func() time.Duration { return 2 * time.Second }
@@ -55,7 +55,7 @@ func TestTheDeadlineCountsFromTheStartOfTheLastSuccess(t *testing.T) {
 	})
 }
 
-func TestAServerThatDoesNotBecomeReadOnlyIsKilledWithinThirteenSeconds(t *testing.T) {
+func TestWritableServerIsKilledWithinThirteenSeconds(t *testing.T) {
 	for name, defect := range map[string]func(*testFencer){
 		"it hangs": func(f *testFencer) { f.hangs = true },
 		"it fails": func(f *testFencer) { f.err = errors.New("no connection") },
@@ -80,7 +80,7 @@ func TestAServerThatDoesNotBecomeReadOnlyIsKilledWithinThirteenSeconds(t *testin
 	}
 }
 
-func TestAServerThatIsGoneNeedsNoFence(t *testing.T) {
+func TestStoppedServerNeedsNoSelfFencing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.fencer.gone, k.fencer.hangs = true, true
@@ -94,7 +94,7 @@ func TestAServerThatIsGoneNeedsNoFence(t *testing.T) {
 	})
 }
 
-func TestAFenceEndsWithTheNextRenewal(t *testing.T) {
+func TestSelfFencingEndsWithNextRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -120,7 +120,7 @@ func TestAFenceEndsWithTheNextRenewal(t *testing.T) {
 	})
 }
 
-func TestAMachineThatSleptIsKilledAtOnce(t *testing.T) {
+func TestServerIsKilledAtOnceAfterNodeSuspend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.fencer.hangs = true
@@ -137,7 +137,7 @@ func TestAMachineThatSleptIsKilledAtOnce(t *testing.T) {
 	})
 }
 
-func TestALeaseThatAnotherHoldsIsLostAtOnce(t *testing.T) {
+func TestLeaseHeldByAnotherIsLostAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.holds()
@@ -163,7 +163,7 @@ func TestALeaseThatAnotherHoldsIsLostAtOnce(t *testing.T) {
 	})
 }
 
-func TestALostLeaseKillsAServerThatHangs(t *testing.T) {
+func TestLostLeaseKillsHungServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.fencer.hangs = true
@@ -179,7 +179,7 @@ func TestALostLeaseKillsAServerThatHangs(t *testing.T) {
 	})
 }
 
-func TestARenewalThatMeetsAnotherHolderLosesTheLease(t *testing.T) {
+func TestRenewalThatFindsAnotherHolderLosesLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		start := k.holds()

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 )
 
-func TestOnlyAStoppingHolderSurrendersAndNeverAcquiresAgain(t *testing.T) {
+func TestOnlyStoppingHolderSurrendersAndNeverReacquires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		stopping := false

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
 )
 
-func TestTheSwitchIsArmedWithTheLeaseAndMovesWithEachConfirmation(t *testing.T) {
+func TestWatchdogDeadlineFollowsLeaseAndConfirmations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		s := &agenttest.Switch{}
@@ -47,7 +47,7 @@ func TestTheSwitchIsArmedWithTheLeaseAndMovesWithEachConfirmation(t *testing.T) 
 	})
 }
 
-func TestTheSwitchStaysArmedUntilTheServerIsKnownToBeHarmless(t *testing.T) {
+func TestWatchdogStaysArmedWhileServerMayBeWritable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		s := &agenttest.Switch{}

@@ -141,8 +141,8 @@ func (h *Holder) attached(ctx context.Context) ([]string, error) {
 	return h.o.Attached(ctx)
 }
 
-// vouching reports whether peer confirmation is enabled.
-func (h *Holder) vouching() bool { return h.o.Voters != nil }
+// confirmsLease reports whether peer confirmation is enabled.
+func (h *Holder) confirmsLease() bool { return h.o.Voters != nil }
 
 // await returns how long to sleep for the given deadline, at most clockCheck.
 func (h *Holder) await(next time.Duration) time.Duration {

@@ -22,7 +22,7 @@ func (k *fixture) outage(hanging bool) time.Duration {
 	return start + 5*time.Second
 }
 
-func TestAnOutageOfTheAPIServerStopsNoWritesWhileAllOthersVouch(t *testing.T) {
+func TestWritesContinueInOutageWhileAllPeersConfirm(t *testing.T) {
 	for name, hanging := range map[string]bool{"refusing": false, "hanging": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestAnOutageOfTheAPIServerStopsNoWritesWhileAllOthersVouch(t *testing.T) {
 	}
 }
 
-func TestWithoutTheWordOfAllOthersTheServerIsReadOnlyAtTenSeconds(t *testing.T) {
+func TestServerIsReadOnlyAtTenSecondsUnlessAllPeersConfirm(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		make func(*agenttest.Voters)
@@ -100,7 +100,7 @@ func TestWithoutTheWordOfAllOthersTheServerIsReadOnlyAtTenSeconds(t *testing.T) 
 	}
 }
 
-func TestOnePeerThatGoesIsNoticedWithinTheNextDeadline(t *testing.T) {
+func TestLostPeerIsNoticedByNextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.voters.Confirm("a", "c")
@@ -118,7 +118,7 @@ func TestOnePeerThatGoesIsNoticedWithinTheNextDeadline(t *testing.T) {
 	})
 }
 
-func TestAnInstanceThatOnlyAnotherKnowsIsAskedToo(t *testing.T) {
+func TestInstanceKnownOnlyToPeerIsQueried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.voters.Confirm("a", "c", "d")
@@ -133,7 +133,7 @@ func TestAnInstanceThatOnlyAnotherKnowsIsAskedToo(t *testing.T) {
 	})
 }
 
-func TestALaterPrimaryFencesAtOnce(t *testing.T) {
+func TestNewerPrimaryCausesImmediateSelfFencing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.voters.Confirm("a", "c")
@@ -154,7 +154,7 @@ func TestALaterPrimaryFencesAtOnce(t *testing.T) {
 	})
 }
 
-func TestWhoHasVouchedDoesNotTakeTheLeaseForFifteenSeconds(t *testing.T) {
+func TestConfirmingPeerCannotAcquireForFifteenSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.api.Hold("a/1")
@@ -181,7 +181,7 @@ func TestWhoHasVouchedDoesNotTakeTheLeaseForFifteenSeconds(t *testing.T) {
 	})
 }
 
-func TestAPromiseEndsWhenTheLeaseIsGivenBack(t *testing.T) {
+func TestConfirmationEndsWhenLeaseIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newFixture(t)
 		k.api.Hold("a/1")
@@ -195,7 +195,7 @@ func TestAPromiseEndsWhenTheLeaseIsGivenBack(t *testing.T) {
 	})
 }
 
-func TestAnInstanceWithoutOthersGoesOnUnlessItsListIsUnknown(t *testing.T) {
+func TestSingleInstanceStaysWritableUnlessPeersAreUnknown(t *testing.T) {
 	for name, c := range map[string]struct {
 		view lease.View
 		held bool

@@ -21,7 +21,7 @@ func (g *Guard) startKept(ctx context.Context, m *protocol.MySQL, receives bool,
 		// An applier that fails drops what its workers had queued. Without a primary, retry for as long as that helps.
 		stuck := g.failedAt != nil && g.failedAt.Equal(m.Executed)
 		if g.failedAt = &m.Executed; receives || stuck {
-			return g.startAnew(ctx, threads)
+			return g.discardAndStart(ctx, threads)
 		}
 	} else if err := g.dropStalePosition(ctx, m); err != nil {
 		return err
@@ -29,7 +29,7 @@ func (g *Guard) startKept(ctx context.Context, m *protocol.MySQL, receives bool,
 	if err := threads(ctx); !g.unusable(err) {
 		return err
 	}
-	return g.startAnew(ctx, threads)
+	return g.discardAndStart(ctx, threads)
 }
 
 // dropStalePosition starts a new relay log after a possible loss, if the old one is applied. The applier's stored position
@@ -43,7 +43,7 @@ func (g *Guard) dropStalePosition(ctx context.Context, m *protocol.MySQL) error 
 }
 
 // discardAndStart discards the relay log. The loss is recorded after the last acknowledgement, and before the discard.
-func (g *Guard) startAnew(ctx context.Context, threads func(context.Context) error) error {
+func (g *Guard) discardAndStart(ctx context.Context, threads func(context.Context) error) error {
 	if err := g.StopReplica(ctx); err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func TestAFullVolumeDuringAnOutageLeavesARecordedGap(t *testing.T) {
 	})
 }
 
-func TestAFileBeforeAnUnreadableOneIsJudgedTogetherWithIt(t *testing.T) {
+func TestFileBeforeUnreadableOneIsPurgedWithIt(t *testing.T) {
 	simulate(t, 1, func(_ *world, nodes ...*node) {
 		n := nodes[0]
 		first := n.commit(100)

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestARecoveryPassesOverABackupThatItCannotRead(t *testing.T) {
+func TestRecoverySkipsUnreadableBackup(t *testing.T) {
 	for name, spoil := range map[string]func(*fixture, string){
 		"missing": func(f *fixture, key string) { must(f.t, f.memory.Delete(f.t.Context(), key)) },
 		"damaged": func(f *fixture, key string) { f.memory.Set(key, make([]byte, len(f.memory.Bytes(key)))) },

@@ -78,7 +78,7 @@ func everyCallFails(t *testing.T, s store.Store, want protocol.Cause) {
 	wantCause(t, s.Delete(t.Context(), "k"), want)
 }
 
-func TestEveryStoreBehavesAlike(t *testing.T) {
+func TestAllStoresConform(t *testing.T) {
 	for name, create := range map[string]func(*testing.T) store.Store{
 		"memory":    func(*testing.T) store.Store { return storetest.NewMemory() },
 		"directory": func(t *testing.T) store.Store { return open(t, protocol.Store{Directory: t.TempDir(), Path: "/a/b/"}) },

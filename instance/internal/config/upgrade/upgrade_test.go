@@ -33,7 +33,7 @@ func server(t *testing.T, version string) flavor.Server {
 	return s
 }
 
-func TestAServerIsKeptOffDataThatItCannotOpen(t *testing.T) {
+func TestServerDoesNotStartOnIncompatibleData(t *testing.T) {
 	for _, tc := range []struct{ data, image, refusal string }{
 		{"8.0.33-MySQL", "8.4.2", ""},
 		{"8.4.3-MySQL", "8.4.2", ""},
@@ -52,7 +52,7 @@ func TestAServerIsKeptOffDataThatItCannotOpen(t *testing.T) {
 	}
 }
 
-func TestOnlyAServerThatAnsweredOnCompleteDataIsRecorded(t *testing.T) {
+func TestVersionIsRecordedOnlyAfterStartOnCompleteData(t *testing.T) {
 	g, dir := NewWithT(t), t.TempDir()
 	state := func() (*provision.State, error) { return provision.ReadState(dir) }
 	guard := volume(t, dir, provision.Joining, "")
@@ -73,7 +73,7 @@ func TestOnlyAServerThatAnsweredOnCompleteDataIsRecorded(t *testing.T) {
 	g.Expect(guard.BeforeStart(server(t, "8.0.33"))).To(MatchError(ContainSubstring("reinit")))
 }
 
-func TestTheInspectorReportsLastingTransactionsAndAFewAccounts(t *testing.T) {
+func TestInspectorReportsLastingXAAndFewAccounts(t *testing.T) {
 	g := NewWithT(t)
 	var wanted bool
 	var prepared []string

@@ -54,7 +54,7 @@ func served(t *testing.T, c *http.Client, url string) bool {
 	return response.StatusCode == http.StatusOK
 }
 
-func TestTheMetricsCertificateOpensTheMetricsPortAndNothingElse(t *testing.T) {
+func TestMetricsCertificateWorksOnlyOnMetricsPort(t *testing.T) {
 	g, pki := NewWithT(t), mysqltest.NewPKI(t)
 	c := loaded(t, agenttest.NewMounts(t, pki, "c-1"))
 	var required atomic.Bool

@@ -40,7 +40,7 @@ func loaded(t *testing.T, m *agenttest.Mounts) *Reloader {
 	return c
 }
 
-func TestACertificateThatChangedIsReadAndTheServerTold(t *testing.T) {
+func TestChangedCertificateIsReloaded(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	m := agenttest.NewMounts(t, pki, "c-1")
 	second := pki.Issue(t, "c-1")
@@ -86,7 +86,7 @@ func TestACertificateThatChangedIsReadAndTheServerTold(t *testing.T) {
 	})
 }
 
-func TestAHalfWrittenPairIsNotUsed(t *testing.T) {
+func TestHalfWrittenPairIsNotUsed(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	first, second := pki.Issue(t, "c-1"), pki.Issue(t, "c-2")
 	m := agenttest.NewMounts(t, pki, "c-1")
@@ -114,7 +114,7 @@ func TestAHalfWrittenPairIsNotUsed(t *testing.T) {
 }
 
 // A broken server certificate, which may be user-provided, must not make the manager unreachable.
-func TestABrokenCertificateOfTheServerKeepsNobodyFromTheControlAPI(t *testing.T) {
+func TestBrokenServerCertificateDoesNotAffectControlAPI(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	first, second := pki.Issue(t, "c-1"), pki.Issue(t, "c-2")
 	m := agenttest.NewMounts(t, pki, "c-1")
@@ -141,7 +141,7 @@ func TestABrokenCertificateOfTheServerKeepsNobodyFromTheControlAPI(t *testing.T)
 }
 
 // During a CA rotation the control API, the peer client and mysqld trust both CAs.
-func TestWhatIsTrustedBesidesTheOwnAuthorityIsTrustedAtOnce(t *testing.T) {
+func TestAdditionalCAIsTrustedAtOnce(t *testing.T) {
 	former, next := mysqltest.NewPKI(t), mysqltest.NewPKI(t)
 	m := agenttest.NewMounts(t, former, "c-1")
 	c := loaded(t, m)

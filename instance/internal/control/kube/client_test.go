@@ -60,7 +60,7 @@ func TestUpdatesAreConditional(t *testing.T) {
 }
 
 // A newer operator may keep status fields that the managers of older Pods do not know.
-func TestAPromotionIsWrittenAndNothingElse(t *testing.T) {
+func TestWritePromotionChangesOnlyPromotionFields(t *testing.T) {
 	k, s := newKube(t)
 	s.Change(func(c *api.Cluster) {
 		c.Status.Phase, c.Status.CurrentPrimary, c.Status.PromotionGTIDExecuted = api.PhaseSwitchover, "c-1", "u:1-5"
@@ -83,7 +83,7 @@ func TestAPromotionIsWrittenAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAPodIsStoppingWhenItIsSaidSoOrGone(t *testing.T) {
+func TestPodIsStoppingWhenDeletedOrGone(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		pod  *metav1.ObjectMeta
@@ -127,7 +127,7 @@ func event(t *testing.T, w watch.Interface) watch.Event {
 	return watch.Event{}
 }
 
-func TestAWatchBeginsWithThePresentObject(t *testing.T) {
+func TestWatchStartsWithCurrentObject(t *testing.T) {
 	k, s := newKube(t)
 	w, err := k.WatchCluster(t.Context())
 	if err != nil {
@@ -151,7 +151,7 @@ func TestAWatchBeginsWithThePresentObject(t *testing.T) {
 	}
 }
 
-func TestACallThatIsNotAnsweredEndsInTime(t *testing.T) {
+func TestUnansweredRequestTimesOut(t *testing.T) {
 	k, s := newKube(t)
 	s.Hang(true)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
@@ -170,7 +170,7 @@ func TestACallThatIsNotAnsweredEndsInTime(t *testing.T) {
 	}
 }
 
-func TestTheWatcherFollowsARealWatchAcrossDisconnections(t *testing.T) {
+func TestWatcherSurvivesDisconnects(t *testing.T) {
 	k, s := newKube(t)
 	seen := &lastLease{}
 	w := NewWatcher(k, clock.Boot{}, seen, func() {}, logr.Discard())

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
 )
 
-func TestAClusterIsNeverReplacedByAnOlderOne(t *testing.T) {
+func TestOlderClusterNeverReplacesNewer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := agenttest.NewClock()
 		changes := 0
@@ -49,7 +49,7 @@ func TestAClusterIsNeverReplacedByAnOlderOne(t *testing.T) {
 }
 
 // A watch request that is lost in the network must time out.
-func TestAWatchThatDoesNotBeginIsOpenedAgain(t *testing.T) {
+func TestWatchThatDoesNotStartIsReopened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)
 		w.api.Outage(false, true)
@@ -64,7 +64,7 @@ func TestAWatchThatDoesNotBeginIsOpenedAgain(t *testing.T) {
 	})
 }
 
-func TestWatchesThatEndAtOnceAreOpenedLessAndLess(t *testing.T) {
+func TestShortLivedWatchesBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)
 		opened := 0
@@ -78,7 +78,7 @@ func TestWatchesThatEndAtOnceAreOpenedLessAndLess(t *testing.T) {
 }
 
 // A hung API server, or a proxy in front of it, keeps the connection open and sends nothing.
-func TestAWatchThatBringsNothingIsOpenedAgain(t *testing.T) {
+func TestIdleWatchIsReopened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)
 		w.start()

@@ -50,7 +50,7 @@ func reporting(name string) http.HandlerFunc {
 	}
 }
 
-func TestPeersAreAskedAtOnceAndOnlyTrueAnswersCount(t *testing.T) {
+func TestPeersAreQueriedInParallelAndWrongReportsIgnored(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	good := peer(t, pki, "127.0.0.1", reporting("c-1"))
 	other := peer(t, pki, "127.0.0.1", reporting("c-9"))
@@ -77,7 +77,7 @@ func TestPeersAreAskedAtOnceAndOnlyTrueAnswersCount(t *testing.T) {
 	}
 }
 
-func TestAnInstanceIsAskedToVouchAndAnswersForItself(t *testing.T) {
+func TestConfirmationMustComeFromQueriedInstance(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	vouching := func(name string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -103,7 +103,7 @@ func TestAnInstanceIsAskedToVouchAndAnswersForItself(t *testing.T) {
 	}
 }
 
-func TestAskingLeavesNothingBehind(t *testing.T) {
+func TestQueriesLeakNothing(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	good := peer(t, pki, "127.0.0.1", reporting("c-1"))
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
@@ -140,7 +140,7 @@ func openFiles(t *testing.T) int {
 	return len(entries)
 }
 
-func TestTheControlAPIRefusesWhoShowsNoCertificate(t *testing.T) {
+func TestControlAPIRequiresClientCertificate(t *testing.T) {
 	pki := mysqltest.NewPKI(t)
 	s := peer(t, pki, "127.0.0.1", reporting("c-1"))
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // it is the client that is tested

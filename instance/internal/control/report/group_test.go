@@ -35,7 +35,7 @@ func unreachable(n int) func(*protocol.MySQL) {
 	return func(m *protocol.MySQL) { m.Group.Members[n].State = api.MemberUnreachable }
 }
 
-func TestAMembersRoleAndAnswerFollowItsLatestState(t *testing.T) {
+func TestMemberRoleAndAnswerFollowLatestState(t *testing.T) {
 	for name, tc := range map[string]struct {
 		decided  string
 		server   *protocol.MySQL
@@ -84,7 +84,7 @@ func (s *runningMember) Read(context.Context) (*protocol.MySQL, error) {
 	return s.state.Load(), nil
 }
 
-func TestAChangeOfTheGroupIsReportedFasterWhileItIsLikely(t *testing.T) {
+func TestGroupIsPolledFasterWhilePrimaryMayChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		before     *protocol.MySQL
 		switchover bool

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestASlowReaderMissesLinesButNotTheLast(t *testing.T) {
+func TestSlowReaderMissesLinesButNotTheLast(t *testing.T) {
 	lines := make(chan []byte, 1)
 	for i := range 5 {
 		offer(lines, []byte{byte(i)})
@@ -18,7 +18,7 @@ func TestASlowReaderMissesLinesButNotTheLast(t *testing.T) {
 }
 
 // The operator must stop routing reads to a replica with errant transactions.
-func TestThatSomebodyWroteToAReplicaIsToldAtOnce(t *testing.T) {
+func TestWriteOnReplicaIsReportedAtOnce(t *testing.T) {
 	const uuidA, uuidB = "aaaaaaaa-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000002"
 	told := func(executed string) string {
 		set, err := gtid.Parse(executed)
@@ -37,7 +37,7 @@ func TestThatSomebodyWroteToAReplicaIsToldAtOnce(t *testing.T) {
 }
 
 // A replica that has lost its source keeps trying to reconnect.
-func TestAnotherAttemptToConnectIsNoNews(t *testing.T) {
+func TestReconnectAttemptTriggersNoReport(t *testing.T) {
 	trying := func(attempt string) *protocol.MySQL {
 		return &protocol.MySQL{Replication: &protocol.Replication{IORunning: true, IOErrno: 2003, IOError: "This was attempt " + attempt + "/100000000. Message: Can't connect"}}
 	}
@@ -50,7 +50,7 @@ func TestAnotherAttemptToConnectIsNoNews(t *testing.T) {
 	}
 }
 
-func TestALagIsNoNews(t *testing.T) {
+func TestLagChangeTriggersNoReport(t *testing.T) {
 	r := protocol.Report{Heartbeat: &protocol.Heartbeat{LagMillis: new(int64(5)), WaitingMillis: 7}}
 	material, content := shape(r)
 	r.Heartbeat = &protocol.Heartbeat{LagMillis: new(int64(5000)), WaitingMillis: 9}

@@ -48,7 +48,7 @@ func TestParseGroup(t *testing.T) {
 }
 
 // A primary whose own row was skipped must not count as OFFLINE: its manager would make it read-only.
-func TestMembersThatChangeWhileTheyAreReadAreNotBelieved(t *testing.T) {
+func TestTornMemberListIsDetected(t *testing.T) {
 	rows := func(uuids ...string) (all []row) {
 		for _, uuid := range uuids {
 			all = append(all, row{"uuid": uuid, "state": "ONLINE"})
@@ -67,7 +67,7 @@ func TestMembersThatChangeWhileTheyAreReadAreNotBelieved(t *testing.T) {
 	}
 }
 
-func TestAViewDescribesOnlyItsOwnMembers(t *testing.T) {
+func TestViewDescribesOnlyItsOwnMembers(t *testing.T) {
 	members := []protocol.GroupMember{{ServerUUID: "u1"}, {ServerUUID: "u2"}}
 	for name, c := range map[string]struct {
 		rows [][]string

@@ -195,7 +195,7 @@ func TestLagAfterARestartWithoutAPrimary(t *testing.T) {
 }
 
 // The replica's number passes that of a sample whose last transactions the failover lost.
-func TestALostSampleIsNotTakenForExecuted(t *testing.T) {
+func TestLostSampleDoesNotCountAsExecuted(t *testing.T) {
 	scenario(t, func(w *world) {
 		w.restart()
 		w.after(10*time.Second, func() { w.other = w.primary("0-1-105") })

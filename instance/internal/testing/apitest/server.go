@@ -59,7 +59,7 @@ func (s *Server) Hang(hangs bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hangs = hangs
-	s.tell()
+	s.notify()
 }
 
 // Disconnect closes all connections.
@@ -85,7 +85,7 @@ func (s *Server) Change(f func(*api.Cluster)) {
 	defer s.mu.Unlock()
 	f(&s.cluster)
 	s.cluster.ResourceVersion = s.next()
-	s.tell()
+	s.notify()
 }
 
 // SetPod adds a Pod that has only metadata.
@@ -119,7 +119,7 @@ func (s *Server) ChangeLease(f func(*coordinationv1.Lease)) {
 	defer s.mu.Unlock()
 	f(&s.lease)
 	s.lease.ResourceVersion = s.next()
-	s.tell()
+	s.notify()
 }
 
 func (s *Server) next() string {
@@ -128,7 +128,7 @@ func (s *Server) next() string {
 }
 
 // notify wakes the watches.
-func (s *Server) tell() {
+func (s *Server) notify() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
@@ -197,7 +197,7 @@ func (s *Server) patchStatus(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.cluster.ResourceVersion = s.next()
-	s.tell()
+	s.notify()
 	write(w, http.StatusOK, &s.cluster)
 }
 
@@ -215,7 +215,7 @@ func (s *Server) putLease(w http.ResponseWriter, r *http.Request) {
 	in.TypeMeta = s.lease.TypeMeta
 	s.lease = in
 	s.lease.ResourceVersion = s.next()
-	s.tell()
+	s.notify()
 	write(w, http.StatusOK, &s.lease)
 }
 

@@ -23,13 +23,13 @@ func (s *Server) Hang(t testing.TB) (resume func()) {
 	check(t, syscall.Kill(pid, syscall.SIGSTOP))
 	resume = func() { _ = syscall.Kill(pid, syscall.SIGCONT) }
 	t.Cleanup(resume)
-	gomega.NewWithT(t).Eventually(func() ([]string, error) { return moving(pid) }).
+	gomega.NewWithT(t).Eventually(func() ([]string, error) { return runningThreads(pid) }).
 		WithTimeout(10*time.Second).WithPolling(time.Millisecond).Should(gomega.BeEmpty(), "threads that go on")
 	return resume
 }
 
 // runningThreads returns the threads of a process that are not stopped.
-func moving(pid int) ([]string, error) {
+func runningThreads(pid int) ([]string, error) {
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	if err != nil {
 		return nil, err

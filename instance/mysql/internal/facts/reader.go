@@ -60,7 +60,7 @@ func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables stri
 		return nil, err
 	}
 	if m.SemiSync = semiSync; semiSync.SourceEnabled {
-		if m.SemiSync.Outsiders, err = f.outsiders(ctx); err != nil {
+		if m.SemiSync.Outsiders, err = f.externalAckers(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -70,7 +70,7 @@ func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protoco
 
 // externalAckers returns the external replicas that acknowledge commits. They are not instances, and replicate with
 // their own account. A commit that only such a replica has acknowledged may be lost with the primary.
-func (f *Reader) outsiders(ctx context.Context) (all []string, err error) {
+func (f *Reader) externalAckers(ctx context.Context) (all []string, err error) {
 	rows, err := f.DB.QueryContext(ctx, f.Dialect.Replication.Acknowledgers)
 	if err != nil {
 		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)

@@ -17,18 +17,18 @@ const terminationLog = "/dev/termination-log"
 //
 // That holds only for PID 1 of a container, whose exit makes the kernel kill all other processes. No other process may
 // write its identity here.
-type lastWords struct{ file *os.File }
+type terminationMessage struct{ file *os.File }
 
 // startTerminationMessage writes the manager's identity. If that fails, a failover after a crash only takes longer.
-func leaveWords(path string, pid int, boot string) (lastWords, error) {
+func startTerminationMessage(path string, pid int, boot string) (terminationMessage, error) {
 	if pid != 1 {
-		return lastWords{}, errors.New("the instance manager is not PID 1 of its container")
+		return terminationMessage{}, errors.New("the instance manager is not PID 1 of its container")
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
-		return lastWords{}, fmt.Errorf("writing the termination message: %w", err)
+		return terminationMessage{}, fmt.Errorf("writing the termination message: %w", err)
 	}
-	w := lastWords{file}
+	w := terminationMessage{file}
 	if _, err := file.WriteString(protocol.EndedMessage(boot)); err != nil {
 		return w, fmt.Errorf("writing the termination message: %w", err)
 	}
@@ -36,7 +36,7 @@ func leaveWords(path string, pid int, boot string) (lastWords, error) {
 }
 
 // addError appends the error that made the manager exit.
-func (w lastWords) say(err error) {
+func (w terminationMessage) addError(err error) {
 	if w.file != nil && err != nil {
 		_, _ = fmt.Fprintln(w.file, "instance:", err)
 	}

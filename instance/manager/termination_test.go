@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestAContainerLeavesWhichManagerItRanAndWhyThatEnded(t *testing.T) {
+func TestTerminationMessageNamesManagerAndError(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "termination-log")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -21,20 +21,20 @@ func TestAContainerLeavesWhichManagerItRanAndWhyThatEnded(t *testing.T) {
 		}
 		return string(text)
 	}
-	if w, err := leaveWords(path, 17, "boot-0"); err == nil || left() != "" {
+	if w, err := startTerminationMessage(path, 17, "boot-0"); err == nil || left() != "" {
 		t.Errorf("another process than the first of a container says %q, %v", left(), err)
 	} else {
-		w.say(errors.New("not heard"))
+		w.addError(errors.New("not heard"))
 	}
-	w, err := leaveWords(path, 1, "boot-1")
+	w, err := startTerminationMessage(path, 1, "boot-1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.say(nil)
+	w.addError(nil)
 	if boot, rest := protocol.EndedBoot(left()); boot != "boot-1" || rest != "" {
 		t.Errorf("killed, it leaves %q and %q", boot, rest)
 	}
-	w.say(errors.New("no API server"))
+	w.addError(errors.New("no API server"))
 	if boot, rest := protocol.EndedBoot(left()); boot != "boot-1" || rest != "instance: no API server\n" {
 		t.Errorf("it leaves %q and %q", boot, rest)
 	}

@@ -10,11 +10,11 @@ import (
 
 // hasMisroutedClients checks for clients that write to a former primary. It checks only once per pace.RestPause,
 // because they reconnect at once while their route is stale.
-func (l *Loop) misled(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
-	if now < l.misledDue || !role.MayMislead(*f, i) {
+func (l *Loop) hasMisroutedClients(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
+	if now < l.misroutedDue || !role.MayMislead(*f, i) {
 		return false
 	}
-	l.misledDue = now + pace.RestPause
+	l.misroutedDue = now + pace.RestPause
 	ctx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
 	defer cancel()
 	sessions, err := l.o.Server.RefusedWriters(ctx)

@@ -14,7 +14,7 @@ const strandedAfter = 3
 // checkNonMember repairs a server that cannot join its replication group because the members cannot log in to it, for
 // example after it missed a password rotation. The primary's change would reach it only once it has joined. It reports
 // whether the server is in that state.
-func (w *watch) checkOutsider(ctx context.Context, all []Account) bool {
+func (w *watch) checkNonMember(ctx context.Context, all []Account) bool {
 	fault, password := w.rejectsMembers(ctx, all[1])
 	if fault == "" {
 		w.stranded = 0

@@ -10,7 +10,7 @@ import (
 )
 
 // The route of these clients stays stale, so they reconnect at once.
-func TestClientsThatWriteToAFormerPrimaryAreSentAwayOnceInAWhile(t *testing.T) {
+func TestWritersOnFormerPrimaryAreDisconnectedPeriodically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		executed := uuidA + ":1-100," + uuidB + ":1"
