@@ -198,7 +198,7 @@ func TestRandomFaultsNeverCauseTwoWritersAndWritesResume(t *testing.T) {
 			}
 			synctest.Wait()
 			if !w.server.now().Writable() {
-				t.Errorf("seed %d: nobody serves two minutes after the last fault: %+v; %s", seed, w.api.Status(), w.reporter.Report().Role.Doing)
+				t.Errorf("seed %d: no instance is writable two minutes after the last fault: %+v; %s", seed, w.api.Status(), w.reporter.Report().Role.Doing)
 			}
 			taken += r.taken
 			asked += len(w.voters.Asked)
@@ -207,9 +207,9 @@ func TestRandomFaultsNeverCauseTwoWritersAndWritesResume(t *testing.T) {
 	if served == 0 || taken == 0 {
 		t.Errorf("served %d times, taken by the rival %d times: nothing was tried", served, taken)
 	}
-	t.Logf("the rival took the role %d times, others were asked %d times, a server was writable %d times by their word alone", taken, asked, vouched)
+	t.Logf("the rival took the role %d times, peers were queried %d times, a server was writable %d times on peer confirmations alone", taken, asked, vouched)
 	if vouched == 0 {
-		t.Error("no server was ever writable by the word of the others")
+		t.Error("no server was ever writable on peer confirmations alone")
 	}
 }
 

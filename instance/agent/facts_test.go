@@ -23,12 +23,12 @@ func TestPeersCarryTheirRecordedDivergence(t *testing.T) {
 
 func TestIntentShowsScaleDown(t *testing.T) {
 	for name, s := range map[string]api.ClusterStatus{
-		"it is being taken out":              {LeavingInstance: "c1-3", InstanceNames: []string{"c1-1", "c1-2", "c1-3"}},
-		"it was, and its Pod is still there": {InstanceNames: []string{"c1-1", "c1-2"}},
+		"it is being removed":                      {LeavingInstance: "c1-3", InstanceNames: []string{"c1-1", "c1-2", "c1-3"}},
+		"it was removed, and its Pod still exists": {InstanceNames: []string{"c1-1", "c1-2"}},
 	} {
 		c := &api.Cluster{Status: s}
 		if !intentOf(c, "c1-3").Leaving || intentOf(c, "c1-2").Leaving {
-			t.Errorf("%s: it is told to another, or to nobody", name)
+			t.Errorf("%s: the wrong instance is leaving, or none is", name)
 		}
 	}
 	if intentOf(&api.Cluster{}, "c1-3").Leaving {
@@ -45,7 +45,7 @@ func TestCommitsWaitOnlyOnceAReplicaCanAcknowledge(t *testing.T) {
 		effective  int32
 		want       int
 	}{
-		{"one who can is enough to begin with", api.DurabilityPreferred, 0, 1},
+		{"one acknowledging replica is enough to begin with", api.DurabilityPreferred, 0, 1},
 		{"all are needed", api.DurabilityRequired, 0, 2},
 		{"they have waited before", api.DurabilityRequired, 2, 0},
 	} {

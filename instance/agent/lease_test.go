@@ -16,9 +16,9 @@ import (
 // deadlines.
 func TestRestartDuringPartitionDoesNotExtendLease(t *testing.T) {
 	for name, c := range map[string]struct{ seen, vouched bool }{
-		"it reaches nobody":                        {},
+		"it reaches no peer":                       {},
 		"it has just seen the Lease with its name": {seen: true},
-		"and the others would vouch":               {seen: true, vouched: true},
+		"and the peers would confirm the lease":    {seen: true, vouched: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestPrimaryWithoutWatchdogStepsDown(t *testing.T) {
 // holder's round of requests has ended before that.
 func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 	if leaseTimes.Word < leaseTimes.Promise+protocol.RefreshTimeout {
-		t.Errorf("a word counts for %s, and what is asked for then may have been read %s before", leaseTimes.Word, protocol.RefreshTimeout)
+		t.Errorf("a confirmation is valid for %s, and a report may be %s old", leaseTimes.Word, protocol.RefreshTimeout)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -113,7 +113,7 @@ func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 			}
 		}
 		if word < leaseTimes.Word-protocol.WatchHeartbeat || word > leaseTimes.Word {
-			t.Errorf("it says so for %s", word)
+			t.Errorf("it reports the confirmation for %s", word)
 		}
 	})
 }
@@ -140,7 +140,7 @@ func TestPrimaryStaysWritableDuringAPIOutage(t *testing.T) {
 		w.voters.Confirm("c-1")
 		time.Sleep(15 * time.Second)
 		if w.server.now().Writable() {
-			t.Error("writable although an instance is silent")
+			t.Error("writable although an instance is unreachable")
 		}
 		w.api.Outage(false, false)
 		time.Sleep(10 * time.Second)
@@ -187,13 +187,13 @@ func TestTargetWaitsForItsConfirmationToExpire(t *testing.T) {
 		w.transition(api.TransitionFailover, "c-1", self)
 		time.Sleep(14 * time.Second)
 		if holder := w.api.Holder(); holder != "c-1/1" {
-			t.Errorf("held by %q before the promise has ended", holder)
+			t.Errorf("held by %q before the confirmation has expired", holder)
 		}
 		time.Sleep(1500 * time.Millisecond)
 		synctest.Wait()
 		at, writes := w.server.at["open writes"]
 		if !writes || at-promised < 15*time.Second {
-			t.Errorf("opened %s after the promise: %s", at-promised, w.reporter.Report().Role.Doing)
+			t.Errorf("writable %s after the confirmation: %s", at-promised, w.reporter.Report().Role.Doing)
 		}
 	})
 }

@@ -141,7 +141,7 @@ func TestFailoverWithoutBacklogIsImmediate(t *testing.T) {
 			synctest.Wait()
 			w.wantSteps("stop receiver", "open writes", "reset replica")
 			if d := w.server.at["open writes"] - decided; d > max(time.Second, stop)+20*time.Millisecond {
-				t.Errorf("writable after %s, with one silent peer to wait for once, and a receiver that takes %s to stop", d, stop)
+				t.Errorf("writable after %s, with one unreachable peer to wait for once, and a receiver that takes %s to stop", d, stop)
 			}
 		})
 	}
@@ -154,7 +154,7 @@ func TestServerIsWritableOnlyAfterClaimIsStored(t *testing.T) {
 		var claimed bool
 		w.server.onStep = func(step string, _ *protocol.MySQL) {
 			if step == "open writes" && !claimed {
-				t.Error("opened before the claim")
+				t.Error("writable before the claim")
 			}
 		}
 		w.api.OnUpdate = func(c *api.Cluster) { claimed = claimed || c.Status.CurrentPrimary == self }
@@ -255,12 +255,12 @@ func TestPromotionIsRefusedIfPeerIsAhead(t *testing.T) {
 			t.Fatalf("role %+v", r)
 		}
 		if w.api.Holder() != "" {
-			t.Error("the lease was not given back")
+			t.Error("the lease was not released")
 		}
 		rounds := w.peers.rounds()
 		time.Sleep(time.Minute)
 		if w.peers.rounds() != rounds || w.api.Holder() != "" {
-			t.Error("the refused attempt was looked at again")
+			t.Error("the refused attempt was checked again")
 		}
 		w.peers.say(t, "c-3", uuidC, 3, uuidA+":1-100")
 		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = "x2" })
@@ -420,7 +420,7 @@ func TestPrimaryThatLostTransactionsDoesNotResume(t *testing.T) {
 		time.Sleep(35 * time.Second)
 		synctest.Wait()
 		if n := w.peers.rounds() - rounds; n < 2 || n > 4 {
-			t.Errorf("looked at %d more times in 35 s, want every 10 s", n)
+			t.Errorf("checked %d more times in 35 s, want every 10 s", n)
 		}
 		w.wantSteps()
 	})
@@ -438,7 +438,7 @@ func TestPrimaryResumesAfterSelfFencing(t *testing.T) {
 			t.Fatal("writable without a lease")
 		}
 		if w.server.now().Offline {
-			t.Error("a fence refuses those who only read")
+			t.Error("self-fencing refuses readers")
 		}
 		if r := w.reporter.Report(); !r.Lease.Fenced || r.Lease.Held {
 			t.Errorf("lease %+v", r.Lease)
@@ -472,7 +472,7 @@ func TestExpiringLeaseKeepsServerReadOnly(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
 		if w.server.now().Writable() {
-			t.Error("opened without a lease")
+			t.Error("made writable without a lease")
 		}
 	})
 }
@@ -551,7 +551,7 @@ func TestAckCountIsSetOnlyOnWritablePrimary(t *testing.T) {
 		}
 		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 2 })
 		if err := ask(1, 3); !errors.Is(err, ErrRefused) {
-			t.Errorf("an operator that stood still asks too late: %v", err)
+			t.Errorf("a late request of a stalled operator: %v", err)
 		}
 		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Effective = 1 })
 		if err := ask(1, 3); err != nil {
@@ -587,7 +587,7 @@ func TestPrimaryReleasesBlockedCommitsOnRequest(t *testing.T) {
 		ask()
 		w.wantSteps("semi-sync", "open writes", "semi-sync", "semi-sync", "demote", "semi-sync", "open writes")
 		if w.loop.Reasserts() != 0 {
-			t.Error("it is counted as closed by somebody else")
+			t.Error("it is counted as a reassert")
 		}
 		if m := w.server.now(); !m.Writable() || m.Offline || !m.SemiSync.SourceEnabled {
 			t.Errorf("%+v", m)
@@ -614,7 +614,7 @@ func TestFailedStepDownDoesNotHideExternalReadOnly(t *testing.T) {
 		w.loop.Wake()
 		time.Sleep(3 * time.Second)
 		if n := w.loop.Reasserts(); n != 1 {
-			t.Errorf("opened %d times as one that somebody else had closed; doing: %s", n, w.reporter.Report().Role.Doing)
+			t.Errorf("%d reasserts; doing: %s", n, w.reporter.Report().Role.Doing)
 		}
 	})
 }

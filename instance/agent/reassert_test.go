@@ -57,7 +57,7 @@ func TestExternalReadOnlyIsRevertedAndCounted(t *testing.T) {
 		// The second reassert waits for the minimum time since the first, even after a restart of the manager.
 		w.close()
 		if w.opensWithin(4 * time.Minute) {
-			t.Fatal("opened over and over")
+			t.Fatal("reasserted repeatedly")
 		}
 		if !w.opensWithin(2 * time.Minute) {
 			t.Fatal(w.reporter.Report().Role.Doing)
@@ -78,7 +78,7 @@ func TestReassertIsRecordedBeforeServerIsWritable(t *testing.T) {
 		}
 		w.server.mu.Unlock()
 		if !w.opensWithin(10*time.Second) || early {
-			t.Errorf("opened before it was recorded: %v", early)
+			t.Errorf("writable before the reassert was recorded: %v", early)
 		}
 	})
 }
@@ -123,7 +123,7 @@ func TestOwnReadOnlyIsNoReassert(t *testing.T) {
 			time.Sleep(time.Second)
 			w.server.become(protocol.ServerRunning, 9)
 		},
-		"a step-down that was ended": func(w *world) {
+		"an aborted step-down": func(w *world) {
 			w.transition(api.TransitionSwitchover, self, "c-3")
 			time.Sleep(3 * time.Second)
 			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
@@ -162,7 +162,7 @@ func TestUnreachablePeerDelaysReassert(t *testing.T) {
 		w.peers.mu.Unlock()
 		w.close()
 		if w.opensWithin(time.Minute) {
-			t.Fatal("opened although c-3 was not seen")
+			t.Fatal("writable although c-3 is unreachable")
 		}
 		w.peers.mu.Lock()
 		w.peers.reports["c-3"] = gone

@@ -118,7 +118,7 @@ func TestDeadServerIsReportedAtOnce(t *testing.T) {
 		for i, r := range l.lines {
 			if r.Server.State == protocol.ServerDown {
 				if r.MySQL != nil || l.at[i] != died {
-					t.Errorf("told after %s: %+v", l.at[i]-died, r)
+					t.Errorf("reported after %s: %+v", l.at[i]-died, r)
 				}
 				return
 			}

@@ -21,9 +21,9 @@ func TestReplicationErrorSurvivesRetry(t *testing.T) {
 		"nothing is left to execute": {func(m *protocol.MySQL) {
 			m.Replication.Connected, m.Replication.Received = true, gtids(t, uuidA+":50-95")
 		}, false},
-		"it follows another source":     {func(m *protocol.MySQL) { m.Replication.SourceHost = "other" }, false},
-		"it replicates from nobody":     {func(m *protocol.MySQL) { m.Replication = nil }, false},
-		"the server tells it by itself": {func(m *protocol.MySQL) { m.Replication.SQLErrno, m.Replication.SQLRunning = 1062, false }, false},
+		"it follows another source":           {func(m *protocol.MySQL) { m.Replication.SourceHost = "other" }, false},
+		"it has no source":                    {func(m *protocol.MySQL) { m.Replication = nil }, false},
+		"the server reports the error itself": {func(m *protocol.MySQL) { m.Replication.SQLErrno, m.Replication.SQLRunning = 1062, false }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestReplicationErrorSurvivesRetry(t *testing.T) {
 				synctest.Wait()
 				r := w.reporter.Report().MySQL.Replication
 				if told := r != nil && r.Retried != nil; told != tc.still {
-					t.Fatalf("told %t, want %t: %+v", told, tc.still, r)
+					t.Fatalf("reported %t, want %t: %+v", told, tc.still, r)
 				}
 				if tc.still && (*r.Fault() != protocol.ReplicationFault{Applier: true, Errno: 1062, Text: "Duplicate entry"}) {
 					t.Errorf("%+v", r.Fault())

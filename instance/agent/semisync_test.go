@@ -15,8 +15,8 @@ func closeByHand(m *protocol.MySQL) { m.ReadOnly, m.SuperReadOnly = true, true }
 func TestPrimaryKeepsAckCountDespiteLateWatch(t *testing.T) {
 	for name, then := range map[string]func(*world){
 		"an earlier request arrives": func(w *world) { w.refuses(1) },
-		"it opens anew":              func(w *world) { w.server.alter(closeByHand) },
-		"it begins to wait anew": func(w *world) {
+		"it becomes writable again":  func(w *world) { w.server.alter(closeByHand) },
+		"it starts to wait for acknowledgements again": func(w *world) {
 			w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceEnabled = false })
 			w.refuses(3)
 		},

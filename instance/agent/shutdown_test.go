@@ -102,7 +102,7 @@ func TestDeletionBeforeSignalHandlerStopsServer(t *testing.T) {
 		e := w.mayStop()
 		time.Sleep(time.Minute)
 		if w.instance.Gone() {
-			t.Fatal("stopped before anybody said so")
+			t.Fatal("stopped without a signal or a deletion")
 		}
 		w.api.Outage(false, false)
 		if d := e.took(); d > time.Minute+15*time.Second {
@@ -216,7 +216,7 @@ func TestNodeShutdownIsReportedAndShortensWait(t *testing.T) {
 		w.start()
 		e := w.stop()
 		if !w.reporter.Report().Stopping {
-			t.Error("the operator is not told")
+			t.Error("the shutdown is not reported")
 		}
 		if d := e.took(); d < pace.Unannounced || d > pace.Unannounced+2*time.Second {
 			t.Errorf("took %s", d)
@@ -382,7 +382,7 @@ func TestServerOnFullVolumeIsKilledSoon(t *testing.T) {
 		w.volumes = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 4096}} // reported as full
 		w.start()
 		w.server.mu.Lock()
-		w.server.errs["demote"] = errors.New("it waits for room")
+		w.server.errs["demote"] = errors.New("it waits for disk space")
 		w.server.mu.Unlock()
 		if d := w.stop().took(); d > pace.HangBound+5*time.Second {
 			t.Errorf("took %s", d)

@@ -34,7 +34,7 @@ func TestStalledCommitsAreReportedWithinHalfASecond(t *testing.T) {
 			time.Sleep(protocol.StalledAfter - 10*time.Millisecond)
 			synctest.Wait()
 			if l.stalled() {
-				t.Error("told too early")
+				t.Error("reported too early")
 			}
 			time.Sleep(500*time.Millisecond - protocol.StalledAfter)
 			synctest.Wait()
@@ -45,7 +45,7 @@ func TestStalledCommitsAreReportedWithinHalfASecond(t *testing.T) {
 			time.Sleep(150 * time.Millisecond)
 			synctest.Wait()
 			if l.stalled() {
-				t.Error("it is not told that they go on")
+				t.Error("the end of the stall is not reported")
 			}
 		})
 	}
@@ -59,7 +59,7 @@ func TestWaitingCommitsUnderLoadAreNoStall(t *testing.T) {
 			w.server.commits(1, 40)
 			time.Sleep(protocol.StalledAfter * 2 / 3)
 			if l.stalled() {
-				t.Fatal("told although acknowledgements come")
+				t.Fatal("a stall is reported although acknowledgements arrive")
 			}
 		}
 	})
@@ -75,7 +75,7 @@ func TestNoStallPollingWithOneAck(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		if l.stalled() {
-			t.Error("told what nobody can help")
+			t.Error("a stall is reported although the count cannot be lowered")
 		}
 	})
 }
@@ -112,7 +112,7 @@ func TestWaitingCommitsObeyNewTimeout(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		w.wantSteps("semi-sync", "open writes", "tune semi-sync", "semi-sync", "semi-sync")
 		if s := w.server.now().SemiSync; !s.SourceEnabled {
-			t.Errorf("the next commits wait for nobody: %+v", s)
+			t.Errorf("the next commits wait for no replica: %+v", s)
 		}
 	})
 }
@@ -136,13 +136,13 @@ func TestUnacknowledgedCommitsAreReportedUntilRecorded(t *testing.T) {
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive, m.SemiSync.Waiting = true, 0 })
 		time.Sleep(time.Hour)
 		if active() {
-			t.Error("it is forgotten before it is on record")
+			t.Error("it is forgotten before it is recorded")
 		}
 		generation := w.api.StoredCluster.Status.CurrentPrimaryGeneration
 		w.api.Change(func(s *api.ClusterStatus) { s.SemiSync.Lapse = &api.SemiSyncLapse{Generation: generation} })
 		time.Sleep(5 * time.Second)
 		if !active() {
-			t.Error("it is told again although it is on record")
+			t.Error("it is reported again although it is recorded")
 		}
 	})
 }
@@ -164,7 +164,7 @@ func TestBriefSemiSyncFallbackIsReported(t *testing.T) {
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.Lapses++ })
 		time.Sleep(10 * time.Second)
 		if active() {
-			t.Error("nobody is told")
+			t.Error("the lapse is not reported")
 		}
 	})
 }

@@ -60,7 +60,7 @@ func TestMain(m *testing.M) {
 func inNamespaces(t *testing.T) {
 	t.Helper()
 	if os.Getenv(hostsVariable) == "" {
-		t.Skip("instances have host names in namespaces of their own alone, which root can make")
+		t.Skip("the instances' host names need private namespaces, which only root can create")
 	}
 }
 

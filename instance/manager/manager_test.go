@@ -305,7 +305,7 @@ func TestFirstInstanceServesResumesAndStops(t *testing.T) {
 		want = "unknown variable 'no_such_variable=1'" // after the program's path
 	}
 	if !strings.HasSuffix(refused.Server.ConfigError, want) || !writable(refused) || refused.Server.Restarts != restarts {
-		t.Errorf("want %q and a server that goes on: %+v", want, refused.Server)
+		t.Errorf("want %q and a server that keeps running: %+v", want, refused.Server)
 	}
 	// It also does not keep a killed server from restarting with its previous configuration.
 	m.supervisor.Kill()
@@ -328,7 +328,7 @@ func TestFirstInstanceServesResumesAndStops(t *testing.T) {
 	m = c.start(1)
 	r := m.await("failing", 60*time.Second, func(r protocol.Report) bool { return r.Server.FailedStarts >= 2 })
 	if r.Server.LastError == "" {
-		t.Errorf("the reason is not said: %+v", r.Server)
+		t.Errorf("the reason is not reported: %+v", r.Server)
 	}
 	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.Parameters = smallParameters(t) })
 	m.await("writable again", 60*time.Second, writable)
@@ -348,16 +348,16 @@ func corrupted(c *cluster) {
 	m := c.start(1)
 	r := m.await("failing", 60*time.Second, func(r protocol.Report) bool { return r.Server.FailedStarts >= 2 })
 	if r.Provision != nil && r.Provision.LastError != "" {
-		c.t.Errorf("it was initialised anew: %+v", r.Provision)
+		c.t.Errorf("it was initialized again: %+v", r.Provision)
 	}
 	if code, body := m.probe("/livez"); code != http.StatusOK {
-		c.t.Errorf("to start the container anew does not help: %d %s", code, body)
+		c.t.Errorf("restarting the container would not help: %d %s", code, body)
 	}
 	m.stop()
 	if now, err := os.ReadFile(file); err != nil || now[0] != '?' {
 		c.t.Errorf("the data were touched: %v", err)
 	}
-	c.t.Logf("said of damaged data: %s", r.Server.LastError)
+	c.t.Logf("reported for damaged data: %s", r.Server.LastError)
 	c.must(os.WriteFile(file, whole, 0o640))
 }
 
@@ -384,7 +384,7 @@ func (c *cluster) outage(primary *member) {
 		time.Sleep(50 * time.Millisecond) // check throughout the outage
 		r := primary.reporter.Report()
 		if stood := time.Since(last); stood > 1500*time.Millisecond {
-			c.t.Logf("the machine stood still for %s", stood)
+			c.t.Logf("the machine stalled for %s", stood)
 			stalled = time.Now()
 		}
 		// A server that responds slowly has no state in the report for a moment.
@@ -392,7 +392,7 @@ func (c *cluster) outage(primary *member) {
 			continue
 		}
 		if time.Since(stalled) < 5*time.Second { // self-fencing may follow the stall by a moment
-			c.t.Log("a primary is right to close for that; once more")
+			c.t.Log("a primary is right to self-fence then; trying again")
 			c.api.Hang(false)
 			primary.await("the primary again", 60*time.Second, writable)
 			c.outage(primary)
@@ -459,7 +459,7 @@ func changeRoles(t *testing.T, semiSync string) {
 	if semiSync == "off" {
 		c.outage(one)
 		for _, m := range []*member{two, three} {
-			m.await("in sight of the Cluster again", 30*time.Second, func(r protocol.Report) bool { return r.Role.IntentAgeMillis < 5000 })
+			m.await("watching the Cluster again", 30*time.Second, func(r protocol.Report) bool { return r.Role.IntentAgeMillis < 5000 })
 		}
 	}
 	// The primary's Pod is stopped, and the operator switches over.

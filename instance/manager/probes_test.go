@@ -167,7 +167,7 @@ func TestProbesAndMetricsWorkWithoutDependencies(t *testing.T) {
 			return code, err
 		}).WithTimeout(10*time.Second).Should(gomega.Equal(c.code), c.path)
 		if _, body, _ := ask(c.port, c.path); c.path == "/metrics" && !strings.Contains(body, "\ncnmsql_instance_up 0\n") {
-			t.Errorf("the metrics do not tell that the server is down:\n%s", body)
+			t.Errorf("the metrics do not show that the server is down:\n%s", body)
 		}
 	}
 }

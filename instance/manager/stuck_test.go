@@ -56,10 +56,10 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	}()
 	one.await("waiting for an acknowledgement", 30*time.Second, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Waiting > 0 })
 	two = c.start(2)
-	two.await("cloning, and not getting on", 90*time.Second, func(r protocol.Report) bool { return r.Provision != nil && r.Provision.Stalled })
+	two.await("cloning without progress", 90*time.Second, func(r protocol.Report) bool { return r.Provision != nil && r.Provision.Stalled })
 	select {
 	case err := <-told:
-		t.Fatalf("the commit was answered before anybody let it go: %v", err)
+		t.Fatalf("the commit returned before it was released: %v", err)
 	default:
 	}
 	asked := time.Now()
@@ -67,7 +67,7 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	select {
 	case err := <-told:
 		if err == nil {
-			t.Error("the client was told that its commit succeeded, and nobody had acknowledged it")
+			t.Error("the client saw its commit succeed without an acknowledgement")
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("the client still waits")
@@ -78,10 +78,10 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 		}
 		return acknowledging("c-1")(r)
 	})
-	t.Logf("cloned %s after the commit was let go", time.Since(asked).Round(time.Millisecond))
+	t.Logf("cloned %s after the commit was released", time.Since(asked).Round(time.Millisecond))
 	one.await("open", 10*time.Second, waitingForAcknowledgements)
 	if n := one.mode.(*async).Reasserts(); n != 0 {
-		t.Errorf("opened %d times as one that somebody else had closed", n)
+		t.Errorf("%d reasserts", n)
 	}
 	if _, err := app.ExecContext(t.Context(), "INSERT INTO t VALUES (3)"); err != nil {
 		t.Errorf("afterwards: %v", err)
@@ -89,7 +89,7 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	var n int
 	c.must(app.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM t").Scan(&n))
 	if n != 3 {
-		t.Errorf("%d rows, want 3: what was let go is kept", n)
+		t.Errorf("%d rows, want 3: a released commit is kept", n)
 	}
 }
 

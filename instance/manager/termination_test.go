@@ -22,7 +22,7 @@ func TestTerminationMessageNamesManagerAndError(t *testing.T) {
 		return string(text)
 	}
 	if w, err := startTerminationMessage(path, 17, "boot-0"); err == nil || left() != "" {
-		t.Errorf("another process than the first of a container says %q, %v", left(), err)
+		t.Errorf("a process other than PID 1 wrote %q, %v", left(), err)
 	} else {
 		w.addError(errors.New("not heard"))
 	}

@@ -75,7 +75,7 @@ func TestAClusterIsUpgradedThroughEverySeries(t *testing.T) {
 	}
 	g.Expect(replica.checksum()).To(HavePrefix(fmt.Sprint(3*(len(roots)-1), " ")))
 
-	t.Log("PV-08: the upgraded accounts serve a clone")
+	t.Log("the upgraded accounts serve a clone")
 	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2", "c-3"} })
 	joiner := c.start(3)
 	joiner.await("a replica", upgradeWithin, acknowledging(primary.Instance))

@@ -28,7 +28,7 @@ func TestDataAndBinlogVolumesAreReported(t *testing.T) {
 		return names
 	}
 	if got := named(); len(got) != 0 {
-		t.Errorf("of what is not there %v is told", got)
+		t.Errorf("a missing volume is reported as %v", got)
 	}
 	for n, path := range []string{p.Data, p.Binlog} {
 		if err := os.Mkdir(path, 0o700); err != nil {
@@ -55,7 +55,7 @@ func TestDataAndBinlogVolumesAreReported(t *testing.T) {
 func TestDiskFailureIsDistinguishedFromOtherErrors(t *testing.T) {
 	// Address 0 of a process is never mapped.
 	if got := probeWrite("/proc/self/mem"); got != unix.EIO.Error() {
-		t.Errorf("an error of input or output: %q", got)
+		t.Errorf("an I/O error: %q", got)
 	}
 	if got := probeWrite(filepath.Join(t.TempDir(), "absent", "trial")); got != "" {
 		t.Errorf("a directory that is not there: %q", got)

@@ -124,8 +124,8 @@ func TestFirstInstance(t *testing.T) {
 		name string
 		test func(*testing.T, *mysqltest.Server)
 	}{
-		{"an initialisation that is cut short leaves its mark", initialisationCutShort},
-		{"and is done again, as is one whose statements fail", initialisedInTheEnd},
+		{"an interrupted initialization is recorded", initialisationCutShort},
+		{"and is repeated, as is one whose statements fail", initialisedInTheEnd},
 		{"the new server has what was asked for", hasWhatWasAskedFor},
 		{"a second start leaves the data alone", startedAgain},
 	} {
@@ -375,10 +375,10 @@ func TestJoinerClonesPrimary(t *testing.T) {
 		t.Errorf("the clone: %+v\nthe primary: %+v", clone, donated)
 	}
 	if clone.ServerUUID == before {
-		t.Errorf("made anew it is the same server as before, %s", before)
+		t.Errorf("the re-cloned server has its previous UUID, %s", before)
 	}
 	if stage(t, s) != provision.Complete || !slices.Contains(told.names(), "cloning") || !told.done {
-		t.Errorf("the volume is %s, told %v", stage(t, s), told.names())
+		t.Errorf("the volume is %s, reported %v", stage(t, s), told.names())
 	}
 	if st := s.Supervisor.State(); st.Restarts != 0 {
 		t.Errorf("the restart of the clone counts as a failure: %+v", st)

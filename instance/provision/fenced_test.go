@@ -63,7 +63,7 @@ func noDataAreMade(t *testing.T) {
 		Fenced:   func(context.Context) bool { return asked.Add(1) <= 2 },
 		Accounts: func(context.Context) (provision.Accounts, error) {
 			if asked.Load() != 3 {
-				t.Errorf("data are made after %d questions", asked.Load())
+				t.Errorf("data is created after %d checks", asked.Load())
 			}
 			cancel()
 			return provision.Accounts{}, ctx.Err()

@@ -32,12 +32,12 @@ func TestDecideVolumeAction(t *testing.T) {
 		refusal string
 	}{
 		{"an empty volume is filled", nil, "", "make", ""},
-		{"data without a state are foreign", nil, "/data/ibdata1", "", provision.ReasonForeignData},
-		{"an initialisation that did not end is done again", state(provision.Initialising), "/data/ibdata1", "make", ""},
-		{"an initialisation that did not even begin is done", state(provision.Initialising), "", "make", ""},
-		{"a clone that did not end is done again", state(provision.Joining), "/data/ibdata1", "make", ""},
-		{"complete data are started", state(provision.Complete), "/data/ibdata1", "start", ""},
-		{"complete data that are gone are not made up", state(provision.Complete), "", "", provision.ReasonForeignData},
+		{"data without a state is foreign", nil, "/data/ibdata1", "", provision.ReasonForeignData},
+		{"an unfinished initialization is repeated", state(provision.Initialising), "/data/ibdata1", "make", ""},
+		{"an initialization that never began is run", state(provision.Initialising), "", "make", ""},
+		{"an unfinished clone is repeated", state(provision.Joining), "/data/ibdata1", "make", ""},
+		{"complete data is started", state(provision.Complete), "/data/ibdata1", "start", ""},
+		{"complete data that is gone is not recreated", state(provision.Complete), "", "", provision.ReasonForeignData},
 		{"a volume of another Cluster of the same name is refused", foreign("other", "c1-1"), "", "", provision.ReasonForeignVolume},
 		{"a volume of another instance is refused", foreign("c", "c1-2"), "/data/ibdata1", "", provision.ReasonForeignVolume},
 		{"an unknown state is refused", state("upgrading"), "/data/ibdata1", "", provision.ReasonUnreadableState},

@@ -59,10 +59,10 @@ func aHeldVolumeIsWaitedFor(t *testing.T) {
 	case <-time.After(time.Minute):
 	}
 	if p := told.Load(); p == nil || p.Step != protocol.StepLocking {
-		t.Errorf("while it waits it tells %+v", p)
+		t.Errorf("while it waits it reports %+v", p)
 	}
 	first.Release()
 	if err := <-second; err != nil || told.Load() != nil {
-		t.Errorf("after the release: %v, and it tells %+v", err, told.Load())
+		t.Errorf("after the release: %v, and it reports %+v", err, told.Load())
 	}
 }

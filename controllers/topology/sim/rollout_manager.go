@@ -14,7 +14,7 @@ type podFiles struct {
 	built, first, cnf string
 }
 
-// configuration is a manager's part in rollouts (instance/manager/configure.go, instance/internal/config/reload).
+// configuration is a manager's part in rollouts (instance/internal/config, instance/internal/config/reload).
 type configuration struct {
 	// unanswered is set while the server that was started last has not accepted a connection.
 	unanswered             bool

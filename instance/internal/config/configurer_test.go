@@ -56,7 +56,7 @@ func TestInvalidSpecIsReportedWhileServerRuns(t *testing.T) {
 	}
 	change("3", nil)
 	if now := c.Configuration(); now.Running != now.Wanted || now.Refused != "" || now.Generation != 3 {
-		t.Errorf("mended: %+v", now)
+		t.Errorf("fixed: %+v", now)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestSemiSyncIsEnabledWithoutRestart(t *testing.T) {
 	c.trial.runs = true // keeps a validation from starting
 	cluster.ResourceVersion, cluster.Spec.MySQL.Parameters = "3", map[string]string{"max_connections": "7"}
 	if now := c.Configuration(); now.Running == now.Wanted {
-		t.Errorf("what needs a restart is not told: %+v", now)
+		t.Errorf("the need for a restart is not reported: %+v", now)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestInstanceWithDataStartsWithoutRejectedSettings(t *testing.T) {
 		},
 		server: &server}
 	if _, err := c.Prepare(t.Context()); err == nil {
-		t.Error("the first server of a Cluster is made without what was asked for")
+		t.Error("the first server of a Cluster is initialized without the rejected settings")
 	}
 	cluster.Status.CurrentPrimary = "c-1"
 	if _, err := c.Prepare(t.Context()); err != nil {
@@ -113,7 +113,7 @@ func TestInstanceWithDataStartsWithoutRejectedSettings(t *testing.T) {
 		}
 	}
 	if now := c.Configuration(); !strings.Contains(now.Refused, "expire_logs_days") || !strings.Contains(now.Refused, "server_id") {
-		t.Errorf("nobody is told: %+v", now)
+		t.Errorf("the rejected settings are not reported: %+v", now)
 	}
 }
 

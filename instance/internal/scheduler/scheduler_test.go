@@ -86,19 +86,19 @@ func TestEventsAreCheckedOnlyOnWritablePrimary(t *testing.T) {
 		e.becomes(role.Replica, false)
 		e.becomes(role.Primary, false)
 		if n, _ := e.seen(); n != 0 {
-			t.Errorf("looked %d times at a server that takes no writes", n)
+			t.Errorf("checked a read-only server %d times", n)
 		}
 		e.becomes(role.Primary, true)
 		if n, _ := e.seen(); n != 1 {
-			t.Errorf("looked %d times when it was opened", n)
+			t.Errorf("checked %d times when it became writable", n)
 		}
 		time.Sleep(time.Hour)
 		if n, _ := e.seen(); n != 1 {
-			t.Errorf("looked %d times, and nobody had decided anything", n)
+			t.Errorf("checked %d times without a decision", n)
 		}
 		e.becomes(role.Primary, true)
 		if n, _ := e.seen(); n != 2 {
-			t.Errorf("looked %d times after the next decision", n)
+			t.Errorf("checked %d times after the next decision", n)
 		}
 	})
 }
@@ -118,7 +118,7 @@ func TestFailedCheckIsRetriedWithBackoffAndLoggedOnce(t *testing.T) {
 			e.becomes(role.Primary, true)
 		}
 		if n, lines := e.seen(); n > 6+int(time.Minute/pace.LastRepeat)+1 || lines != 1 || !strings.Contains(e.lines[0], "no space left") {
-			t.Errorf("%d tries in a minute, told %q", n, e.lines)
+			t.Errorf("%d tries in a minute, logged %q", n, e.lines)
 		}
 		e.fails(nil)
 		time.Sleep(pace.LastRepeat)
@@ -142,7 +142,7 @@ func TestCheckAbortedByStepDownIsNoFailure(t *testing.T) {
 		close(e.stuck)
 		time.Sleep(time.Hour)
 		if n, lines := e.seen(); n != 1 || lines != 0 {
-			t.Errorf("looked %d times, told %q", n, e.lines)
+			t.Errorf("checked %d times, logged %q", n, e.lines)
 		}
 	})
 }

@@ -88,7 +88,7 @@ func (a *Applier) Lock(ctx context.Context, user, host string) error {
 	})
 }
 
-// change converges one account, whoever owns it.
+// change converges one account, regardless of its owner.
 func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, next func(plan.Have) []plan.Step) error {
 	generation, _ := a.o.Primary()
 	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {

@@ -173,7 +173,7 @@ func (p planner) annotate() []Step {
 	return step(change, p.Dialect.Annotate(p.want.Name, a)...)
 }
 
-// Discard returns the steps that end an account's grace period now, whoever owns it.
+// Discard returns the steps that end an account's grace period now, regardless of its owner.
 func Discard(d *grantsql.Dialect, n grantsql.Name, have Have) []Step {
 	var steps []Step
 	if len(have.Old) > 0 {

@@ -130,7 +130,7 @@ func TestPrimaryWritesEachIntervalAndFillsGapsOncePerGeneration(t *testing.T) {
 		b.start(t)
 		time.Sleep(9500 * time.Millisecond)
 		if n := b.server.count(); n != 10 || b.server.fills != 1 || b.server.writes[9] != 4 {
-			t.Errorf("%d stamps in 10 s, of %v; %d times gaps were filled", n, b.server.writes, b.server.fills)
+			t.Errorf("%d writes in 10 s, of %v; gaps were filled %d times", n, b.server.writes, b.server.fills)
 		}
 		b.primary(5)
 		time.Sleep(2 * time.Second)
@@ -156,7 +156,7 @@ func TestBlockedWriteIsReportedAndNotRepeated(t *testing.T) {
 		close(b.server.stuck)
 		synctest.Wait()
 		if n := b.server.count(); n != 1 {
-			t.Errorf("%d stamps were under way", n)
+			t.Errorf("%d writes were running", n)
 		}
 		if s := b.State(); s.WaitingMillis != 0 {
 			t.Errorf("afterwards: %+v", s)
@@ -171,7 +171,7 @@ func TestNoWriteStartsWithoutAcknowledgingReplica(t *testing.T) {
 		b.start(t)
 		time.Sleep(59500 * time.Millisecond)
 		if s := b.State(); b.server.count() != 0 || s.WaitingMillis != 59_500 || s.StampError != "" || !s.Unacknowledged {
-			t.Errorf("%d stamps, state %+v", b.server.count(), s)
+			t.Errorf("%d writes, state %+v", b.server.count(), s)
 		}
 		b.server.mu.Lock()
 		b.server.fail = nil
@@ -179,7 +179,7 @@ func TestNoWriteStartsWithoutAcknowledgingReplica(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if s := b.State(); b.server.count() == 0 || s.WaitingMillis != 0 || s.Unacknowledged {
-			t.Errorf("with a replica: %d stamps, state %+v", b.server.count(), s)
+			t.Errorf("with a replica: %d writes, state %+v", b.server.count(), s)
 		}
 	})
 }
@@ -242,17 +242,17 @@ func TestNewPrimaryWritesAtOnceAndReplicaUsesLatestWriter(t *testing.T) {
 			t.Errorf("lag %d ms", *s.LagMillis)
 		}
 		if b.server.count() != 0 {
-			t.Error("a replica stamps")
+			t.Error("a replica writes a heartbeat")
 		}
 		b.primary(5).Wake()
 		synctest.Wait()
 		if n := b.server.count(); n != 1 {
-			t.Errorf("%d stamps at the moment it became the primary", n)
+			t.Errorf("%d writes at the moment it became the primary", n)
 		}
 		b.Wake()
 		synctest.Wait()
 		if n := b.server.count(); n != 1 {
-			t.Errorf("woken for nothing it stamps: %d", n)
+			t.Errorf("a wake-up without a change caused a write: %d", n)
 		}
 		if s := b.State(); s.LagMillis != nil {
 			t.Errorf("a primary is behind by %d ms", *s.LagMillis)
@@ -324,7 +324,7 @@ func TestDisabledHeartbeatWritesAndReportsNothing(t *testing.T) {
 		b.start(t)
 		time.Sleep(time.Minute)
 		if b.server.count() != 0 || b.State() != nil {
-			t.Errorf("%d stamps, state %+v", b.server.count(), b.State())
+			t.Errorf("%d writes, state %+v", b.server.count(), b.State())
 		}
 	})
 }

@@ -114,7 +114,7 @@ func TestConflictingRenewalsFailAndPause(t *testing.T) {
 		k.holder.mu.Lock()
 		defer k.holder.mu.Unlock()
 		if !k.holder.failing {
-			t.Error("nothing in the log tells that the lease is not renewed")
+			t.Error("the failed renewals are not logged")
 		}
 	})
 }
@@ -202,11 +202,11 @@ func TestAcquireFollowsLeaseRules(t *testing.T) {
 		free   bool
 	}{
 		{"free", "", 0, true},
-		{"one's own of before a restart", me, 0, true},
+		{"this Pod's, from before a restart", me, 0, true},
 		{"another's", "a/1", 0, false},
 		{"another's, almost expired", "a/1", leaseTimes.TTL - time.Millisecond, false},
 		{"another's, expired", "a/1", leaseTimes.TTL, true},
-		{"of one's predecessor", "b/0", time.Second, false},
+		{"held by the previous Pod", "b/0", time.Second, false},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -27,7 +27,7 @@ func TestWatchdogDeadlineFollowsLeaseAndConfirmations(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		synctest.Wait()
 		if left := s.Deadline() - k.clock.Now(); left < leaseTimes.Kill-leaseTimes.VouchEvery-time.Second {
-			t.Fatalf("by the word of the others armed for %s", left)
+			t.Fatalf("after peer confirmations armed for %s", left)
 		}
 		k.voters.Confirm()
 		time.Sleep(15 * time.Second)
@@ -58,7 +58,7 @@ func TestWatchdogStaysArmedWhileServerMayBeWritable(t *testing.T) {
 		time.Sleep(12900 * time.Millisecond)
 		synctest.Wait()
 		if got := s.Deadline(); got != start+leaseTimes.Kill {
-			t.Fatalf("armed for %s while the fence goes on", got-start)
+			t.Fatalf("armed for %s during self-fencing", got-start)
 		}
 	})
 }

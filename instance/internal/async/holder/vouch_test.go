@@ -38,7 +38,7 @@ func TestWritesContinueInOutageWhileAllPeersConfirm(t *testing.T) {
 				}
 				synctest.Wait()
 				if ro, killed, tries := k.fencer.seen(); ro != 0 || killed != 0 || tries != 0 {
-					t.Error("fenced although all vouch")
+					t.Error("fenced although all peers confirm the lease")
 				}
 				s := k.holder.State()
 				if !s.Vouched || s.RenewedAgo < 9*time.Minute || !slices.Equal(s.Peers, []string{"a", "c"}) {
@@ -66,16 +66,16 @@ func TestServerIsReadOnlyAtTenSecondsUnlessAllPeersConfirm(t *testing.T) {
 		name string
 		make func(*agenttest.Voters)
 	}{
-		{"one is silent", func(v *agenttest.Voters) { v.Confirm("a") }},
+		{"one is unreachable", func(v *agenttest.Voters) { v.Confirm("a") }},
 		{"one refuses", func(v *agenttest.Voters) {
 			v.Confirm("a", "c")
 			v.Say(protocol.VouchAnswer{From: "c", Why: "the role is going to c"})
 		}},
-		{"one that only another knows is silent", func(v *agenttest.Voters) {
+		{"one that only a peer knows is unreachable", func(v *agenttest.Voters) {
 			v.Confirm("a", "c")
 			v.Say(protocol.VouchAnswer{From: "c", Vouches: true, Instances: []string{"d"}})
 		}},
-		{"a replica is attached that nobody knows", func(v *agenttest.Voters) {
+		{"an unknown replica is attached", func(v *agenttest.Voters) {
 			v.Confirm("a", "c", "d")
 			v.Attached = []string{"c", "d"}
 		}},
@@ -113,7 +113,7 @@ func TestLostPeerIsNoticedByNextDeadline(t *testing.T) {
 		synctest.Wait()
 		readOnly, _, _ := k.fencer.seen()
 		if d := readOnly - lastWord; readOnly == 0 || d > 10*time.Second || readOnly-last < 60*time.Second {
-			t.Errorf("read-only %s after all last vouched", d)
+			t.Errorf("read-only %s after the last unanimous confirmation", d)
 		}
 	})
 }

@@ -185,7 +185,7 @@ func TestAChangeThatCannotBeAppliedLeavesTheServerAsItWas(t *testing.T) {
 				f.Expect(r.Error).NotTo(Or(BeEmpty(), ContainSubstring("secret")))
 				f.Expect(f.variables).To(Equal(values{"a": "1", "b": "1", "c": "1"}))
 				f.Expect(f.Wanted().Running).To(Equal("a=1"))
-				f.Expect(f.lists).To(BeNumerically("<=", maxAttempts), "it does not try for ever")
+				f.Expect(f.lists).To(BeNumerically("<=", maxAttempts), "it does not retry forever")
 			})
 		})
 	}

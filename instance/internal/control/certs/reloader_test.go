@@ -59,7 +59,7 @@ func TestChangedCertificateIsReloaded(t *testing.T) {
 		before, used := c.control.Load(), *c.InUse()
 		time.Sleep(time.Minute)
 		if told.Load() != 0 {
-			t.Error("told although nothing has changed")
+			t.Error("reloaded although nothing has changed")
 		}
 		failing.Store(true)
 		m.Manager.Write(agenttest.ManagerFiles(second, pki.CA))
@@ -69,19 +69,19 @@ func TestChangedCertificateIsReloaded(t *testing.T) {
 			t.Error("the new certificate is not used")
 		}
 		if now := *c.InUse(); now.Server != used.Server || now.Manager == used.Manager {
-			t.Errorf("in use: %+v, although the server was not told and the control API needs not wait; before %+v", now, used)
+			t.Errorf("in use: %+v, want only the control API's certificate to change while mysqld has not reloaded; before %+v", now, used)
 		}
 		failing.Store(false)
 		time.Sleep(certificatePoll + time.Second)
 		if told.Load() != 1 {
-			t.Errorf("the server was told %d times, want once it could be", told.Load())
+			t.Errorf("the server reloaded %d times, want once", told.Load())
 		}
 		if now := *c.InUse(); now.Manager == used.Manager || now.Server == used.Server || now.Replication != used.Replication {
 			t.Errorf("in use: %+v, before %+v", now, used)
 		}
 		time.Sleep(time.Minute)
 		if told.Load() != 1 {
-			t.Errorf("told %d times", told.Load())
+			t.Errorf("reloaded %d times", told.Load())
 		}
 	})
 }
@@ -106,10 +106,10 @@ func TestHalfWrittenPairIsNotUsed(t *testing.T) {
 	}
 	m.Manager.Write(agenttest.ManagerFiles(second, second.Key))
 	if changed, err := c.load(); changed || err == nil {
-		t.Error("an authority that is none was accepted")
+		t.Error("an invalid CA was accepted")
 	}
 	if c.control.Load() != before {
-		t.Error("the working pair was given up")
+		t.Error("the working pair was dropped")
 	}
 }
 
@@ -130,12 +130,12 @@ func TestBrokenServerCertificateDoesNotAffectControlAPI(t *testing.T) {
 		m.Manager.Write(agenttest.ManagerFiles(second, pki.CA))
 		time.Sleep(certificatePoll + time.Second)
 		if now := c.InUse(); now.Manager == "" || now.Server != "" || told.Load() != 0 {
-			t.Errorf("in use: %+v; told %d times", now, told.Load())
+			t.Errorf("in use: %+v; reloaded %d times", now, told.Load())
 		}
 		m.Server.Write(agenttest.PairFiles(first))
 		time.Sleep(certificatePoll + time.Second)
 		if now := c.InUse(); now.Server == "" || told.Load() != 1 {
-			t.Errorf("in use: %+v; told %d times", now, told.Load())
+			t.Errorf("in use: %+v; reloaded %d times", now, told.Load())
 		}
 	})
 }
@@ -166,14 +166,14 @@ func TestAdditionalCAIsTrustedAtOnce(t *testing.T) {
 		return err
 	}
 	if err := ask(); err == nil {
-		t.Fatal("an authority that nobody has named is trusted")
+		t.Fatal("a CA that is not configured is trusted")
 	}
 	m.Trust.Write(map[string]string{api.TrustControl: next.CA, api.TrustServers: next.CA})
 	if changed, err := c.load(); !changed || err != nil {
 		t.Fatal(changed, err)
 	}
 	if err := ask(); err != nil {
-		t.Errorf("the new authority is not trusted: %v", err)
+		t.Errorf("the new CA is not trusted: %v", err)
 	}
 	for file, want := range map[string]int{TrustedServers: 2, TrustedClients: 1} {
 		text, err := os.ReadFile(filepath.Join(m.Trusted, file))
@@ -181,7 +181,7 @@ func TestAdditionalCAIsTrustedAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := strings.Count(string(text), "BEGIN CERTIFICATE"); got != want {
-			t.Errorf("%s holds %d authorities, want %d", file, got, want)
+			t.Errorf("%s holds %d CAs, want %d", file, got, want)
 		}
 	}
 }

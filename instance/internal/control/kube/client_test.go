@@ -109,7 +109,7 @@ func TestPodIsStoppingWhenDeletedOrGone(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if got, err := k.PodStopping(ctx, "c-1", "u1"); err == nil || got {
-		t.Errorf("nobody answered: %t %v", got, err)
+		t.Errorf("without a response: %t %v", got, err)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestUnansweredRequestTimesOut(t *testing.T) {
 	defer cancel()
 	started := time.Now()
 	if _, err := k.Lease(ctx); err == nil {
-		t.Error("answered by nobody")
+		t.Error("a request to a hung API server succeeded")
 	}
 	if d := time.Since(started); d > 2*time.Second {
 		t.Errorf("took %s", d)

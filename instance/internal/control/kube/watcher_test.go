@@ -34,7 +34,7 @@ func TestOlderClusterNeverReplacesNewer(t *testing.T) {
 		}
 		w.Accept(at("105", "c-2"), 0)
 		if changes != 2 {
-			t.Errorf("%d changes were told, want 2", changes)
+			t.Errorf("%d changes were reported, want 2", changes)
 		}
 		time.Sleep(time.Minute)
 		if w.Age() != time.Minute {

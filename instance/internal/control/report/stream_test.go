@@ -46,7 +46,7 @@ func TestReconnectAttemptTriggersNoReport(t *testing.T) {
 	}
 	_, before := shape(protocol.Report{MySQL: trying("7")})
 	if _, after := shape(protocol.Report{MySQL: trying("8")}); string(before) != string(after) {
-		t.Error("it is told before the next heartbeat")
+		t.Error("it is reported before the next heartbeat")
 	}
 }
 
@@ -55,10 +55,10 @@ func TestLagChangeTriggersNoReport(t *testing.T) {
 	material, content := shape(r)
 	r.Heartbeat = &protocol.Heartbeat{LagMillis: new(int64(5000)), WaitingMillis: 9}
 	if m, c := shape(r); string(m) != string(material) || string(c) != string(content) {
-		t.Error("a report with another lag is told at once")
+		t.Error("a report with another lag is sent at once")
 	}
 	r.Heartbeat.StampError = "no space left"
 	if m, _ := shape(r); string(m) == string(material) {
-		t.Error("a stamp that failed is no news")
+		t.Error("a failed heartbeat write is not reported at once")
 	}
 }

@@ -190,7 +190,7 @@ func TestPauseBlocksStartsButNotTheRefusalOfClients(t *testing.T) {
 }
 
 func TestShutdown(t *testing.T) {
-	t.Run("a primary hands over as soon as it is told to", func(t *testing.T) {
+	t.Run("a primary hands over as soon as that is requested", func(t *testing.T) {
 		run(t, func(p *pod) {
 			p.serveAsPrimary()
 			p.start()

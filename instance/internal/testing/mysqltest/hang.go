@@ -24,7 +24,7 @@ func (s *Server) Hang(t testing.TB) (resume func()) {
 	resume = func() { _ = syscall.Kill(pid, syscall.SIGCONT) }
 	t.Cleanup(resume)
 	gomega.NewWithT(t).Eventually(func() ([]string, error) { return runningThreads(pid) }).
-		WithTimeout(10*time.Second).WithPolling(time.Millisecond).Should(gomega.BeEmpty(), "threads that go on")
+		WithTimeout(10*time.Second).WithPolling(time.Millisecond).Should(gomega.BeEmpty(), "threads that are still running")
 	return resume
 }
 
