@@ -66,7 +66,7 @@ func (l late) Report() protocol.Report {
 
 // During an API server outage a replica uses the last seen lag limit. It uses a new one once the outage is over.
 func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
-	const patience = 15 * time.Second
+	const waitTimeout = 15 * time.Second
 	g := gomega.NewWithT(t)
 	of := api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "u"}, Spec: api.ClusterSpec{Instances: 3}}
 	of.Spec.Replication.MaxReadyLag = &metav1.Duration{Duration: 30 * time.Second}
@@ -77,7 +77,7 @@ func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- m.watcher.Run(ctx) }()
 	defer func() { cancel(); <-done }()
-	g.Eventually(m.watcher.Cluster).WithTimeout(patience).ShouldNot(gomega.BeNil())
+	g.Eventually(m.watcher.Cluster).WithTimeout(waitTimeout).ShouldNot(gomega.BeNil())
 
 	ready := func(lag time.Duration) (int, string) {
 		probes := m.mode.probes()
@@ -101,7 +101,7 @@ func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
 	tries := s.Calls("WATCH cluster")
 	s.Disconnect()
 	// The manager has noticed the outage, and its new watch hangs.
-	g.Eventually(func() int { return s.Calls("WATCH cluster") }).WithTimeout(patience).Should(gomega.BeNumerically(">", tries))
+	g.Eventually(func() int { return s.Calls("WATCH cluster") }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", tries))
 	bounded("without an API server")
 
 	s.Hang(false)
@@ -110,7 +110,7 @@ func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
 	g.Eventually(func() int {
 		code, _ := ready(45 * time.Second)
 		return code
-	}).WithTimeout(patience).Should(gomega.Equal(http.StatusOK), "the new bound")
+	}).WithTimeout(waitTimeout).Should(gomega.Equal(http.StatusOK), "the new bound")
 	if code, body := ready(2 * time.Minute); code != http.StatusServiceUnavailable || !strings.Contains(body, "maxReadyLag 1m0s") {
 		t.Errorf("beyond the new bound: %d %s", code, body)
 	}

@@ -20,7 +20,7 @@ import (
 	"cnmsql.co/operator/instance/provision"
 )
 
-const patience = 3 * time.Minute
+const waitTimeout = 3 * time.Minute
 
 // steps collects the progress reports of a provisioning.
 type steps struct {
@@ -81,7 +81,7 @@ func plan(t testing.TB, s *mysqltest.Server) (provision.Plan, *steps) {
 
 func ensure(t testing.TB, p provision.Plan) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	v, err := provision.Ensure(ctx, p)
 	if err != nil {
@@ -144,7 +144,7 @@ func initialisationCutShort(t *testing.T, s *mysqltest.Server) {
 		_, err := provision.Ensure(ctx, p)
 		done <- err
 	}()
-	g.Eventually(filepath.Join(s.Layout.Data, "ibdata1")).WithTimeout(patience).Should(gomega.BeAnExistingFile())
+	g.Eventually(filepath.Join(s.Layout.Data, "ibdata1")).WithTimeout(waitTimeout).Should(gomega.BeAnExistingFile())
 	cancel()
 	g.Expect(<-done).To(gomega.MatchError(context.Canceled))
 	g.Expect(stage(t, s)).To(gomega.Equal(provision.Initialising))
@@ -316,7 +316,7 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 		} else {
 			g.Expect(os.RemoveAll(filepath.Join(s.Layout.State, "state.json"))).To(gomega.Succeed())
 		}
-		g.Eventually(func() string { return told.last().LastError }).WithTimeout(patience).Should(gomega.ContainSubstring(says))
+		g.Eventually(func() string { return told.last().LastError }).WithTimeout(waitTimeout).Should(gomega.ContainSubstring(says))
 		g.Expect(os.ReadFile(file)).To(gomega.BeEquivalentTo("data"))
 	}
 	if last := told.last(); !strings.HasPrefix(last.Step, "Foreign") || last.Attempts != 1 {
@@ -326,7 +326,7 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 		g.Expect(os.RemoveAll(dir)).To(gomega.Succeed())
 	}
 	var last end
-	g.Eventually(ended).WithTimeout(patience).Should(gomega.Receive(&last))
+	g.Eventually(ended).WithTimeout(waitTimeout).Should(gomega.Receive(&last))
 	g.Expect(last.err).NotTo(gomega.HaveOccurred())
 	last.volume.Release()
 	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
@@ -388,7 +388,7 @@ func TestJoinerClonesPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := read(t, primary).Executed
-	g.Eventually(func() bool { return read(t, s).Executed.Contains(want) }).WithTimeout(patience).Should(gomega.BeTrue())
+	g.Eventually(func() bool { return read(t, s).Executed.Contains(want) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 }
 
 // cutShort cancels a provisioning once some data is copied, and returns the server's UUID. The clone is throttled so

@@ -44,7 +44,7 @@ func TestAnInitializedServerAndItsCloneFormAGroup(t *testing.T) {
 	first, primary := provisioned("c1-1", nil)
 	g.Expect(state(primary).SuperReadOnly).To(gomega.BeTrue())
 	g.Expect(primary.Bootstrap(ctx)).To(gomega.Succeed())
-	g.Eventually(func() bool { return state(primary).Writable() }, patience).Should(gomega.BeTrue())
+	g.Eventually(func() bool { return state(primary).Writable() }, waitTimeout).Should(gomega.BeTrue())
 	first.Exec(t, "CREATE TABLE my_app.t (i INT PRIMARY KEY)", "INSERT INTO my_app.t VALUES (1)")
 
 	second, joiner := provisioned("c1-2", first)
@@ -56,7 +56,7 @@ func TestAnInitializedServerAndItsCloneFormAGroup(t *testing.T) {
 
 	first.Exec(t, "INSERT INTO my_app.t VALUES (2)")
 	g.Expect(joiner.Join(ctx, []string{first.Address()})).To(gomega.Succeed())
-	g.Eventually(func() bool { return state(joiner).Group.Serves() }, patience).Should(gomega.BeTrue())
+	g.Eventually(func() bool { return state(joiner).Group.Serves() }, waitTimeout).Should(gomega.BeTrue())
 	g.Expect(second.Query(t, "SELECT COUNT(*) FROM my_app.t")).To(gomega.Equal("2"))
 	g.Expect(state(joiner).Held().Minus(state(primary).Executed).String()).To(gomega.BeEmpty())
 }

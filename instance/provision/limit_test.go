@@ -43,7 +43,7 @@ func scripted(t *testing.T, script string) (provision.Plan, *steps) {
 // untilAttempt provisions until the nth failure is reported, and returns that report.
 func untilAttempt(t *testing.T, p provision.Plan, n int32) protocol.Provision {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	report, failed := p.Progress, protocol.Provision{}
 	p.Progress = func(w *protocol.Provision) {
@@ -57,7 +57,7 @@ func untilAttempt(t *testing.T, p provision.Plan, n int32) protocol.Provision {
 		t.Fatalf("ended with %v", err)
 	}
 	if failed.Attempts != n {
-		t.Fatalf("no attempt %d failed within %s", n, patience)
+		t.Fatalf("no attempt %d failed within %s", n, waitTimeout)
 	}
 	return failed
 }

@@ -80,7 +80,7 @@ func dumpBufferPool(t *testing.T, s *mysqltest.Server) (dump []byte) {
 	g.Eventually(func() (_ []byte, err error) {
 		dump, err = os.ReadFile(path)
 		return dump, err
-	}, patience).ShouldNot(gomega.BeEmpty())
+	}, waitTimeout).ShouldNot(gomega.BeEmpty())
 	return dump
 }
 
@@ -113,7 +113,7 @@ func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 
 	primary.Exec(t, "INSERT INTO app.t VALUES (3)")
 	g.Expect(s.Follow(t.Context(), source)).To(gomega.Succeed())
-	g.Eventually(func() string { return read(t, s).Executed.String() }, patience).Should(gomega.Equal(read(t, primary).Executed.String()))
+	g.Eventually(func() string { return read(t, s).Executed.String() }, waitTimeout).Should(gomega.Equal(read(t, primary).Executed.String()))
 
 	second, _ := joinFrom(t, "c1-3", s, 0)
 	m := read(t, second)

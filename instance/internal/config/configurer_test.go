@@ -95,7 +95,8 @@ func TestInstanceWithDataStartsWithoutRejectedSettings(t *testing.T) {
 			Instance: "c-1", Mysqld: func(...string) mysqld.Command { return mysqld.Command{} },
 			Paths: Paths{Data: "/data", Binlog: "/none", Run: run, Tmp: "/tmp", ServerTLS: "/tls", MySQLTLS: "/mysql-tls", Replication: "/replication", Credentials: "/credentials"},
 		},
-		server: &server}
+		server: &server,
+	}
 	if _, err := c.Prepare(t.Context()); err == nil {
 		t.Error("the first server of a Cluster is initialized without the rejected settings")
 	}
@@ -164,7 +165,8 @@ func TestKilledServerRestartsWithPreviousConfig(t *testing.T) {
 				Port: api.PortMySQL, Reaper: mysqltest.Reaper(), Cluster: func() *api.Cluster { return cluster }, Log: logr.Discard(),
 				Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{Args: []string{"/bin/true"}} },
 			},
-			server: &server}
+			server: &server,
+		}
 	}
 	starts := func(c *Configurer, connections string) {
 		t.Helper()

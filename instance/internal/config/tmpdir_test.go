@@ -26,7 +26,8 @@ func TestTmpDirIsOnTheDataVolumeAndEmptyAtEachStart(t *testing.T) {
 			Port: api.PortMySQL, Cluster: func() *api.Cluster { return cluster }, Log: logr.Discard(),
 			Instance: "c-1", Paths: paths, Mysqld: func(...string) mysqld.Command { return mysqld.Command{} },
 		},
-		server: &server}
+		server: &server,
+	}
 	tmp := filepath.Join(paths.Layout().State, "tmp")
 	g.Expect(tmp).To(And(HavePrefix(paths.Data), Not(HavePrefix(paths.Layout().Data))))
 

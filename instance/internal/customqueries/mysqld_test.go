@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	patience = 2 * time.Minute
-	sessions = "SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'cnmsql_monitor'"
+	waitTimeout = 2 * time.Minute
+	sessions    = "SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'cnmsql_monitor'"
 	// slow computes for hours. Unlike SLEEP, it does not notice that its client has left.
 	slow = "SELECT SUM(CRC32(CONCAT(a.id, b.id, c.id, d.id))) AS v FROM numbers a, numbers b, numbers c, numbers d"
 )
@@ -86,7 +86,7 @@ func (f *fixture) badQueries(t *testing.T) {
 	set := setOf(gauge("malformed", "", "SELECT FROM"), count, onPrimary, gauge("twice", "my_ql", "SELECT id AS v FROM numbers LIMIT 2"))
 	set.Invalid = 3
 	g.Expect(r.Replace(set)).To(Succeed())
-	g.Eventually(r.Report, patience).Should(HaveField("Ran", true))
+	g.Eventually(r.Report, waitTimeout).Should(HaveField("Ran", true))
 	g.Expect(r.Report().Failures).To(ConsistOf(
 		And(HaveField("Query", "malformed"), HaveField("Error", HavePrefix("error 1064"))),
 		And(HaveField("Query", "twice"), HaveField("Error", ContainSubstring("same labels")))))
@@ -101,7 +101,7 @@ func (f *fixture) badQueries(t *testing.T) {
 	f.state.Store(int32(ReadOnly))
 	defer f.state.Store(int32(Primary))
 	g.Expect(scrape(t, r)).NotTo(ContainElement(HavePrefix("cnmsql_custom_primary")))
-	g.Eventually(func() []string { return scrape(t, r) }, patience).Should(ContainElement("cnmsql_custom_count_v 901"))
+	g.Eventually(func() []string { return scrape(t, r) }, waitTimeout).Should(ContainElement("cnmsql_custom_count_v 901"))
 }
 
 // These statements skip the check of the first word.
@@ -134,7 +134,7 @@ func (f *fixture) limits(t *testing.T) {
 	} {
 		_, err := c.run(t.Context(), gauge("q", "my_ql", statement))
 		g.Expect(err).To(MatchError(ContainSubstring(want)), statement)
-		g.Eventually(func() string { return f.Query(t, sessions) }, patience).Should(Equal("0"), statement)
+		g.Eventually(func() string { return f.Query(t, sessions) }, waitTimeout).Should(Equal("0"), statement)
 	}
 	r, err := f.client(t).run(t.Context(), gauge("q", "my_ql", "SELECT a.id AS v FROM numbers a, numbers b LIMIT 1000"))
 	g.Expect(r.rows, err).To(HaveLen(maxRows))
@@ -152,7 +152,7 @@ func (f *fixture) dropped(t *testing.T) {
 	f.client(t)
 	agenttest.Background(t, r.Run)
 	g.Expect(r.Replace(setOf())).To(Succeed())
-	g.Eventually(func() string { return f.Query(t, "SELECT COUNT(*) FROM mysql.user WHERE user = 'cnmsql_monitor'") }, patience).Should(Equal("0"))
+	g.Eventually(func() string { return f.Query(t, "SELECT COUNT(*) FROM mysql.user WHERE user = 'cnmsql_monitor'") }, waitTimeout).Should(Equal("0"))
 }
 
 func (f *fixture) certificate(t *testing.T) {
@@ -171,10 +171,10 @@ func (f *fixture) stepDown(t *testing.T) {
 		_, err := c.run(t.Context(), protocol.CustomQuery{Database: "my_ql", SQL: slow})
 		ended <- err
 	}()
-	g.Eventually(func() string { return f.Query(t, sessions+" AND info LIKE 'SELECT SUM%'") }, patience).Should(Equal("1"))
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	g.Eventually(func() string { return f.Query(t, sessions+" AND info LIKE 'SELECT SUM%'") }, waitTimeout).Should(Equal("1"))
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	// With this DrainAfter, Demote returns only if the query does not keep the server from becoming read-only.
 	g.Expect(f.SQL.Demote(ctx, mysql.DemoteOptions{DrainAfter: time.Hour})).To(Succeed())
-	g.Eventually(ended, patience).Should(Receive(HaveOccurred()))
+	g.Eventually(ended, waitTimeout).Should(Receive(HaveOccurred()))
 }

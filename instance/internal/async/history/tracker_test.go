@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // instance is a server with the record on its volume.
 type instance struct {
@@ -79,7 +79,7 @@ func TestResetOfThePrimaryLeavesItsReplicaInAnotherHistory(t *testing.T) {
 	client := pki.Issue(t, "cnmsql-replication")
 	follow := func() {
 		g.Expect(b.Follow(ctx, a.Source(client))).To(gomega.Succeed())
-		g.Eventually(func() bool { return b.state(t).Executed.Equal(a.state(t).Executed) }).WithTimeout(patience).Should(gomega.BeTrue())
+		g.Eventually(func() bool { return b.state(t).Executed.Equal(a.state(t).Executed) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	}
 	g.Expect(a.SQL.OpenWrites(ctx)).To(gomega.Succeed())
 	a.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT AUTO_INCREMENT PRIMARY KEY)")
@@ -97,7 +97,7 @@ func TestResetOfThePrimaryLeavesItsReplicaInAnotherHistory(t *testing.T) {
 	g.Eventually(func() (bool, error) {
 		a.Exec(t, "FLUSH LOCAL BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
 		return anchor.exists(a.Layout.Binlog)
-	}).WithTimeout(patience).WithPolling(200 * time.Millisecond).Should(gomega.BeFalse())
+	}).WithTimeout(waitTimeout).WithPolling(200 * time.Millisecond).Should(gomega.BeFalse())
 	g.Expect(a.state(t).History).To(gomega.BeEquivalentTo(first))
 
 	t.Log("a reset is found although the GTID set has grown past the old one")
