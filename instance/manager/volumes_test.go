@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -16,7 +17,7 @@ func TestDataAndBinlogVolumesAreReported(t *testing.T) {
 	dir := t.TempDir()
 	p := Paths{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "binlog")}
 	read := func() (all []protocol.Volume) {
-		for _, volume := range p.volumes() {
+		for _, volume := range volumes(config.Paths(p)) {
 			all = append(all, volume()...)
 		}
 		return all
