@@ -22,12 +22,12 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// act applies what is asked of cert-manager and shows what it answered so far.
+// act applies the cert-manager resources and reports their current state.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster) (ctrl.Result, error) {
 	wanted := objects.Certificates(c, objects.Instances(c))
 	result := apply.All(ctx, r.Client, Manager, c, objects.Issuers(c))
 	if len(result.Foreign) == 0 {
-		// Not from somebody else's issuer of the name.
+		// Request no certificate from a foreign Issuer of the same name.
 		result = result.And(apply.All(ctx, r.Client, Manager, c, wanted))
 	}
 	if result.Written > 0 {
@@ -57,10 +57,10 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster) (ctrl.Result, erro
 	return ctrl.Result{RequeueAfter: f.nextLook(late)}, nil
 }
 
-// retryIssue is how long after a failure cert-manager is asked again; as long as it waits by itself.
+// retryIssue is the delay before a failed reissue is requested again. It equals cert-manager's own backoff.
 const retryIssue = time.Hour
 
-// mayIssue is when cert-manager may be asked to issue a certificate anew.
+// mayIssue is the earliest time at which a certificate's reissue may be requested.
 func mayIssue(c *cmv1.Certificate) time.Time {
 	if c.Status.LastFailureTime == nil {
 		return time.Time{}
@@ -68,7 +68,7 @@ func mayIssue(c *cmv1.Certificate) time.Time {
 	return c.Status.LastFailureTime.Add(retryIssue)
 }
 
-// issue asks cert-manager to issue certificates anew before their time, in the way in which its own tool does.
+// issue asks cert-manager to reissue certificates early, in the same way as cmctl.
 func (r *Reconciler) issue(ctx context.Context, list []reissue) error {
 	var failed error
 	for _, l := range list {
@@ -93,16 +93,16 @@ func (r *Reconciler) issue(ctx context.Context, list []reissue) error {
 	return failed
 }
 
-// issuing tells that cert-manager is at it.
+// issuing reports whether cert-manager is issuing a certificate.
 func issuing(c *cmv1.Certificate) bool {
 	return slices.ContainsFunc(c.Status.Conditions, func(k cmv1.CertificateCondition) bool {
 		return k.Type == cmv1.CertificateConditionIssuing && k.Status == cmmeta.ConditionTrue
 	})
 }
 
-// keep sees to it that no issued Secret outlives what it is for, then deletes the Certificates of removed
-// instances, and those that are not asked for any more and that no Pod mounts. Not the other way round: the Secret of a
-// Certificate that is gone has nobody who adopts it.
+// keep sets the owners of the issued Secrets, so that none outlives its use. Then it deletes the Certificates of
+// removed instances, and those that are no longer wanted and that no Pod mounts. The order matters: nothing adopts the
+// Secret of a Certificate that is gone.
 func (r *Reconciler) keep(ctx context.Context, c *api.Cluster, wanted []*cmv1.Certificate) error {
 	if err := r.adopt(ctx, c); err != nil {
 		return err
@@ -120,7 +120,7 @@ func (r *Reconciler) keep(ctx context.Context, c *api.Cluster, wanted []*cmv1.Ce
 	)
 }
 
-// mounted are the Secrets that Pods have.
+// mounted returns the Secrets that the Cluster's Pods mount.
 func (r *Reconciler) mounted(ctx context.Context, c *api.Cluster) ([]string, error) {
 	pods := &corev1.PodList{}
 	if err := r.Client.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name}); err != nil {
@@ -143,7 +143,7 @@ func needsPerson(reason string) bool {
 	}, reason)
 }
 
-// show writes the status, and an event when a person has to do something.
+// show writes the status, and emits an event if the user has to act.
 func (r *Reconciler) show(ctx context.Context, c *api.Cluster, certificates *api.CertificatesStatus, now metav1.Condition) error {
 	status.Warn(r.Events, c, now)
 	if needsPerson(now.Reason) && status.Changed(c, now) {

@@ -16,9 +16,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// adopt gives the issued Secrets of all our Certificates, those of removed instances included, an owner to go
-// with. cert-manager leaves them behind when a Certificate goes, private keys included, unless it is told
-// otherwise for all of its users.
+// adopt sets an owner on the issued Secrets of all our Certificates, including those of removed instances. Otherwise
+// they and their private keys remain when a Certificate is deleted, unless cert-manager is configured otherwise for all
+// its users.
 func (r *Reconciler) adopt(ctx context.Context, c *api.Cluster) error {
 	list := &cmv1.CertificateList{}
 	if err := r.Client.List(ctx, list, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name}); err != nil {
@@ -34,7 +34,7 @@ func (r *Reconciler) adopt(ctx context.Context, c *api.Cluster) error {
 	return failed
 }
 
-// adoptSecret writes the owner unless it is there already. A Secret without our label is somebody else's.
+// adoptSecret sets the owners unless they are already set. A Secret without our label is foreign.
 func (r *Reconciler) adoptSecret(ctx context.Context, c *api.Cluster, cert *cmv1.Certificate) error {
 	name := cert.Spec.SecretName
 	s, err := r.secret(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name})
@@ -55,8 +55,8 @@ func (r *Reconciler) adoptSecret(ctx context.Context, c *api.Cluster, cert *cmv1
 	return nil
 }
 
-// secret is nil when there is none. One that the cache does not show is looked up: cert-manager says that it
-// issued it, and nothing else would bring us back to it.
+// secret returns a Secret, or nil if it does not exist. A cache miss falls back to the API server: cert-manager reports
+// the Secret as issued, and no further event would trigger a reconcile.
 func (r *Reconciler) secret(ctx context.Context, key client.ObjectKey) (*corev1.Secret, error) {
 	s := &corev1.Secret{}
 	err := r.Client.Get(ctx, key, s)
@@ -72,13 +72,13 @@ func (r *Reconciler) secret(ctx context.Context, key client.ObjectKey) (*corev1.
 	return s, nil
 }
 
-// ownersOf are the owners that a Secret should have, given those that it has; none of ours is its controller, since
-// cert-manager goes on to write the content.
+// ownersOf returns the owners that a Secret should have, given its current ones. None of ours is a controller
+// reference, since cert-manager keeps writing the content.
 //
-// Every Secret is its Certificate's, so that it goes after that one. In the other order cert-manager issues it again, and nobody is
-// left to adopt the new one. Those that the Cluster has all its life are the Cluster's as well, and stay until both are gone: else
-// who deletes the authority's Certificate by mistake, or all of cert-manager's kinds, would lose the key that everything else is
-// signed with.
+// Every Secret is owned by its Certificate, so that it is deleted second. In the other order, cert-manager would
+// reissue it and nothing would adopt the new Secret. Secrets that last for the Cluster's lifetime are also owned by the
+// Cluster, and stay until both owners are gone. Otherwise, deleting the CA's Certificate or cert-manager's CRDs by
+// mistake would lose the key that signs everything else.
 func ownersOf(c *api.Cluster, cert *cmv1.Certificate, now []metav1.OwnerReference) []metav1.OwnerReference {
 	owners := withOwner(slices.Clone(now), metav1.OwnerReference{
 		APIVersion: cmv1.SchemeGroupVersion.String(), Kind: cmv1.CertificateKind, Name: cert.Name, UID: cert.UID,

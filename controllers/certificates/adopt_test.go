@@ -26,7 +26,7 @@ func (b *bench) owners(t *testing.T, name string) []metav1.OwnerReference {
 	return s.OwnerReferences
 }
 
-// identify gives the Certificates what an API server gives them: a UID each.
+// identify gives each Certificate a UID, as the API server would.
 func (b *bench) identify(t *testing.T) {
 	t.Helper()
 	for _, c := range b.certificates(t) {
@@ -50,7 +50,7 @@ func TestIssuedSecretsGoAfterTheirCertificateAndThoseOfTheClusterNotBeforeIt(t *
 	}
 	b.identify(t)
 	b.issue(t)
-	b.Hide("c1-1-server-tls") // the cache is behind
+	b.Hide("c1-1-server-tls") // the cache is stale
 	b.reconcile(t)
 	if got := b.owners(t, "c1-ca"); !cmp.Equal(uids(got), []string{"uid-of-c1-ca", "uid-of-c1"}) || got[0].Controller != nil || got[1].Controller != nil {
 		t.Errorf("owners of the authority: %v", got)

@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 )
 
-// issued tells whether cert-manager says that a certificate is as last asked for; if not, what it says. The
-// condition counts only for the generation that it speaks of: after a change it is still that of the old one.
+// issued reports whether cert-manager has issued a certificate as last requested; if not, it returns cert-manager's
+// message. The condition counts only for its observed generation: after a change it still describes the old one.
 func issued(c *cmv1.Certificate) (bool, string) {
 	if c == nil {
 		return false, "no status yet"
@@ -35,7 +35,7 @@ func issued(c *cmv1.Certificate) (bool, string) {
 	return false, "no status yet (check that cert-manager's controller is running)"
 }
 
-// expirations are the ends of validity by Secret; nil when nothing was issued.
+// expirations returns the expiry times by Secret; nil if nothing was issued.
 func (f *facts) expirations() *api.CertificatesStatus {
 	texts := map[string]string{}
 	for secret, c := range f.givenEnds() {
@@ -52,8 +52,9 @@ func (f *facts) expirations() *api.CertificatesStatus {
 	return &api.CertificatesStatus{Expirations: texts}
 }
 
-// overdue is when a certificate that is still not renewed needs a person: half-way between when cert-manager was to renew it
-// and its end, whatever its issuer made of the times that were asked for. False when cert-manager does not say.
+// overdue returns when a certificate that is still not renewed needs the user's attention: halfway between
+// cert-manager's renewal time and the expiry, whatever validity the issuer actually granted. It returns false if
+// cert-manager reports no such times.
 func overdue(c *cmv1.Certificate) (time.Time, bool) {
 	if c == nil || c.Status.NotAfter == nil || c.Status.RenewalTime == nil {
 		return time.Time{}, false
@@ -62,13 +63,13 @@ func overdue(c *cmv1.Certificate) (time.Time, bool) {
 	return renewal.Add(c.Status.NotAfter.Sub(renewal) / 2), true
 }
 
-// deadline is when a person is told of a certificate that ends, and its end.
+// deadline is when the user is warned about an expiring certificate, and when it expires.
 type deadline struct {
 	name      string
 	told, end time.Time
 }
 
-// deadlines are those of all certificates, in the order of their names.
+// deadlines returns the deadlines of all certificates, sorted by name.
 func (f *facts) deadlines() []deadline {
 	var list []deadline
 	for _, c := range f.seen {
@@ -83,7 +84,7 @@ func (f *facts) deadlines() []deadline {
 	return list
 }
 
-// nextLook is how long it is until something is to be told or tried that is not yet; 0 for never.
+// nextLook is the time until the next warning or reissue is due; 0 for never.
 func (f *facts) nextLook(late []reissue) time.Duration {
 	next := time.Duration(0)
 	at := func(t time.Time) {
@@ -100,7 +101,7 @@ func (f *facts) nextLook(late []reissue) time.Duration {
 	return next
 }
 
-// expiring names the certificates that are overdue, each with its end.
+// expiring lists the certificates that are overdue, each with its expiry time.
 func (f *facts) expiring() []string {
 	var names []string
 	for _, d := range f.deadlines() {
@@ -111,8 +112,8 @@ func (f *facts) expiring() []string {
 	return names
 }
 
-// pending are the certificates that are not issued as last asked for, and why the first of them is not: all wait for the
-// same when they wait for the authority.
+// pending returns the certificates that are not issued as last requested, and the reason of the first. If they wait for
+// the CA, all have the same reason.
 func (f *facts) pending() (names []string, first string) {
 	for i := range f.wanted {
 		if ok, why := issued(f.seen[i]); !ok {
@@ -125,8 +126,8 @@ func (f *facts) pending() (names []string, first string) {
 	return names, first
 }
 
-// condition tells which certificates are not there yet or not what they should be, and why, and which are not renewed in
-// time. late are those that are to be issued anew.
+// condition reports the certificates that are missing, unusable or overdue for renewal, with the cause. late are those
+// that must be reissued.
 func (f *facts) condition(r apply.Result, t trusted, late []reissue) metav1.Condition {
 	message := "every certificate is issued"
 	if t.former != "" {
@@ -158,7 +159,7 @@ func (f *facts) condition(r apply.Result, t trusted, late []reissue) metav1.Cond
 	return out
 }
 
-// absent says that cert-manager is needed.
+// absent is the condition while cert-manager is not installed.
 func absent() metav1.Condition {
 	return metav1.Condition{
 		Type: api.ConditionCertificatesReady, Status: metav1.ConditionFalse, Reason: api.ReasonCertManagerMissing,

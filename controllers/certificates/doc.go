@@ -1,20 +1,22 @@
-// Package certificates asks cert-manager for a Cluster's certificates, looks at those that the user gives, and keeps the list
-// of authorities that the parts of the Cluster trust.
+// Package certificates requests a Cluster's certificates from cert-manager, validates those that the user provides, and
+// maintains the bundle of CAs that the Cluster's components trust.
 //
-// What holds:
-//   - A certificate is asked for before its instance is made, so that no Pod waits for one.
-//   - The control API keeps to the Cluster's own authority. What the user gives is for connections to the servers alone, and
-//     nothing is asked of an Issuer that is somebody else's.
-//   - No two parts distrust each other: what an authority signed is issued anew only once every instance is known to trust
-//     its successor, and an authority that signs no more is trusted until nobody is known to show what it signed.
-//   - Certificates are read here, and of private keys only whether they belong to them: cert-manager or the user writes the
-//     Secrets, Pods mount them. What is written is the Secret of trusted authorities, which holds no key.
-//   - Nothing is polled: a change of a Certificate, of a Secret or of what an instance uses wakes the Cluster. Only while
-//     cert-manager is not installed is that looked up again, once a minute; then it is taken up without a restart.
-//   - Nothing issued outlives its use: an instance's Secret goes with its Certificate, which goes once the
-//     instance is removed and its Pod gone, or once nobody asks for it and no Pod mounts it; the others go with the Cluster.
-//     None goes before its Certificate, which would have it issued again. One that is issued while its Cluster is deleted is the
-//     exception: nobody adopts it, since it cannot be told from one that a person has kept or restored.
+// Invariants:
+//   - A certificate is requested before its instance is created, so that no Pod waits for one.
+//   - The control API uses only the Cluster's own CA. User-provided certificates are only for MySQL connections.
+//     Nothing is requested from a foreign Issuer.
+//   - Components always trust each other. A certificate is reissued under a new CA only once every instance is known to
+//     trust that CA. A replaced CA stays trusted until no instance may still present a certificate that it signed.
+//   - This package reads certificates, and checks only that private keys match them. cert-manager or the user writes
+//     those Secrets, and Pods mount them. This package writes the trust bundle Secret, which holds no key.
+//   - Nothing is polled: a change to a Certificate, a Secret or an instance's certificates triggers a reconcile. Only a
+//     missing cert-manager is checked once a minute, and is picked up without a restart.
+//   - No issued Secret outlives its use. An instance's Secret is deleted with its Certificate. That is deleted once the
+//     instance is removed and its Pod is gone, or once it is no longer wanted and no Pod mounts it. The others are
+//     deleted with the Cluster. No Secret is deleted before its Certificate, which would cause a reissue. The exception
+//     is a Secret issued during the Cluster's deletion: it is not adopted, since it is indistinguishable from one that
+//     the user kept or restored.
 //
-// It owns status.certificates, the condition CertificatesReady, and the annotation of Pods that hurries their kubelets.
+// It owns status.certificates, the condition CertificatesReady, and the Pod annotation that makes the kubelet refresh
+// the mounted Secrets.
 package certificates

@@ -15,34 +15,36 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// longestWarning is how long before its end at most a person is told of a certificate that the operator does not renew. One
-// that is valid for three months or less is told of when a sixth of its time is left: whoever renews it does so before.
+// longestWarning is the earliest warning before the expiry of a certificate that the operator does not renew. For one
+// that is valid for three months or less, the warning comes when a sixth of its lifetime is left: it is normally
+// renewed before that.
 const longestWarning = 15 * 24 * time.Hour
 
 func warning(c *x509.Certificate) time.Duration {
 	return min(c.NotAfter.Sub(c.NotBefore)/6, longestWarning)
 }
 
-// given is a Secret of the user's, and what it is for.
+// given is a user-provided Secret and its purpose.
 type given struct {
 	field, secret string
-	// key and private are the keys of what it is named for: a certificate with its private key, or authorities.
+	// key and private are the Secret keys to use: those of a certificate and its private key, or that of CA
+	// certificates.
 	key, private string
-	// authority is the Secret with the authorities of a certificate; empty for an authority.
+	// authority is the Secret with a certificate's CAs; empty if this is a CA.
 	authority string
 	usage     x509.ExtKeyUsage
-	// hosts are the names that a server's certificate is valid for, subject is exactly what another's says.
+	// hosts are the names that a server certificate must cover. subject is the exact subject of a client certificate.
 	hosts   []string
 	subject string
 }
 
-// givens are the Secrets of the user's that a Cluster names, in the order of the fields.
+// givens returns the user-provided Secrets that a Cluster references, in field order.
 func givens(c *api.Cluster, instances []string) []given {
 	s := c.Spec.Certificates
 	if s == nil {
 		return nil
 	}
-	// An authority that certificates are issued from holds its key, one that is only trusted does not.
+	// A CA that issues certificates needs its private key. One that is only trusted does not.
 	authority := func(field string, ref *corev1.LocalObjectReference, signs bool) given {
 		if signs {
 			return given{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey}
@@ -79,14 +81,14 @@ func givens(c *api.Cluster, instances []string) []given {
 	return list
 }
 
-// problems are what is wrong with the user's Secrets and issuer, each with its remedy, whether a Secret is not there at all,
-// and whether it concerns the servers' certificates or those of their clients.
+// problems lists what is wrong with the user's Secrets and issuer, each with its remedy. The flags record whether a
+// Secret is missing, and whether server or client certificates are affected.
 type problems struct {
 	list                      []string
 	missing, servers, clients bool
 }
 
-// problems looks for them.
+// problems validates the user's Secrets and issuer, and caches the result.
 func (f *facts) problems() *problems {
 	if f.wrong != nil {
 		return f.wrong
@@ -118,7 +120,8 @@ func (f *facts) problems() *problems {
 
 const fieldIssuer = "issuerRef"
 
-// issuerProblem is why others would not accept what the user's issuer signed; empty when they do, or when nothing is signed.
+// issuerProblem returns why peers would reject certificates from the user's issuer; empty if they would accept them, or
+// none is issued.
 func (f *facts) issuerProblem() string {
 	s := f.cluster.Spec.Certificates
 	if s == nil || s.IssuerRef == nil {
@@ -146,8 +149,8 @@ func (f *facts) issuerProblem() string {
 	return ""
 }
 
-// vouched is why a certificate is not accepted by who knows these authorities; nil when it is. As servers do, it asks for the
-// whole way up to an authority that signed itself.
+// vouched returns why a peer that trusts these CAs rejects a certificate, or nil. Like the servers, it requires the
+// whole chain up to a self-signed root.
 func vouched(chain, authorities []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
 	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}
 	for _, a := range authorities {
@@ -171,7 +174,7 @@ func (g given) keys() []string {
 	return []string{g.key, g.private}
 }
 
-// problem is what is wrong with the content of the Secret; empty when nothing is.
+// problem returns what is wrong with the Secret's content; empty if nothing is.
 func (g given) problem(s *corev1.Secret, authorities func(secret, key string) []*x509.Certificate, now time.Time) string {
 	if lacking := slices.DeleteFunc(g.keys(), func(key string) bool { return len(s.Data[key]) > 0 }); len(lacking) > 0 {
 		return strings.Join(lacking, " and ") + " missing or empty: set it"
@@ -197,8 +200,8 @@ func (g given) problem(s *corev1.Secret, authorities func(secret, key string) []
 	return g.unfit(list, authorities(g.authority, api.SecretKeyCA), now)
 }
 
-// last is whose end is that of what the Secret is named for: a certificate, which stands first in its chain, or the one of
-// several authorities that is valid for longest, since another may be former.
+// last returns the certificate that determines the Secret's expiry. In a chain, that is the leaf. Among several CAs it
+// is the one that expires last, since the others may have been replaced.
 func (g given) last(list []*x509.Certificate) *x509.Certificate {
 	last := list[0]
 	for _, c := range list[1:] {
@@ -209,7 +212,7 @@ func (g given) last(list []*x509.Certificate) *x509.Certificate {
 	return last
 }
 
-// unfit is what keeps a certificate from being accepted by those who will be shown it.
+// unfit returns why peers would reject a certificate; empty if they would not.
 func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) string {
 	if g.subject != "" && chain[0].Subject.String() != "CN="+g.subject {
 		return fmt.Sprintf("the subject is %q, but the replication account requires exactly CN=%s: replace it", chain[0].Subject, g.subject)
@@ -225,7 +228,7 @@ func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) stri
 			"names; a wildcard such as *.NAMESPACE.svc covers the instances", strings.Join(lacking, ", "))
 	}
 	if len(authorities) == 0 {
-		return "" // what is wrong with the authority is said of it
+		return "" // the CA's own problem is reported separately
 	}
 	if err := vouched(chain, authorities, g.usage, now); err != nil {
 		return fmt.Sprintf("it cannot be verified with the CA in Secret %s (%s): replace the certificate or the CA; ca.crt "+
@@ -234,7 +237,7 @@ func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) stri
 	return ""
 }
 
-// covers tells whether a certificate is valid for a host; a wildcard as a host is one of its names.
+// covers reports whether a certificate is valid for a host. A wildcard host must be one of its names literally.
 func covers(c *x509.Certificate, host string) bool {
 	if strings.HasPrefix(host, "*.") {
 		return slices.Contains(c.DNSNames, host)
@@ -242,7 +245,8 @@ func covers(c *x509.Certificate, host string) bool {
 	return c.VerifyHostname(host) == nil
 }
 
-// givenEnds are the user's certificates, by Secret: of all that each is named for the one that ends first.
+// givenEnds returns the user's certificates by Secret. For a Secret with several uses, it returns the one that expires
+// first.
 func (f *facts) givenEnds() map[string]*x509.Certificate {
 	ends := map[string]*x509.Certificate{}
 	for _, g := range givens(f.cluster, nil) {

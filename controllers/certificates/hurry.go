@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// behind are the instances that do not use yet what their Secrets hold, each with what tells this content from another. One
-// that was not heard is left out: it is not known what it uses.
+// behind returns the instances that do not use the current content of their Secrets yet, each with a fingerprint of
+// that content. Unreachable instances are omitted, because their certificates are unknown.
 func (f *facts) behind(t trusted) map[string]string {
 	list := map[string]string{}
 	for _, instance := range f.cluster.Status.InstanceNames {
@@ -29,8 +29,8 @@ func (f *facts) behind(t trusted) map[string]string {
 	return list
 }
 
-// hurry makes the kubelets mount the Secrets anew, once for each content: they look at a Pod again when it has changed. A
-// kubelet that missed it takes a minute, as ever.
+// hurry makes the kubelets refresh the mounted Secrets, once per content. It annotates the Pod, because a kubelet syncs
+// a Pod when it changes. A kubelet that misses this takes the usual minute.
 func (r *Reconciler) hurry(ctx context.Context, c *api.Cluster, behind map[string]string) error {
 	var failed error
 	for instance, content := range behind {
@@ -48,7 +48,7 @@ func (r *Reconciler) hurry(ctx context.Context, c *api.Cluster, behind map[strin
 			next.Annotations = map[string]string{}
 		}
 		next.Annotations[api.AnnotationCertificates] = content
-		// Of the Pod that was looked at, not of one that was made in its place.
+		// Patch only the Pod that was read, not a replacement.
 		err = r.Client.Patch(ctx, next, client.MergeFromWithOptions(pod, client.MergeFromWithOptimisticLock{}), client.FieldOwner(Manager))
 		if client.IgnoreNotFound(err) != nil {
 			failed = errors.Join(failed, fmt.Errorf("annotating Pod %s: %w", instance, err))

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// observe reads the wanted Certificates, the Secrets and what the instances use.
+// observe reads the wanted Certificates, the Secrets, and the certificates that the instances use.
 func (r *Reconciler) observe(ctx context.Context, c *api.Cluster, wanted []*cmv1.Certificate) (*facts, error) {
 	f := &facts{
 		cluster: c, now: r.Now(), wanted: wanted, seen: make([]*cmv1.Certificate, len(wanted)),
@@ -49,7 +49,7 @@ func (r *Reconciler) observe(ctx context.Context, c *api.Cluster, wanted []*cmv1
 	return f, nil
 }
 
-// givenNames are the user's Secrets that a Cluster names.
+// givenNames returns the names of the user-provided Secrets that a Cluster references.
 func givenNames(c *api.Cluster) []string {
 	var names []string
 	for _, g := range givens(c, nil) {

@@ -24,35 +24,34 @@ import (
 // Manager is the field manager of everything that this package writes.
 const Manager = "cnmsql-certificates"
 
-// recheckInstalled is how long to wait before cert-manager is looked for again.
+// recheckInstalled is how often to check whether cert-manager has been installed.
 const recheckInstalled = time.Minute
 
-// Instances is what this package needs of the instances' managers.
+// Instances is this package's interface to the instance managers.
 type Instances interface {
-	// Report is the last one of an instance, with its age; false when there is none.
+	// Report returns an instance's last report and its age; ok is false if there is none.
 	Report(cluster types.NamespacedName, instance string) (report protocol.Report, age time.Duration, ok bool)
 }
 
 // Options configure the reconciler.
 type Options struct {
-	// Instances reaches the instances' managers, Changes wakes a Cluster when a report of one of its instances changed.
+	// Instances reaches the instance managers. Changes triggers a reconcile when one of their reports changes.
 	Instances Instances
 	Changes   source.Source
 	// Secrets is the cache of Secrets' metadata, from scope.Secrets.
 	Secrets cache.Cache
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps the certificates of Clusters.
+// Reconciler manages the certificates of Clusters.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server itself.
+	// Live reads from the API server, bypassing the cache.
 	Live      client.Reader
 	Instances Instances
 	Events    events.EventRecorder
-	// CertManager tells whether cert-manager's kinds are served, and from then on lets their changes wake
-	// the reconciler.
+	// CertManager reports whether cert-manager's kinds are served, and starts watching them once they are.
 	CertManager func() (installed bool, err error)
 	Now         func() time.Time
 }
@@ -80,10 +79,10 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	return nil
 }
 
-// indexSecrets finds Clusters by the name of a Secret of the user's that they name.
+// indexSecrets indexes Clusters by the user-provided Secrets that they reference.
 const indexSecrets = "certificates.secrets"
 
-// labelled is the Cluster that a Secret was made for.
+// labelled maps a Secret to the Cluster in its label.
 func labelled(_ context.Context, o client.Object) []reconcile.Request {
 	name := o.GetLabels()[api.LabelCluster]
 	if name == "" {
@@ -92,7 +91,7 @@ func labelled(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}}}
 }
 
-// Reconcile asks for the certificates of one Cluster and shows which are there.
+// Reconcile requests one Cluster's certificates and reports their state.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {

@@ -28,11 +28,11 @@ type bench struct {
 	events    *events.FakeRecorder
 	installed bool
 	now       time.Time
-	// used is what the instances that are heard say that they use.
+	// used holds the certificates that the reachable instances report.
 	used map[string]*protocol.Certificates
 }
 
-// Report is Instances.
+// Report implements Instances.
 func (b *bench) Report(_ types.NamespacedName, instance string) (protocol.Report, time.Duration, bool) {
 	used, heard := b.used[instance]
 	return protocol.Report{Instance: instance, Certificates: used}, time.Second, heard
@@ -85,7 +85,7 @@ const day = 24 * time.Hour
 
 var end = time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// issue does what cert-manager does.
+// issue simulates cert-manager.
 func (b *bench) issue(t *testing.T) {
 	t.Helper()
 	for _, c := range b.certificates(t) {
@@ -131,7 +131,7 @@ func TestCertificatesAreAskedForBeforeInstancesExist(t *testing.T) {
 	}
 }
 
-// noting is a client that tells of each read.
+// noting is a client that reports each read.
 type noting struct {
 	client.Client
 	from client.Reader
@@ -252,7 +252,7 @@ func TestIssued(t *testing.T) {
 	}
 }
 
-// Nobody notices a renewal that fails until connections do: that is told half-way, and once.
+// A failed renewal goes unnoticed until connections fail. So it is reported once, halfway to the expiry.
 func TestARenewalThatIsOverdueIsTold(t *testing.T) {
 	b := newBench(t)
 	b.reconcile(t)

@@ -16,24 +16,24 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// facts are all that is decided by.
+// facts are all inputs of a decision.
 type facts struct {
 	cluster *api.Cluster
 	now     time.Time
-	// wanted are the Certificates that are asked for, seen each as it is now; nil for none.
+	// wanted are the requested Certificates. seen holds the current state of each; nil if it does not exist.
 	wanted, seen []*cmv1.Certificate
-	// secrets are those with certificates and authorities that there are, the user's included, by name.
+	// secrets are the existing certificate and CA Secrets by name, including the user's.
 	secrets map[string]*corev1.Secret
-	// used is what the instances that are heard use. Of a manager that does not tell it is nil.
+	// used holds the certificates that each reachable instance uses; nil if its manager does not report them.
 	used map[string]*protocol.Certificates
-	// wrong is what problems found; it is looked for once.
+	// wrong caches the result of problems.
 	wrong *problems
 }
 
-// trusted are the three kinds of authorities.
+// trusted holds the three CA bundles.
 type trusted struct {
 	control, servers, clients []byte
-	// former says whose former certificates keep an authority trusted that signs no more; empty when none is.
+	// former lists the instances whose old certificates keep a replaced CA trusted; empty for none.
 	former string
 }
 
@@ -41,10 +41,10 @@ func (t trusted) fingerprints() protocol.TrustedCertificates {
 	return protocol.TrustedCertificates{Control: pki.Fingerprint(t.control), Servers: pki.Fingerprint(t.servers), Clients: pki.Fingerprint(t.clients)}
 }
 
-// trust is what is to be trusted: the authorities that sign from now on, and those that signed what is still in use. One
-// that has been replaced goes only when nobody shows a certificate of it any more, so that no two parts of the Cluster ever
-// distrust each other, however long a Secret takes to reach a Pod. Each kind is on its own: an instance that shows a former
-// certificate to clients is no reason to let whoever signed it speak to managers.
+// trust returns the CAs to trust: the current ones, and those that signed a certificate that is still in use. A
+// replaced CA is dropped only when no instance presents one of its certificates. So components always trust each other,
+// however long a Secret takes to reach a Pod. The bundles are independent: an old certificate that an instance presents
+// to clients does not give its CA access to the control API.
 func (f *facts) trust() trusted {
 	control := f.authorities(f.cluster.CASecretName(), corev1.TLSCertKey)
 	servers, clients := []*x509.Certificate(nil), []*x509.Certificate(nil)
@@ -79,8 +79,7 @@ func (f *facts) trust() trusted {
 	return t
 }
 
-// given are the authorities of a user's Secret: those that it is named for and, where certificates are issued from it, those
-// that signed it in turn.
+// given returns the CAs in a user-provided Secret. For a CA that issues certificates, that includes its parent CAs.
 func (f *facts) given(g given) []*x509.Certificate {
 	list := f.authorities(g.secret, g.key)
 	if g.private != "" {
@@ -89,8 +88,8 @@ func (f *facts) given(g given) []*x509.Certificate {
 	return list
 }
 
-// authorities are what a Secret holds under a key of certificates that sign others. What cannot be read is left out here:
-// of the user's Secrets, problems tells.
+// authorities returns the valid CA certificates under a key of a Secret. Unparsable content is skipped; problems
+// reports it for the user's Secrets.
 func (f *facts) authorities(secret, key string) []*x509.Certificate {
 	s := f.secrets[secret]
 	if s == nil {
@@ -103,9 +102,8 @@ func (f *facts) authorities(secret, key string) []*x509.Certificate {
 	return slices.DeleteFunc(list, func(c *x509.Certificate) bool { return !c.IsCA || !f.now.Before(c.NotAfter) })
 }
 
-// bundle is the text of authorities, with those that were trusted before while somebody may still need them: an instance
-// that shows another certificate than it has by now, or a user's whose authority has been replaced before it. kept tells
-// that there are such.
+// bundle encodes CAs as PEM. It keeps the previously trusted ones while they may be needed: an instance still presents
+// an old certificate, or the user replaced a CA before its certificate. kept reports whether any was kept.
 func (f *facts) bundle(key string, needed bool, lists ...[]*x509.Certificate) (text []byte, kept bool) {
 	all := slices.Concat(lists...)
 	if !needed {
@@ -118,14 +116,14 @@ func (f *facts) bundle(key string, needed bool, lists ...[]*x509.Certificate) (t
 	return pki.Encode(append(all, former...)), kept
 }
 
-// lagging tells that some instance does not use, as far as is known, the certificate that is in its Secret now. A Cluster
-// whose instances are not known is one whose status may have been lost.
+// lagging reports whether some instance is not known to use the current certificate in its Secret. A Cluster without
+// known instances counts too, because its status may have been lost.
 func (f *facts) lagging(uses func(*facts, string) bool) bool {
 	instances := f.cluster.Status.InstanceNames
 	return len(instances) == 0 || slices.ContainsFunc(instances, func(instance string) bool { return f.used[instance] == nil || !uses(f, instance) })
 }
 
-// These are for instances that are heard.
+// The uses methods require a reachable instance.
 
 func (f *facts) usesManager(instance string) bool {
 	return f.used[instance].Manager == f.fingerprint(api.ServerTLSSecretName(instance))
@@ -139,7 +137,7 @@ func (f *facts) usesReplication(instance string) bool {
 	return f.used[instance].Replication == f.fingerprint(f.cluster.ReplicaTLSSecretName())
 }
 
-// shownStill names those that keep a former authority trusted.
+// shownStill lists the instances that keep a replaced CA trusted.
 func (f *facts) shownStill(kept [3]bool) string {
 	var names []string
 	for _, instance := range f.cluster.Status.InstanceNames {
@@ -158,8 +156,8 @@ func (f *facts) fingerprint(secret string) string {
 	return ""
 }
 
-// unaware are the instances of which it is not known that they trust what those need who are shown this certificate. All of
-// them trust the authorities of all kinds where the certificate serves for all.
+// unaware returns the instances that are not known to trust the bundle that verifies this certificate. If the
+// certificate serves both the control API and MySQL, they need both bundles.
 func (f *facts) unaware(t trusted, cert *cmv1.Certificate) []string {
 	var names []string
 	want := t.fingerprints()
@@ -185,19 +183,19 @@ func (f *facts) unaware(t trusted, cert *cmv1.Certificate) []string {
 	return names
 }
 
-// reissue is one certificate whose authority is another now than the one that signed it. cert-manager leaves those as they
-// are until they are renewed.
+// reissue is a certificate that was signed by a CA which has since been replaced. cert-manager leaves it unchanged
+// until its renewal.
 type reissue struct {
 	cert *cmv1.Certificate
-	// unaware are the instances that are waited for, at is when it may be asked for.
+	// unaware are the instances that it waits for. at is the earliest time for the request.
 	unaware []string
 	at      time.Time
 }
 
-// settleFor is how long a certificate is left alone once it has been issued: what the caches show of it may be of before.
+// settleFor is how long a newly issued certificate is left alone, because the caches may still show the previous state.
 const settleFor = 30 * time.Second
 
-// outdated are the certificates that are to be issued anew.
+// outdated returns the certificates that must be reissued.
 func (f *facts) outdated(t trusted) []reissue {
 	var list []reissue
 	for i, cert := range f.wanted {
@@ -212,8 +210,7 @@ func (f *facts) outdated(t trusted) []reissue {
 	return list
 }
 
-// superseded is the certificate that was issued where its authority would not vouch for it now; nil when it would, and while
-// that cannot be told.
+// superseded returns the issued certificate if its current CA did not sign it; nil if it did, or if that is unknown.
 func (f *facts) superseded(i int) *x509.Certificate {
 	authority, cert := f.secrets[objects.Authority(f.cluster, f.wanted[i])], f.secrets[f.wanted[i].Spec.SecretName]
 	if authority == nil || cert == nil || f.seen[i] == nil {
@@ -221,7 +218,7 @@ func (f *facts) superseded(i int) *x509.Certificate {
 	}
 	signers, err := pki.Parse(authority.Data[corev1.TLSCertKey])
 	if err != nil || !signers[0].IsCA || !f.now.Before(signers[0].NotAfter) {
-		return nil // of a user's that is told; it is not asked to sign
+		return nil // problems reports an unusable CA of the user; nothing is requested from it
 	}
 	leaf, err := pki.Parse(cert.Data[corev1.TLSCertKey])
 	if err != nil || leaf[0].CheckSignatureFrom(signers[0]) == nil {
@@ -230,7 +227,7 @@ func (f *facts) superseded(i int) *x509.Certificate {
 	return leaf[0]
 }
 
-// waiting says of re-issues what they wait for.
+// waiting describes what the reissues wait for.
 func waiting(list []reissue, now time.Time) string {
 	var names, unaware []string
 	later := time.Time{}

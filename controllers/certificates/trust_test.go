@@ -19,11 +19,11 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// issuer plays cert-manager: it signs what is asked for, with whatever authority its issuer has by now.
+// issuer simulates cert-manager: it signs each request with its issuer's current CA.
 type issuer struct {
 	*bench
 	own *pkitest.Authority
-	// foreign signs for the user's issuer, which tells its authority unless it is anonymous.
+	// foreign signs for the user's issuer, which publishes its CA unless anonymous is set.
 	foreign   *pkitest.Authority
 	anonymous bool
 }
@@ -61,7 +61,7 @@ func (i *issuer) secretNamed(t *testing.T, name string) *corev1.Secret {
 	return s
 }
 
-// put makes a Secret what it is given; nil deletes it.
+// put sets a Secret's data; nil deletes the Secret.
 func (i *issuer) put(t *testing.T, name string, data map[string][]byte, labels map[string]string) {
 	t.Helper()
 	s := i.secretNamed(t, name)
@@ -84,7 +84,7 @@ func authorityData(a *pkitest.Authority) map[string][]byte {
 	return map[string][]byte{"tls.crt": a.Certificate, "tls.key": a.Key, "ca.crt": a.Certificate}
 }
 
-// sign issues what has not been issued, and what is to be issued anew.
+// sign issues the certificates that are missing or marked for reissue.
 func (i *issuer) sign(t *testing.T, users ...*pkitest.Authority) {
 	t.Helper()
 	for _, c := range i.certificates(t) {
@@ -107,10 +107,10 @@ func (i *issuer) sign(t *testing.T, users ...*pkitest.Authority) {
 		}
 		i.put(t, c.Spec.SecretName, content, c.Spec.SecretTemplate.Labels)
 	}
-	i.issue(t) // which takes back that anything is being issued
+	i.issue(t) // clears the Issuing condition
 }
 
-// mount lets instances use what is in the Secrets now; the kubelet takes its time for each.
+// mount makes instances use the current content of the Secrets. The kubelet does that at a different time for each.
 func (i *issuer) mount(t *testing.T, instances ...string) {
 	t.Helper()
 	c := i.cluster(t)
@@ -131,7 +131,7 @@ func (i *issuer) mount(t *testing.T, instances ...string) {
 	}
 }
 
-// settle is the Cluster at rest.
+// settle brings the Cluster to its steady state.
 func (i *issuer) settle(t *testing.T, users ...*pkitest.Authority) {
 	t.Helper()
 	for range 3 {
@@ -143,7 +143,7 @@ func (i *issuer) settle(t *testing.T, users ...*pkitest.Authority) {
 	i.Taken()
 }
 
-// trusts counts the authorities of each kind: of managers, servers and clients.
+// trusts counts the CAs in each bundle: control, servers and clients.
 func (i *issuer) trusts(t *testing.T) [3]int {
 	t.Helper()
 	var n [3]int
@@ -166,7 +166,7 @@ func (i *issuer) issuing(t *testing.T) string {
 	return strings.Join(names, " ")
 }
 
-// Another key of the authority: at no moment is there a certificate in use that somebody does not trust.
+// While the CA's key is replaced, every certificate in use is trusted by every instance at all times.
 func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUsesIt(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
@@ -187,7 +187,7 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	if c := i.condition(t); !strings.Contains(c.Message, "trust the new CA: c1-2") || i.issuing(t) != "" {
 		t.Errorf("one trusts it: %+v, issuing %q", c, i.issuing(t))
 	}
-	delete(i.used, "c1-1") // silent: what it trusts is not known
+	delete(i.used, "c1-1") // unreachable: its trust bundle is unknown
 	i.mount(t, "c1-2")
 	i.reconcile(t)
 	if c := i.condition(t); !strings.Contains(c.Message, "trust the new CA: c1-1") || i.issuing(t) != "" {
@@ -224,7 +224,7 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	}
 }
 
-// A kubelet takes a minute to see by itself what a Secret holds.
+// Otherwise a kubelet takes a minute to notice a changed Secret.
 func TestThePodOfAnInstanceThatUsesFormerContentIsTouchedOnceForEachContent(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
@@ -261,7 +261,7 @@ func TestThePodOfAnInstanceThatUsesFormerContentIsTouchedOnceForEachContent(t *t
 	}
 }
 
-// A manager of before it told what it trusts may be there for long.
+// An old manager that does not report its trust bundle may keep running for a long time.
 func TestAManagerThatDoesNotTellWhatItTrustsIsNotCutOff(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
@@ -349,7 +349,7 @@ func TestTheUsersAuthoritiesSignAndAreTrusted(t *testing.T) {
 	if got := i.cluster(t).Status.Certificates.Expirations; len(got) != 9 || got["mine"] == "" {
 		t.Errorf("expirations %v", got)
 	}
-	// Another key of the user's: what it signed is issued anew, once all trust it.
+	// The user replaces the CA's key. Its certificates are reissued once all instances trust the new one.
 	mine = pkitest.New(t, "mine")
 	i.put(t, "mine", map[string][]byte{"tls.crt": mine.Certificate, "tls.key": mine.Key}, nil)
 	i.reconcile(t)
@@ -364,7 +364,7 @@ func TestTheUsersAuthoritiesSignAndAreTrusted(t *testing.T) {
 	}
 }
 
-// A Pod that goes on with a former certificate for clients is no reason to let its signer speak to managers.
+// An old certificate that a Pod still presents to clients must not give its CA access to the control API.
 func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
@@ -381,7 +381,7 @@ func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 		}
 		i.mount(t, "c1-1", "c1-2")
 		for name, server := range old {
-			if !restarted { // their servers show the Secret that the Pods were made with
+			if !restarted { // their servers present the Secret that the Pods were created with
 				i.used[name].Server = server
 			}
 		}
@@ -409,7 +409,7 @@ func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 	}
 }
 
-// The Issuer of that name is another Cluster's, or anybody's: what it would sign could speak as the operator.
+// The Issuer of that name is foreign. A certificate that it signed could impersonate the operator.
 func TestNothingIsAskedOfSomebodyElsesIssuer(t *testing.T) {
 	i := newIssuer(t)
 	must(t, i.Create(t.Context(), &cmv1.Issuer{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-ca"}}))
@@ -422,7 +422,7 @@ func TestNothingIsAskedOfSomebodyElsesIssuer(t *testing.T) {
 	}
 }
 
-// What its issuer tells is the certificate itself: nobody would accept it.
+// The issuer publishes the leaf certificate as its CA, so no peer would accept it.
 func TestAnIssuerWhoseAuthorityIsNoneIsSaidToBeUnfit(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) { s.IssuerRef = &api.IssuerReference{Name: "self"} })
 	i.settle(t)
@@ -437,7 +437,7 @@ func TestAnIssuerWhoseAuthorityIsNoneIsSaidToBeUnfit(t *testing.T) {
 	}
 }
 
-// Two authorities in one Secret is how one is replaced by the other; the former may have ended.
+// A CA is rotated by putting both CAs in one Secret. The old one may have expired.
 func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
@@ -457,7 +457,7 @@ func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
 	}
 }
 
-// What is not asked for any more is not renewed for ever, and goes once no Pod has it.
+// A certificate that is no longer wanted is not renewed forever. It is deleted once no Pod mounts it.
 func TestACertificateThatIsNotAskedForGoesWhenNoPodMountsIt(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) { s.IssuerRef = &api.IssuerReference{Name: "company"} })
 	i.settle(t)
@@ -485,7 +485,7 @@ func TestACertificateThatIsNotAskedForGoesWhenNoPodMountsIt(t *testing.T) {
 	}
 }
 
-// The user's four Secrets, and everything that can be wrong with them.
+// Covers the four user-provided Secrets and every way in which they can be invalid.
 func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 	ref := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
@@ -557,7 +557,7 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 	}
 }
 
-// Who replaces the authority before what it signed must not cut off the servers that show that still.
+// Replacing a CA before its certificates must not disconnect the servers that still present them.
 func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
@@ -584,7 +584,7 @@ func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 	}
 }
 
-// A certificate of a few days is renewed long before it has 15 of them left.
+// A certificate that is valid for a few days never has 15 days left, but is renewed in time.
 func TestAShortLivedCertificateOfTheUsersIsNotAlwaysExpiring(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}

@@ -16,8 +16,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// watcher starts the watches of cert-manager's kinds as soon as these exist: a controller that watches a
-// kind which does not would end the operator.
+// watcher starts watching cert-manager's kinds as soon as they exist. Watching a missing kind would make the operator
+// exit.
 type watcher struct {
 	mapper   meta.RESTMapper
 	watch    func(client.Object) error
@@ -32,7 +32,7 @@ func newWatcher(mgr ctrl.Manager, c controller.Controller) *watcher {
 	}}
 }
 
-// ready tells whether cert-manager's kinds are there, and watches them from the first time that they are.
+// ready reports whether cert-manager's kinds exist, and starts the watches the first time that they do.
 func (w *watcher) ready() (bool, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

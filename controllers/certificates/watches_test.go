@@ -38,8 +38,8 @@ func TestWatchesStartOnceAndOnlyWhenTheKindsExist(t *testing.T) {
 	}
 }
 
-// With the operator's own mapper, which remembers what it was told: kinds that come later are seen without a restart, and an
-// API server that does not answer is not one without cert-manager.
+// Uses the operator's own mapper, which caches discovery. Kinds that are installed later are found without a restart,
+// and an unreachable API server is not mistaken for a missing cert-manager.
 func TestCertManagerIsFoundWhenItComes(t *testing.T) {
 	var installed, failing atomic.Bool
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -17,7 +17,7 @@ import (
 
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Pod, d decision) error {
 	if d.annotation != nil {
-		// The version makes it fail when the annotation may have been changed meanwhile.
+		// The resourceVersion makes the patch fail if the annotation may have changed meanwhile.
 		there := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}}
 		if err := r.annotate(ctx, there, map[string]any{"uid": c.UID, "resourceVersion": c.ResourceVersion}, *d.annotation); err != nil {
 			return fmt.Errorf("moving a fencing request to the Cluster: %w", err)
@@ -32,7 +32,8 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 			return fmt.Errorf("removing the request from the Pod %s: %w", asking[i].Name, err)
 		}
 	}
-	// As a whole, whoever wrote it before: what a backup brought back would otherwise never be removed.
+	// Replace the whole list, regardless of its field manager. Otherwise entries restored from a backup would never be
+	// removed.
 	changed := c.DeepCopy()
 	changed.Status.FencedInstances = d.fenced
 	if _, err := status.Patch(ctx, r.Client, Manager, c, changed); err != nil {
@@ -43,7 +44,8 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 	return err
 }
 
-// annotate writes or, with nil, removes the annotation on the object that these fields tell from any other.
+// annotate sets the annotation, or removes it if value is nil. only holds the metadata fields that the object must
+// match.
 func (r *Reconciler) annotate(ctx context.Context, o client.Object, only map[string]any, value any) error {
 	annotations := map[string]any{api.AnnotationFencing: value}
 	if value == nil {

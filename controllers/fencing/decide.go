@@ -10,18 +10,18 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// decision is what is to be done, in this order: the Cluster's annotation, then the Pods', then the status.
+// decision is carried out in this order: the Cluster's annotation, the Pods' annotations, the status.
 type decision struct {
-	// annotation is what the Cluster's is to be; nil when it stays.
+	// annotation is the Cluster's new annotation value; nil if it is unchanged.
 	annotation *string
-	// fenced are the instances that are to be fenced, by name.
+	// fenced are the instances to fence, by name.
 	fenced []string
-	// began and ended are what changes by that.
+	// began and ended are the newly fenced and the newly unfenced instances.
 	began, ended []string
 	condition    metav1.Condition
 }
 
-// decide takes a Cluster and the instances whose Pods carry a request.
+// decide merges the Cluster's fencing requests with those on its Pods, onPods.
 func decide(c *api.Cluster, onPods []string) decision {
 	asked := api.ParseFencing(c.Annotations[api.AnnotationFencing])
 	d := decision{}
@@ -33,7 +33,7 @@ func decide(c *api.Cluster, onPods []string) decision {
 	known := members(c)
 	var unknown []string
 	for _, name := range asked {
-		// Before it has instances, or when its status was lost, whatever can be one counts.
+		// If the Cluster has no instances yet, or its status was lost, any valid instance name counts.
 		_, may := c.InstanceOrdinal(name)
 		if slices.Contains(known, name) || len(known) == 0 && may {
 			d.fenced = append(d.fenced, name)
@@ -70,7 +70,7 @@ func members(c *api.Cluster) []string {
 	return all
 }
 
-// without are those of a that are not in b.
+// without returns the elements of a that are not in b.
 func without(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(name string) bool { return slices.Contains(b, name) })
 }

@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// asking are the Cluster's own Pods that carry a request.
+// asking returns the Cluster's own Pods that have a fencing request.
 func (r *Reconciler) asking(ctx context.Context, c *api.Cluster) ([]corev1.Pod, error) {
 	pods := &corev1.PodList{}
 	if err := r.Client.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels(c.Selector())); err != nil {
@@ -26,7 +26,7 @@ func (r *Reconciler) asking(ctx context.Context, c *api.Cluster) ([]corev1.Pod, 
 // alias is another name of the annotation. On a Cluster the webhook renames it.
 const alias = "cnmsql.cnmsql.co/fencing"
 
-// asks tells that a Pod is annotated as to be fenced.
+// asks reports whether a Pod's annotation requests fencing.
 func asks(o client.Object) bool {
 	text := strings.TrimSpace(cmp.Or(o.GetAnnotations()[api.AnnotationFencing], o.GetAnnotations()[alias]))
 	return text != "" && !strings.EqualFold(text, "false")

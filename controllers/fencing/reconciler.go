@@ -21,11 +21,11 @@ const Manager = "cnmsql-fencing"
 
 // Options configure the reconciler.
 type Options struct {
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps status.fencedInstances.
+// Reconciler maintains status.fencedInstances.
 type Reconciler struct {
 	Client client.Client
 	Events events.EventRecorder
@@ -40,17 +40,17 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Complete(r)
 }
 
-// lookedAt are the parts of the status that matter here.
+// lookedAt returns the status fields that trigger a reconcile.
 func lookedAt(s *api.ClusterStatus) any {
 	return []any{s.InstanceNames, s.CurrentPrimary, s.FencedInstances}
 }
 
-// reworded lets an update of a Cluster through that changes the annotation.
+// reworded passes the Cluster updates that change the fencing annotation.
 var reworded = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return e.ObjectOld.GetAnnotations()[api.AnnotationFencing] != e.ObjectNew.GetAnnotations()[api.AnnotationFencing]
 }}
 
-// Reconcile brings one Cluster's status into line with what is asked for.
+// Reconcile updates one Cluster's status to match the fencing requests.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {

@@ -123,7 +123,7 @@ func TestEachFenceAndEachEndOfOneIsTold(t *testing.T) {
 	}
 }
 
-// What somebody else wrote is removed, too, and told once.
+// An entry that another field manager wrote is removed too, with one event.
 func TestAStatusThatNobodyAskedForIsCorrected(t *testing.T) {
 	c := aCluster("")
 	c.Status.FencedInstances = []string{"c1-2"}
@@ -138,7 +138,7 @@ func TestAStatusThatNobodyAskedForIsCorrected(t *testing.T) {
 	}
 }
 
-// A restored Cluster has its annotations and no status: what was fenced must not start.
+// A restored Cluster has its annotations but no status. A fenced instance must not start.
 func TestAFenceOutlivesALostStatus(t *testing.T) {
 	c := aCluster("c1-2,other-1")
 	c.Status = api.ClusterStatus{}
@@ -149,7 +149,7 @@ func TestAFenceOutlivesALostStatus(t *testing.T) {
 	}
 }
 
-// It has to outlive the Pod.
+// The request must outlive the Pod.
 func TestARequestOnAPodIsMovedToTheCluster(t *testing.T) {
 	c := aCluster("c1-3")
 	b := newBench(t, c, aPod("c1-2", "true", c))
@@ -165,7 +165,7 @@ func TestARequestOnAPodIsMovedToTheCluster(t *testing.T) {
 	if err := b.Live.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "c1-2"}, pod); err != nil || len(pod.Annotations) != 0 {
 		t.Errorf("annotations of the Pod %v, %v", pod.Annotations, err)
 	}
-	// The Cluster comes first: a request that is in neither place would be lost.
+	// The Cluster is patched first: a request that is in neither place would be lost.
 	if diff := cmp.Diff([]string{"patch *v1alpha1.Cluster c1", "patch *v1.Pod c1-2", "patch status *v1alpha1.Cluster c1", "apply status *client.unstructuredApplyConfiguration c1"}, b.Taken()); diff != "" {
 		t.Errorf("writes (-want +got):\n%s", diff)
 	}
@@ -184,7 +184,7 @@ func TestARequestOnAPodIsKeptUntilTheClusterHasIt(t *testing.T) {
 	}
 }
 
-// Others write to the Cluster all the time: that is no error, and nothing is told that was not stored.
+// Conflicts are normal and not an error. No event is emitted for a change that was not stored.
 func TestAClusterThatHasChangedMeanwhileIsLookedAtAgain(t *testing.T) {
 	c := aCluster("")
 	b := newBench(t, c, aPod("c1-2", "true", c))

@@ -22,8 +22,8 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// act makes identities and the Lease and deletes the identities of removed instances, each independently of the
-// others, then shows the holder and how it went.
+// act creates the identities and the Lease, and deletes the identities of removed instances, each independently. Then
+// it writes the holder and the result to the status.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinationv1.Lease) (ctrl.Result, error) {
 	result := r.identities(ctx, c)
 	sweepErr := sweep.Removed(ctx, r.Client, r.Live, c, &rbacv1.RoleBindingList{}, &rbacv1.RoleList{}, &corev1.ServiceAccountList{})
@@ -61,7 +61,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 	return ctrl.Result{RequeueAfter: later}, nil
 }
 
-// identities makes each instance's ServiceAccount, Role and RoleBinding.
+// identities applies each instance's ServiceAccount, Role and RoleBinding.
 func (r *Reconciler) identities(ctx context.Context, c *api.Cluster) apply.Result {
 	var list []client.Object
 	for _, instance := range objects.Instances(c) {
@@ -70,8 +70,8 @@ func (r *Reconciler) identities(ctx context.Context, c *api.Cluster) apply.Resul
 	return apply.All(ctx, r.Client, Manager, c, list)
 }
 
-// make creates the Lease. One that is there after all is left as it is, and returned when it is ours. It is nil when
-// there is none that is ours, or the Cluster is gone.
+// make creates the Lease. If it already exists, it is left unchanged and returned. The result is nil if the Lease is
+// foreign or the Cluster is gone.
 func (r *Reconciler) make(ctx context.Context, key client.ObjectKey) (*coordinationv1.Lease, apply.Result) {
 	o, err := r.observeOrigin(ctx, key)
 	if o == nil {

@@ -9,11 +9,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// unknown stands for a holder, or the Pod of one, that cannot be named any more.
+// unknown replaces the name of a holder, or its Pod's UID, if that is no longer known.
 const unknown = "unknown"
 
-// firstHolder is who holds a Lease that is made now: nobody on a Cluster that never had a primary, otherwise
-// the current primary, as of this look. Never nobody on a Cluster that had one: its primary may be writing.
+// firstHolder returns the holder of a newly created Lease: none if the Cluster never had a primary, and otherwise the
+// current primary. A Cluster that had a primary always gets a holder, because that primary may be writing.
 func firstHolder(o *origin) string {
 	c := o.cluster
 	if !c.Established() {
@@ -29,7 +29,7 @@ func firstHolder(o *origin) string {
 	return api.LeaseHolder(instance, uid)
 }
 
-// freedAt is when a Lease that is free was given back: somebody is about to take it.
+// freedAt is when a free Lease was released. Another instance is then about to acquire it.
 func freedAt(lease *coordinationv1.Lease) time.Time {
 	if lease == nil || holderOf(lease) != "" || lease.Spec.RenewTime == nil {
 		return time.Time{}
@@ -37,8 +37,7 @@ func freedAt(lease *coordinationv1.Lease) time.Time {
 	return lease.Spec.RenewTime.Time
 }
 
-// shown is what the status says of the Lease: what it said before unless the holder is another one, so that
-// renewals change nothing.
+// shown returns the Lease's status. It changes only with the holder, so that renewals cause no write.
 func shown(before *api.PrimaryLeaseStatus, lease *coordinationv1.Lease) *api.PrimaryLeaseStatus {
 	if lease == nil {
 		return before

@@ -27,15 +27,15 @@ func (r *Reconciler) observe(ctx context.Context, c *api.Cluster) (*coordination
 	return lease, nil
 }
 
-// origin is what decides who holds a Lease that is made now.
+// origin holds the inputs that determine the holder of a new Lease.
 type origin struct {
 	cluster *api.Cluster
-	// primaryUID is of the current primary's Pod; empty when there is none.
+	// primaryUID is the UID of the current primary's Pod; empty if there is none.
 	primaryUID types.UID
 }
 
-// observeOrigin reads it from the API server itself: a cached Cluster could have had no primary yet. It is
-// nil when the Cluster is gone.
+// observeOrigin reads the origin from the API server, because a cached Cluster might not have a primary yet. It returns
+// nil if the Cluster is gone.
 func (r *Reconciler) observeOrigin(ctx context.Context, key client.ObjectKey) (*origin, error) {
 	c, err := scope.Cluster(ctx, r.Live, key)
 	if c == nil {

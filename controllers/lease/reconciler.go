@@ -21,14 +21,14 @@ const Manager = "cnmsql-lease"
 
 // Options configure the reconciler.
 type Options struct {
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps the Leases and the instances' identities.
+// Reconciler manages the Leases and the instances' identities.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server itself.
+	// Live reads from the API server, bypassing the cache.
 	Live   client.Reader
 	Events events.EventRecorder
 	Now    func() time.Time
@@ -47,7 +47,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Complete(r)
 }
 
-// Reconcile makes what is missing and shows the holder.
+// Reconcile creates the missing objects and reports the holder.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {

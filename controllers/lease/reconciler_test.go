@@ -162,7 +162,7 @@ func TestSteadyStateWritesNothingAndRenewalsChangeNothing(t *testing.T) {
 	}
 }
 
-// handedOn is a Cluster whose Lease has changed since its first primary was shown as the holder.
+// handedOn is a Cluster whose Lease has changed since the status recorded its first primary as the holder.
 func handedOn(t *testing.T, change func(*coordinationv1.LeaseSpec)) *bench {
 	t.Helper()
 	c := aCluster()
@@ -177,7 +177,7 @@ func handedOn(t *testing.T, change func(*coordinationv1.LeaseSpec)) *bench {
 	return b
 }
 
-// While clients wait for others' writes, who holds the Lease is told later.
+// The holder is written later, so that it does not delay the status writes that clients wait for.
 func TestTheHolderIsToldOnceTheRoleHasMoved(t *testing.T) {
 	b := handedOn(t, func(l *coordinationv1.LeaseSpec) { l.HolderIdentity = new("c1-2/pod") })
 	moved := get(t, b, "c1", &api.Cluster{})
@@ -252,10 +252,10 @@ func TestForeignLeaseIsLeftAlone(t *testing.T) {
 	if e := <-b.events.Events; !strings.Contains(e, "c1-primary") {
 		t.Errorf("event %q", e)
 	}
-	get(t, b, "c1-1-instance", &corev1.ServiceAccount{}) // identities are made all the same
+	get(t, b, "c1-1-instance", &corev1.ServiceAccount{}) // the identities are still created
 }
 
-// A Lease may carry our label and be somebody else's all the same: whoever holds it is not our primary.
+// A Lease may have our label and still be foreign. Its holder is not our primary.
 func TestForeignLeaseWithOurLabelIsNotShownAsOurs(t *testing.T) {
 	foreign := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: "c1-primary", Labels: map[string]string{api.LabelCluster: "c1"},
@@ -325,7 +325,7 @@ func TestInstanceMayDoNoMoreThanItNeeds(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
 	role := get(t, b, "c1-2-instance", &rbacv1.Role{})
-	// Each verb has its call in instance/internal/control/kube/client.go; what is not there is not given.
+	// Each verb matches a call in instance/internal/control/kube/client.go. No other verb is granted.
 	want := []rbacv1.PolicyRule{
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters"}, ResourceNames: []string{"c1"}, Verbs: []string{"get", "watch"}},
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters/status"}, ResourceNames: []string{"c1"}, Verbs: []string{"patch", "update"}},

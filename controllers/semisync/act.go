@@ -18,12 +18,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// SetTimeout is for one request to a primary.
+// SetTimeout is the timeout of one request to a primary.
 const SetTimeout = 3 * time.Second
 
-// act writes the status first: it may only ever be at or below what the primary waits for, so a lowered
-// number has to be stored before the primary is told. A conflict means that c is not the present Cluster any more: of what an
-// operator decided and stood still with nothing may come late, since elections count on it.
+// act writes the status first. The status must never show more acknowledgements than the primary waits for, so a lower
+// count is stored before it is sent to the primary. A conflict means that c is stale. Elections rely on the count, so
+// nothing that a stalled operator decided may take effect late.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.Result, error) {
 	key := client.ObjectKeyFromObject(c)
 	if later := status.Moving(c, time.Now(), d.unheard); later > 0 && d.onlyTells(c.Status.SemiSync) {
@@ -56,8 +56,8 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 	return ctrl.Result{RequeueAfter: d.pause()}, nil
 }
 
-// pause is after how long to look again; zero for when something changes. Under load the replicas' reports change all the time, and no
-// single change ends a wait; without it none may change.
+// pause is the requeue delay; zero to wait for the next change. Polling is needed because under load the replicas'
+// reports change constantly and no single change ends a wait, and without load they may not change at all.
 func (d Decision) pause() time.Duration {
 	switch {
 	case d.Presses:
@@ -68,14 +68,14 @@ func (d Decision) pause() time.Duration {
 	return 0
 }
 
-// onlyTells reports whether nothing changes but what people read: who acknowledges, and whether the primary waits for that.
+// onlyTells reports whether only informational fields change: the ackers, and whether semi-sync is active.
 func (d Decision) onlyTells(before *api.SemiSyncStatus) bool {
 	return d.Settings == nil && d.Status != nil && before != nil && d.Status.Configured == before.Configured &&
 		d.Status.Effective == before.Effective && equality.Semantic.DeepEqual(d.Status.Raise, before.Raise) &&
 		equality.Semantic.DeepEqual(d.Status.Lapse, before.Lapse)
 }
 
-// wish is what the primary is asked for.
+// wish describes the request to the primary.
 func (d Decision) wish() string {
 	if d.Settings.LetGo {
 		return "release blocked commits"

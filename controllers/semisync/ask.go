@@ -9,14 +9,14 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// AskTimeout is how long a replica may take to answer while commits wait for it.
+// AskTimeout is how long a replica may take to respond while commits wait for it.
 const AskTimeout = protocol.StalledAfter
 
-// absence is who was left out because it did not answer, or nothing reaches it.
+// absence lists the replicas that are excluded because they did not respond or are partitioned from the primary.
 type absence struct{ instances []string }
 
-// Doubted are the instances that have to answer before their word counts: the primary, when a higher number is to be shown, since
-// what it said of the number may be older than that it was told another; and replicas.
+// Doubted returns the instances that must be queried before their last report is trusted. That is the primary before a
+// higher count is published, since its report may predate a request for another count, and the doubtedReplicas.
 func (f Facts) Doubted() []string {
 	primary := f.primary()
 	if primary == nil || !f.Cluster.SemiSyncEnabled() {
@@ -29,8 +29,9 @@ func (f Facts) Doubted() []string {
 	return doubted
 }
 
-// doubtedReplicas are all that should acknowledge while acknowledgements do not come, since the last word of one that hangs or is
-// cut off may be seconds old; and those that were left out for that. Only where commits may wait for fewer does it matter who they are.
+// doubtedReplicas returns all expected ackers while acknowledgements are stalled, since the last report of a hung or
+// partitioned replica may be seconds old. Otherwise it returns those that were already excluded. They matter only if
+// the count may be lowered.
 func (f Facts) doubtedReplicas(primary *protocol.Report) []string {
 	if !f.lowers() {
 		return nil
@@ -45,9 +46,9 @@ func (f Facts) doubtedReplicas(primary *protocol.Report) []string {
 	return slices.DeleteFunc(ackers, func(name string) bool { return !slices.Contains(f.absent.instances, name) })
 }
 
-// Answered leaves out who of the doubted has not answered in time, or says that nothing reaches it. One that receives and is behind is
-// none of those: it receives faster than is committed, and to leave it out would only lower and raise the number in turn.
-// The primary's answer takes the place of what it has said before; that of another life of its manager confirms nothing.
+// Answered excludes the doubted replicas that did not respond in time or are partitioned from the primary. A replica
+// that lags but still receives stays. It receives faster than the primary commits, so excluding it would only make the
+// count flap. The primary's response replaces its earlier report, unless it comes from another manager process.
 func (f *Facts) Answered(doubted []string, answers map[string]*protocol.Report) {
 	answered := func(name string) bool { return answers[name] != nil && answers[name].MySQL != nil }
 	primary := f.Cluster.Status.CurrentPrimary
@@ -65,9 +66,10 @@ func (f *Facts) Answered(doubted []string, answers map[string]*protocol.Report) 
 	}
 }
 
-// cutOff tells of a replica that nothing has reached for as long as commits may wait, while another was sent more: the way from the
-// primary to it is cut, although the operator reaches both. Its server notices that only after replica_net_timeout. One that has a part
-// of a transaction may be receiving the rest: that a large one takes long is no reason.
+// cutOff reports whether a replica has received nothing for AskTimeout while another received more. It is then
+// partitioned from the primary, although the operator reaches both. Its server notices that only after
+// replica_net_timeout. A replica that holds part of a transaction may be receiving the rest: a slow, large transaction
+// does not count.
 func cutOff(name string, others []string, answers map[string]*protocol.Report) bool {
 	m := answers[name].MySQL
 	if r := m.Replication; r == nil || r.Queueing || r.HeartbeatAgeMillis < AskTimeout.Milliseconds() {
@@ -75,14 +77,14 @@ func cutOff(name string, others []string, answers map[string]*protocol.Report) b
 	}
 	return slices.ContainsFunc(others, func(other string) bool {
 		o := answers[other].MySQL
-		// It may have all that there is, and its last acknowledgement was lost on the way. Then what shows it is a stamp of the heartbeat,
-		// which is in none of the sets.
+		// It may have every transaction, and only its last acknowledgement was lost. The only evidence is then a
+		// heartbeat write, which is in none of the GTID sets.
 		later := o.Replication.HeartbeatAgeMillis >= 0 && o.Replication.HeartbeatAgeMillis+AskTimeout.Milliseconds() < m.Replication.HeartbeatAgeMillis
 		return later || !m.Held().Contains(o.Held())
 	})
 }
 
-// ask asks all instances, where somebody is in doubt.
+// ask queries all instances if any of them is doubted.
 func (r *Reconciler) ask(ctx context.Context, cluster types.NamespacedName, doubted []string) map[string]*protocol.Report {
 	if len(doubted) == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Refresh takes as long as the slowest answer, or as the question may take.
+// Refresh returns after the slowest response, or when the query times out.
 func (m *managers) Refresh(ctx context.Context, _ types.NamespacedName) map[string]*protocol.Report {
 	m.asked++
 	answers := map[string]*protocol.Report{}
@@ -28,8 +28,8 @@ func (m *managers) Refresh(ctx context.Context, _ types.NamespacedName) map[stri
 	return answers
 }
 
-// lowered is when the primary was told to wait for one replica, after a reconcile that began when its report said that commits have
-// stalled.
+// The test measures when the primary is asked to wait for one replica, in a reconcile that starts when the primary
+// reports stalled commits.
 func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, m, reconcile := newBench(t, func(f *Facts) { two(f, 2, 2) })
@@ -53,8 +53,8 @@ func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 			}
 			return result.RequeueAfter
 		}
-		// Its last word, that it acknowledges, is a moment old. The manager tells of the stall within half a second, see
-		// TestStalledCommitsAreReportedWithinHalfASecond.
+		// Its last report, which shows it as an acker, is still recent. The manager reports a stall within half a
+		// second; see TestStalledCommitsAreReportedWithinHalfASecond.
 		semi.Stalled, m.silent = true, []string{"c1-3"}
 		if next := again(); next == 0 {
 			t.Error("it is not looked at again")
@@ -77,7 +77,7 @@ func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 	})
 }
 
-// stalling is a Cluster whose commits wait for two replicas, and have stalled; pass reconciles it.
+// stalling is a Cluster whose commits wait for two replicas and have stalled. pass reconciles it.
 func stalling(t *testing.T) (m *managers, pass func() time.Duration) {
 	t.Helper()
 	_, m, reconcile := newBench(t, func(f *Facts) { two(f, 2, 2) })
@@ -92,7 +92,7 @@ func stalling(t *testing.T) (m *managers, pass func() time.Duration) {
 	}
 }
 
-// The operator reaches the replica, the primary does not.
+// The operator can reach the replica, but the primary cannot.
 func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
@@ -126,7 +126,8 @@ func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
 	})
 }
 
-// The way was cut between what it received last and its acknowledgement: it lacks nothing, and another was sent a stamp since.
+// The partition began between its last received event and the acknowledgement. It lacks no transaction, but another
+// replica has received a heartbeat write since.
 func TestAReplicaWhoseAcknowledgementsAreLostIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
@@ -137,7 +138,7 @@ func TestAReplicaWhoseAcknowledgementsAreLostIsLeftOut(t *testing.T) {
 	})
 }
 
-// One that receives by its last word may have ceased to be a replica by its answer.
+// An instance that was receiving at its last report may no longer be a replica when it responds.
 func TestAnAnswerIsNotWhatWasSaidBefore(t *testing.T) {
 	f := healthy(t)
 	two(&f, 2, 2)
@@ -154,7 +155,7 @@ func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
 		replica := m.reports["c1-3"].MySQL.Replication
-		replica.Received, replica.Queueing, replica.HeartbeatAgeMillis = set(t, "91-95"), true, 2000 // behind, answers, and receives
+		replica.Received, replica.Queueing, replica.HeartbeatAgeMillis = set(t, "91-95"), true, 2000 // lags, but responds and receives
 		for range 3 {
 			pass()
 		}
@@ -164,7 +165,7 @@ func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
 	})
 }
 
-// Where nothing may be lowered, and where nothing stalls, nobody is asked.
+// No replica is queried if the count cannot be lowered, or if nothing stalls.
 func TestReplicasAreAskedOnlyWhereThatHelps(t *testing.T) {
 	for name, given := range map[string]func(*Facts){
 		"nothing stalls": func(*Facts) {},

@@ -17,7 +17,7 @@ func say(is metav1.ConditionStatus, reason, format string, args ...any) metav1.C
 	return metav1.Condition{Type: api.ConditionSemiSyncReady, Status: is, Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// offCondition is for a Cluster that does not ask for semi-sync.
+// offCondition is the condition of a Cluster without semi-sync.
 func offCondition(primary *protocol.Report) metav1.Condition {
 	if primary != nil && primary.MySQL.SemiSync.SourceEnabled {
 		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied,
@@ -26,7 +26,7 @@ func offCondition(primary *protocol.Report) metav1.Condition {
 	return say(metav1.ConditionTrue, api.ReasonSemiSyncNotConfigured, "semi-synchronous replication is not enabled")
 }
 
-// condition compares what is configured with what the running servers say; the first difference speaks.
+// condition compares the spec with what the running servers report, and returns the first difference.
 func (f Facts) condition(primary *protocol.Report, ackers []string, want int) metav1.Condition {
 	c := f.Cluster
 	if c.Status.CurrentPrimary == "" {
@@ -52,7 +52,7 @@ func hibernationReason(s *api.ClusterStatus) string {
 	return ""
 }
 
-// primaryCondition is the condition while the primary answers.
+// primaryCondition is the condition while the primary is reachable.
 func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want int) metav1.Condition {
 	c, s := f.Cluster, primary.MySQL.SemiSync
 	switch {
@@ -140,7 +140,7 @@ func (f Facts) lostRelayLogs() []string {
 	return names
 }
 
-// outsidersCost is what comes of their acknowledgements in a failover.
+// outsidersCost describes the effect of external replicas' acknowledgements on a failover.
 func (f Facts) outsidersCost() string {
 	if f.lowers() {
 		return "commits that no instance has received are lost"
@@ -156,7 +156,7 @@ func listOrNone(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// deaf are the replicas that follow the primary without acknowledging.
+// deaf returns the replicas that replicate from the primary without acknowledging.
 func (f Facts) deaf() []string {
 	var names []string
 	for name, report := range f.Reports {

@@ -41,7 +41,7 @@ func TestAStallIsReportedWithTheNumberThatTheServerWaitsFor(t *testing.T) {
 	}
 }
 
-// The plugin takes the server's number from the announcement, because Effective cannot rise without the second replica.
+// The plugin reads the server's count from the announcement, because Effective cannot rise without the second replica.
 func TestANumberThatCannotBeMetStaysAnnounced(t *testing.T) {
 	f := healthy(t)
 	two(&f, 1, 2)

@@ -11,12 +11,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// closeBehind is about how far a replica may be behind in receiving to count towards a higher number of acknowledgements,
-// and commits stand still no longer than that: a replica receives faster than a primary commits. As nothing wakes the
-// reconciler for mere progress, it looks again after as long, and what it compares with may be up to twice as old.
+// closeBehind is roughly the receive lag at which a replica still counts towards a higher wait count. Commits stall no
+// longer than that, because a replica receives faster than a primary commits. Progress alone does not wake the
+// reconciler, so it polls at this interval, and the sample that it compares with may be up to twice as old.
 const closeBehind = protocol.WatchHeartbeat
 
-// sample is what a primary had executed at some time.
+// sample is a primary's executed GTID set at one moment.
 type sample struct {
 	generation int64
 	boot       string
@@ -24,22 +24,23 @@ type sample struct {
 	at         time.Time
 }
 
-// Decision is what is to be done, in this order: status, then remembering, then settings, then remembering Granted.
+// Decision is carried out in this order: write Status, store Memory, send Settings, store the result of Granted.
 type Decision struct {
 	Status    *api.SemiSyncStatus
 	Condition metav1.Condition
-	// Settings is what the primary is asked for; nil when it needs nothing.
+	// Settings is the request to the primary; nil if none is needed.
 	Settings *protocol.SemiSyncSettings
 	Primary  string
-	// Cloning are the instances for which commits are let go.
+	// Cloning are the instances for whose clones blocked commits are released.
 	Cloning []string
 	Memory
-	// Waits tells that something is waited for that no event may tell of: it is looked at again after protocol.WatchHeartbeat, or, while
-	// commits may be waiting for somebody who could be left out (Presses), after AskTimeout.
+	// Waits is true if the reconciler must poll, because no event may wake it. It polls after protocol.WatchHeartbeat.
+	// Presses is true while commits may be waiting for a replica that could be excluded; it then polls after
+	// AskTimeout.
 	Waits, Presses bool
 }
 
-// Decide is a pure function, which the simulator runs, too.
+// Decide returns the semi-sync status and settings for these facts. It is pure, and the simulator runs it too.
 func Decide(f Facts) Decision {
 	c := f.Cluster
 	d := Decision{Primary: c.Status.CurrentPrimary, Memory: Memory{absent: f.absent}}
@@ -82,9 +83,11 @@ func Decide(f Facts) Decision {
 	return d
 }
 
-// lapse is what the primary was seen to have since it went on without acknowledgements, takes those of outsiders, or takes writes that
-// do not wait for any: nobody can give one yet, or its server has no plugin. It is nil when everything that clients were told of is where
-// it should be. That the source side is switched off for a change of the role matters to nobody: the server takes no writes then.
+// lapse records the primary's executed GTID set while commits may not have reached any instance. That is the case once
+// the primary falls back to asynchronous replication, accepts acknowledgements from external replicas, or accepts
+// writes with semi-sync off, because there is no acker yet or the plugin is missing. It is nil if the replicas hold
+// every commit that was confirmed to a client. Semi-sync being off during a role change is not a lapse, because the
+// server accepts no writes then.
 func (f Facts) lapse(primary *protocol.Report) *api.SemiSyncLapse {
 	generation := f.Cluster.Status.CurrentPrimaryGeneration
 	s, before := primary.MySQL.SemiSync, f.Cluster.Status.SemiSync
@@ -96,19 +99,19 @@ func (f Facts) lapse(primary *protocol.Report) *api.SemiSyncLapse {
 	}
 	now := &api.SemiSyncLapse{Generation: generation, Executed: primary.MySQL.Executed.String(), Outsiders: outsiders || lasts && before.Lapse.Outsiders}
 	if lasts && before.Lapse.Outsiders && outsiders && s.SourceEnabled && s.SourceActive {
-		now.Executed = before.Lapse.Executed // they may stay for good, and the status would be written over and over
+		now.Executed = before.Lapse.Executed // external replicas may stay indefinitely; avoid endless status writes
 	}
 	return now
 }
 
-// letGoAfter is how long commits may keep a clone from its end: somebody may come back who acknowledges.
+// letGoAfter is how long blocked commits may keep a clone from finishing. An acker may come back meanwhile.
 const letGoAfter = 10 * time.Second
 
-// letGo has the primary give up commits that wait for acknowledgements when these do not come and the clone of a replica
-// stands still: its end waits until no transaction is between the binary log and its commit, and they wait for the replica.
+// letGo asks the primary to release commits that wait for acknowledgements if they deadlock with a replica's clone. The
+// clone cannot finish while a transaction is in the binary log but uncommitted, and the commits wait for that replica.
 func (d *Decision) letGo(f Facts, primary *protocol.Report) {
 	s := primary.MySQL.SemiSync
-	// A replica that is gone may be taken for a connected one until TCP gives it up. The stamp that waits knows better.
+	// A lost replica counts as connected until TCP times out. A blocked heartbeat write reveals the loss earlier.
 	waited := primary.Heartbeat != nil && primary.Heartbeat.WaitingMillis >= letGoAfter.Milliseconds()
 	if len(f.Cloning) == 0 || s.CanAcknowledge() && !waited {
 		return
@@ -127,22 +130,24 @@ func (d *Decision) letGo(f Facts, primary *protocol.Report) {
 	}
 }
 
-// settings are the request to the current primary to wait for so many acknowledgements.
+// settings is the request to the current primary to wait for this many acknowledgements.
 func (f Facts) settings(waitFor int32) *protocol.SemiSyncSettings {
 	return &protocol.SemiSyncSettings{WaitFor: int(waitFor), Generation: f.Cluster.Status.CurrentPrimaryGeneration}
 }
 
 func (f Facts) configured() int32 { return f.Cluster.SyncReplicas() }
 
-// lowers tells that availability goes first: commits wait for no more acknowledgements than can be given.
+// lowers reports whether availability takes priority, so that commits wait for no more acknowledgements than the
+// replicas can give.
 func (f Facts) lowers() bool {
 	return f.Cluster.Spec.MySQL.SemiSync.DataDurability != api.DurabilityRequired
 }
 
-// within is how many acknowledgements can be given, and at least one. A primary that is not heard keeps the number it has.
+// within returns how many acknowledgements the replicas can give, and at least one. An unreachable primary keeps its
+// count.
 //
-// A replica that was away may have minutes of the binary log to receive before it acknowledges what is committed now. It
-// counts towards a higher number only once it is close behind.
+// A replica that was down may have minutes of binary log to receive before it acknowledges new commits. It counts
+// towards a higher count only once it has nearly caught up.
 func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) int32 {
 	if primary == nil {
 		return f.configured()
@@ -150,7 +155,7 @@ func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) in
 	n := max(count(ackers), 1)
 	announced := f.Cluster.Status.AcksRaise().To
 	if before := f.Cluster.Status.SemiSync; f.Unasked && before != nil {
-		// An operator that has just started lowers nothing before it has asked everybody.
+		// An operator that has just started lowers nothing until it has queried every instance.
 		n = max(n, before.Effective, announced)
 	}
 	n = min(n, f.configured())
@@ -169,7 +174,8 @@ func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) in
 	return min(n, close)
 }
 
-// sample is what the primary had executed a moment ago. Under load, no replica holds what it has just reported.
+// sample returns what the primary had executed a moment ago. Under load, no replica holds the primary's latest reported
+// set.
 func (f Facts) sample(primary *protocol.Report) *sample {
 	s, fresh := f.compared, f.fresh(primary)
 	if s != nil && s.generation == fresh.generation && s.boot == fresh.boot && f.Now.Sub(s.at) < 2*closeBehind {
@@ -182,7 +188,7 @@ func (f Facts) fresh(primary *protocol.Report) *sample {
 	return &sample{generation: f.Cluster.Status.CurrentPrimaryGeneration, boot: primary.Boot, executed: primary.MySQL.Executed, at: f.Now}
 }
 
-// holding is how many of the instances have received or executed all of a set.
+// holding counts the instances that have received or executed all of a set.
 func (f Facts) holding(instances []string, set gtid.Set) int32 {
 	n := int32(0)
 	for _, name := range instances {
@@ -197,8 +203,8 @@ func count(instances []string) int32 {
 	return int32(min(len(instances), maxInstances)) // #nosec G115 -- bounded
 }
 
-// published is the most that the status may show of a primary with these settings. A source side that is
-// switched off for a moment (a role change) says nothing about commits that were acknowledged before.
+// published is the highest count that the status may show for a primary with these settings. A source side that is
+// briefly off for a role change does not affect commits that were acknowledged before.
 func published(s protocol.SemiSync) int32 {
 	if !s.SourceEnabled {
 		return maxInstances
@@ -206,10 +212,11 @@ func published(s protocol.SemiSync) int32 {
 	return int32(min(s.WaitFor, maxInstances)) // #nosec G115 -- bounded
 }
 
-// maxInstances is above every number of acknowledgements.
+// maxInstances exceeds every possible acknowledgement count.
 const maxInstances = 100
 
-// primary is the report of the instance that now has the role, as it has it; nil when it is not heard.
+// primary returns the current primary's report; nil if it is unreachable or does not report that role in this
+// generation.
 func (f Facts) primary() *protocol.Report {
 	report := f.Reports[f.Cluster.Status.CurrentPrimary]
 	if report == nil || report.Role.Name != api.RolePrimary || report.Role.Generation != f.Cluster.Status.CurrentPrimaryGeneration {
@@ -218,9 +225,9 @@ func (f Facts) primary() *protocol.Report {
 	return report
 }
 
-// ackers are the replicas that acknowledge the current primary's commits. Whether they are Ready does not
-// matter: one that lags too far to be read from still acknowledges. One that a person fences is about to stop: no commit
-// is to wait for it until it has.
+// ackers are the replicas that acknowledge the current primary's commits. Readiness does not matter: a replica that
+// lags too far to serve reads still acknowledges. A fenced replica is excluded at once, so that no commit waits for it
+// when it stops.
 func (f Facts) ackers() []string {
 	names := f.receiving()
 	if f.absent != nil {
@@ -229,7 +236,7 @@ func (f Facts) ackers() []string {
 	return names
 }
 
-// receiving are those that do by their last word.
+// receiving returns the replicas that acknowledge according to their last report.
 func (f Facts) receiving() []string {
 	var names []string
 	for name, report := range f.Reports {
@@ -242,8 +249,8 @@ func (f Facts) receiving() []string {
 	return names
 }
 
-// attached tells whether an instance receives from the current primary and may count. One whose volume is full stays connected,
-// and writes nothing of what it is sent.
+// attached reports whether an instance receives from the current primary and may count as an acker. A replica whose
+// volume is full stays connected, but writes nothing that it receives.
 func (f Facts) attached(name string) bool {
 	c := f.Cluster
 	r := f.Reports[name].MySQL.Replication

@@ -26,7 +26,7 @@ func set(t *testing.T, ranges string) gtid.Set {
 	return s
 }
 
-// healthy is c1 with its primary c1-1, two replicas that acknowledge, and one acknowledgement asked for.
+// healthy is the Cluster c1 with the primary c1-1, two ackers and a configured count of one.
 func healthy(t *testing.T) Facts {
 	t.Helper()
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1", UID: "uid-of-c1"}}
@@ -50,7 +50,7 @@ func healthy(t *testing.T) Facts {
 	return Facts{Cluster: c, Reports: map[string]*protocol.Report{"c1-1": primary, "c1-2": replica("c1-2"), "c1-3": replica("c1-3")}}
 }
 
-// two asks for two acknowledgements, of which so many are in effect and waited for.
+// two configures two acknowledgements, and sets the effective count and the primary's wait count.
 func two(f *Facts, effective int32, waitFor int) {
 	f.Cluster.Spec.MinSyncReplicas, f.Cluster.Status.SemiSync.Effective = 2, effective
 	f.Reports["c1-1"].MySQL.SemiSync.WaitFor = waitFor
@@ -64,7 +64,7 @@ func TestDecide(t *testing.T) {
 		effective int32
 		ackers    []string
 		active    bool
-		asked     int // 0: nothing is asked of the primary
+		asked     int // 0: no request to the primary
 	}
 	both := []string{"c1-2", "c1-3"}
 	for _, tc := range []struct {
@@ -286,7 +286,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// The number follows those that acknowledge exactly when not all is well.
+// The count must follow the ackers especially when the Cluster is unhealthy.
 func TestTheNumberDoesNotDependOnHowTheClusterIsOtherwise(t *testing.T) {
 	for _, phase := range []api.Phase{
 		api.PhaseProvisioning, api.PhaseReady, api.PhaseSwitchover, api.PhaseFailingOver, api.PhaseDegraded, api.PhaseBlocked,
@@ -311,8 +311,8 @@ func TestTheNumberDoesNotDependOnHowTheClusterIsOtherwise(t *testing.T) {
 	}
 }
 
-// What clients were told of while nobody acknowledged is remembered until it is where it should be: that the server waits again
-// proves nothing, since one that was restarted does so at once.
+// Commits that were confirmed to clients without an acknowledgement stay recorded until the replicas hold them. It
+// proves nothing that the server waits again, because a restarted server does so at once.
 func TestWhatWasCommittedWithoutAcknowledgementsIsRememberedUntilTheReplicasHoldIt(t *testing.T) {
 	f := healthy(t)
 	primary := f.Reports["c1-1"]
@@ -353,7 +353,8 @@ func TestWhatWasCommittedWithoutAcknowledgementsIsRememberedUntilTheReplicasHold
 	step("one does, as is asked for", "", false)
 }
 
-// What an outsider alone has acknowledged is lost with the primary. An operator that has just started knows of it, too.
+// A commit that only an external replica acknowledged is lost with the primary. The record survives an operator
+// restart.
 func TestThatOutsidersAcknowledgedIsRememberedUntilTheReplicasHoldWhatTheyHad(t *testing.T) {
 	f := healthy(t)
 	primary := f.Reports["c1-1"]
@@ -376,7 +377,7 @@ func TestThatOutsidersAcknowledgedIsRememberedUntilTheReplicasHoldWhatTheyHad(t 
 	step("the replicas hold what the primary had then", false)
 }
 
-// So is what a Cluster commits that got semi-synchronous replication a moment ago, and no replica yet: clients are told of it.
+// Commits are also at risk if semi-sync was just enabled and there is no replica yet: they are confirmed to clients.
 func TestWhatIsCommittedBeforeThereIsAReplicaIsRememberedToo(t *testing.T) {
 	f := healthy(t)
 	f.Cluster.Status.SemiSync = nil
@@ -391,8 +392,8 @@ func TestWhatIsCommittedBeforeThereIsAReplicaIsRememberedToo(t *testing.T) {
 	}
 }
 
-// Commits waited for acknowledgements before, and do not now: somebody has switched that off by hand, or the server was started
-// anew while nobody asked for them, and has no plugin.
+// Commits used to wait for acknowledgements and no longer do. Either the user switched semi-sync off by hand, or the
+// server restarted while it was disabled in the spec and lacks the plugin.
 func TestWhatAWritablePrimaryCommitsWithoutWaitingIsRememberedWhateverWasBefore(t *testing.T) {
 	for _, durability := range []api.DataDurability{api.DurabilityRequired, api.DurabilityPreferred} {
 		for _, missing := range []bool{true, false} {
@@ -407,7 +408,7 @@ func TestWhatAWritablePrimaryCommitsWithoutWaitingIsRememberedWhateverWasBefore(
 	}
 }
 
-// A later primary's commits are its own.
+// A lapse does not carry over to a later primary.
 func TestALapseEndsWithItsGeneration(t *testing.T) {
 	f := healthy(t)
 	f.Cluster.Status.SemiSync.Lapse = &api.SemiSyncLapse{Generation: 2, Executed: set(t, "1-99").String()}
@@ -436,13 +437,13 @@ func TestClusterWithoutSemiSyncIsComparedToo(t *testing.T) {
 	}
 }
 
-// Under load no replica ever holds what the primary has just reported. One that is close behind holds, soon after, what
+// Under load, no replica ever holds the primary's latest reported set. One that has nearly caught up soon holds what
 // the primary had a moment ago; one that is far behind does not.
 func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
-	// A second is 100 transactions of the primary; the reports of all are of up to a second ago.
+	// The primary commits 100 transactions per second. All reports are up to a second old.
 	for _, tc := range []struct {
 		name             string
-		behind, gains    int // of the replica that is back, at first and with each second
+		behind, gains    int // the returning replica's initial lag, and its gain per second
 		atLeast, atMost  time.Duration
 		behindWhenRaised int
 	}{
@@ -454,7 +455,7 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 			f := healthy(t)
 			two(&f, 1, 1)
 			begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-			for at := time.Duration(0); at < 2*time.Minute; at += closeBehind { // as it looks again
+			for at := time.Duration(0); at < 2*time.Minute; at += closeBehind { // each requeue
 				executed := 10_000 + int(at.Seconds()*100)
 				behind := max(tc.behind-int(at.Seconds())*tc.gains, 0)
 				f.Now = begin.Add(at)
@@ -480,7 +481,7 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 	}
 }
 
-// Where the end of a clone and commits wait for one another, the commits are let go after some time.
+// If a clone and commits deadlock, the commits are released after a delay.
 func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	waits := func() Facts {
@@ -529,7 +530,7 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 	if d := Decide(f); !d.stuck.IsZero() || !d.Waits {
 		t.Errorf("when none waits any more: stuck since %s, waits %t", d.stuck, d.Waits)
 	}
-	// A replica that is gone counts as connected for as long as nobody has noticed.
+	// A lost replica counts as connected until the primary notices.
 	f = waits()
 	f.stuck = begin.Add(-time.Hour)
 	f.Reports["c1-1"].MySQL.SemiSync.Clients = 1

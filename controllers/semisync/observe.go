@@ -10,41 +10,43 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Freshness is how old a report may be to count: after that the instance is silent.
+// Freshness is the maximum age of a usable report. After that, the instance counts as unreachable.
 const Freshness = 3 * protocol.WatchHeartbeat
 
-// Facts are all that a decision depends on.
+// Facts are all inputs of a decision.
 type Facts struct {
-	// Cluster has its defaults.
+	// Cluster has its defaults applied.
 	Cluster *api.Cluster
-	// Reports are those of instances that are heard and whose server answers.
+	// Reports are those of the reachable instances whose server responds.
 	Reports map[string]*protocol.Report
-	// Unasked tells that of some instance nobody knows yet whether it is heard.
+	// Unasked is true if some instance has not been queried yet.
 	Unasked bool
-	// Cloning are the instances whose data are to be copied from the primary, and of which nothing comes.
+	// Cloning are the instances whose clone from the primary has stalled.
 	Cloning []string
-	// asked tells that the primary has answered a question of this pass: what it says is later than all that it was told.
+	// asked is true if the primary responded to a query in this pass, so that its report is newer than every request to
+	// it.
 	asked bool
-	// Memory is what was remembered of the last decision.
+	// Memory is the state kept from the last decision.
 	Memory
 	// Now is a clock with a monotonic reading.
 	Now time.Time
 }
 
-// Memory is what a reconciler remembers of a Cluster. Lost with the process: then it waits anew, which is longer but as
-// safe.
+// Memory is the reconciler's in-memory state for a Cluster. An operator restart loses it and restarts the waits, which
+// is slower but equally safe.
 type Memory struct {
-	// granted is the announcement that the primary is known to keep to; zero when there is none.
+	// granted is the announcement that the primary has accepted; zero if there is none.
 	granted api.SemiSyncRaise
-	// raising is what a raise under way waits for; nil when there is none.
+	// raising is the raise in progress; nil if there is none.
 	raising *raise
-	// compared is what replicas have to hold to count towards a higher number; nil when none is held back.
+	// compared is what replicas must hold to count towards a higher count; nil if no replica is being waited for.
 	compared *sample
-	// absent is who is left out because it did not answer, or nothing reached it, while commits waited for it; nil when nobody is.
+	// absent lists the replicas that were excluded as unresponsive or partitioned while commits waited for them; nil
+	// for none.
 	absent *absence
-	// stuck is since when a clone and commits have waited for one another; zero when they do not.
+	// stuck is when a clone and commits began to deadlock; zero if they do not.
 	stuck time.Time
-	// unheard is since when nothing is heard of the primary's server; zero when it is.
+	// unheard is when the primary's server became unreachable; zero while it is reachable.
 	unheard time.Time
 }
 

@@ -8,16 +8,17 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// announce puts a higher number into the status as a floor for primaries, and tells whether the primary is certain to keep to the
-// wanted number. It is once it has granted a request that followed the announcement: it takes requests one by one, and reads the
-// status before it goes back to fewer. That it waits for so many now proves nothing, since it may be about to do just that.
+// announce writes a higher count to the status as a floor for primaries, and reports whether the primary is certain to
+// keep the wanted count. That is so once it has granted a request sent after the announcement: it handles requests in
+// order, and reads the status before it lowers the count. Its current count proves nothing, since it may be about to
+// lower it.
 func (d *Decision) announce(f Facts, want int32) bool {
 	if want <= max(d.Status.Effective, 1) { // no server waits for fewer than one
 		return true
 	}
 	announced := f.Cluster.Status.AcksRaise()
 	if announced.To != want {
-		// Only one write follows a version, so no two announcements are the same.
+		// Only one write can follow a resourceVersion, so every announcement has a unique ID.
 		announced = api.SemiSyncRaise{To: want, ID: f.Cluster.ResourceVersion}
 	}
 	d.Status.Raise = &announced
@@ -29,7 +30,7 @@ func (d *Decision) announce(f Facts, want int32) bool {
 	return true
 }
 
-// Granted is what is to be remembered once the primary has taken the Settings.
+// Granted is the Memory to store once the primary has accepted the Settings.
 func (d Decision) Granted() Memory {
 	if d.Status != nil && d.Status.Raise != nil {
 		d.granted = *d.Status.Raise
@@ -37,26 +38,25 @@ func (d Decision) Granted() Memory {
 	return d.Memory
 }
 
-// raise is a higher number of acknowledgements that the primary already waits for and the status does not
-// show yet.
+// raise is a higher count that the primary already waits for, but that the status does not show yet.
 type raise struct {
 	generation int64
 	boot       string
 	waitFor    int32
-	// sequence is of the report in which the primary was first seen to wait for that many. The facts of one
-	// report are not of one instant, so only a later one is certain to hold all that was committed before.
+	// sequence identifies the first report in which the primary had that count. A report is not read atomically, so
+	// only a later one is certain to include everything that was committed before.
 	sequence uint64
-	// executed is what the primary had executed in such a later report, once read is true.
+	// executed is the primary's executed GTID set in such a later report. It is valid once read is true.
 	executed gtid.Set
 	read     bool
-	// seen is when the primary was last seen to wait for that many. An operator that has not looked for longer than Freshness may
-	// have missed a lapse, which is reported for some seconds only, and begins anew.
+	// seen is when the primary was last seen with that count. A lapse is reported for only a few seconds, so an
+	// operator that has not checked for longer than Freshness may have missed one, and starts over.
 	seen time.Time
 }
 
-// raise shows the wanted number once that many replicas hold what the primary had executed when it was first
-// seen to wait for them, and it answers that it still does. A lapse has then ended, too.
-// Neither happens while outsiders may have acknowledged in a replica's place.
+// raise publishes the wanted count once that many replicas hold what the primary had executed when it was first seen
+// with that count, and the primary confirms that it still has it. That also ends a lapse. Neither happens while
+// external replicas may have acknowledged in place of an instance.
 func (d *Decision) raise(f Facts, primary *protocol.Report, ackers []string, want int32) {
 	s := primary.MySQL.SemiSync
 	if d.Status.Effective >= want && d.Status.Lapse == nil || !s.SourceActive || s.WaitFor != int(want) || len(s.Outsiders) > 0 {
@@ -73,7 +73,7 @@ func (d *Decision) raise(f Facts, primary *protocol.Report, ackers []string, wan
 	}
 }
 
-// raise is the raise under way as this report carries it on, or a new one.
+// raise returns the raise in progress, updated by this report, or a new one.
 func (f Facts) raise(primary *protocol.Report, want int32) *raise {
 	generation := f.Cluster.Status.CurrentPrimaryGeneration
 	r := f.raising

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// granted is a raise from one acknowledgement to two that is announced, and that the primary has granted.
+// granted is a raise from one acknowledgement to two that was announced and that the primary has granted.
 func granted(t *testing.T) Facts {
 	t.Helper()
 	f := healthy(t)
@@ -57,7 +57,7 @@ func TestWhatBecomesOfARaiseThatIsAboutToBeShown(t *testing.T) {
 	}
 }
 
-// That the primary waits for two already is not enough: it may be about to carry out an earlier request for one.
+// It is not enough that the primary already waits for two: it may be about to apply an earlier request for one.
 func TestARaiseIsStoredThenGrantedThenShown(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) { two(f, 1, 2) })
 	passes := func() *api.ClusterStatus {
@@ -127,7 +127,7 @@ func TestWhatThePrimaryAnswersCountsBeforeItsOlderReports(t *testing.T) {
 	}
 }
 
-// The primary may have gone on without acknowledgements since a raise began.
+// The primary may have committed without acknowledgements since the raise began.
 func TestARaiseIsShownOnlyByWhoHasWatchedItAndAskedOnceMore(t *testing.T) {
 	for name, tc := range map[string]struct {
 		away      time.Duration

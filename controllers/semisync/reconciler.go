@@ -21,15 +21,15 @@ import (
 // Manager is the field manager of everything that this package writes.
 const Manager = "cnmsql-semisync"
 
-// Instances is what this package needs of the instances' managers.
+// Instances is this package's interface to the instance managers.
 type Instances interface {
-	// Report is the last one of an instance, with its age; false when there is none.
+	// Report returns an instance's last report and its age; ok is false if there is none.
 	Report(cluster types.NamespacedName, instance string) (report protocol.Report, age time.Duration, ok bool)
-	// Unasked tells that nobody knows yet whether an instance answers.
+	// Unasked reports whether an instance has not been queried yet.
 	Unasked(cluster types.NamespacedName, instance string) bool
-	// Refresh asks all instances anew and returns those who answered before ctx ended.
+	// Refresh queries all instances again, and returns the reports that arrived before ctx ended.
 	Refresh(ctx context.Context, cluster types.NamespacedName) map[string]*protocol.Report
-	// SetSemiSync asks an instance for a number of acknowledgements (PUT protocol.PathSemiSync).
+	// SetSemiSync sets an instance's acknowledgement count (PUT protocol.PathSemiSync).
 	SetSemiSync(ctx context.Context, cluster types.NamespacedName, instance string, s protocol.SemiSyncSettings) error
 }
 
@@ -37,16 +37,16 @@ type Instances interface {
 type Options struct {
 	// Instances reaches the instances' managers.
 	Instances Instances
-	// Events wakes a Cluster when a report of one of its instances changed.
+	// Events triggers a reconcile when a report of one of the Cluster's instances changes.
 	Events source.Source
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// Reconciler keeps the number of acknowledgements.
+// Reconciler manages the acknowledgement count.
 type Reconciler struct {
 	Client client.Client
-	// Live reads from the API server itself.
+	// Live reads from the API server, bypassing the cache.
 	Live      client.Reader
 	Instances Instances
 
@@ -66,7 +66,8 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	return b.Complete(r)
 }
 
-// lookedAt are the parts of the status that matter here. Our own numbers are: another operator may have written them.
+// lookedAt returns the status fields that trigger a reconcile. They include this reconciler's own counts, because
+// another operator may have written them.
 func lookedAt(s *api.ClusterStatus) any {
 	return []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
@@ -74,7 +75,7 @@ func lookedAt(s *api.ClusterStatus) any {
 	}
 }
 
-// Reconcile compares one Cluster's servers with what is configured.
+// Reconcile compares one Cluster's servers with its spec.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil || !c.UsesLease() { // semi-sync applies only to asynchronous replication
@@ -85,7 +86,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	answers := r.ask(ctx, req.NamespacedName, doubted)
 	result, err := r.pass(ctx, c, doubted, answers)
 	for n := 0; n < readAnew && apierrors.IsConflict(err); n++ {
-		// Others write as well, above all when the number is to be lowered at once.
+		// Other reconcilers write the status too, especially when the count must be lowered at once.
 		if c, err = scope.Cluster(ctx, r.Live, req.NamespacedName); c == nil {
 			return ctrl.Result{}, err
 		}
@@ -97,7 +98,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return result, err
 }
 
-// readAnew is how often a Cluster to which others wrote is read anew before it has to wait.
+// readAnew is how often the Cluster is read again after a conflict before the reconcile is requeued.
 const readAnew = 5
 
 func (r *Reconciler) pass(ctx context.Context, c *api.Cluster, doubted []string, answers map[string]*protocol.Report) (ctrl.Result, error) {

@@ -21,8 +21,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// managers are the instances' managers as the observer shows them. calls are what was asked of them, each
-// with the number of status writes that had happened by then.
+// managers fakes the observer's view of the instance managers. calls records each request, with the number of status
+// writes before it.
 type managers struct {
 	reports map[string]*protocol.Report
 	age     time.Duration
@@ -31,8 +31,8 @@ type managers struct {
 	written []int
 	refuse  error
 	unasked string
-	asked   int      // how often all were
-	silent  []string // who does not answer a question
+	asked   int      // number of Refresh calls
+	silent  []string // instances that do not respond to a query
 	of      *Reconciler
 	events  *events.FakeRecorder
 }
@@ -88,7 +88,7 @@ func TestSteadyStateWritesNothingHoweverTransactionsFlow(t *testing.T) {
 	}
 }
 
-// While the role moves, a number that elections count on is written at once, and who acknowledges is told later.
+// During a primary change, a count that elections rely on is written at once. The ackers are written later.
 func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, reconcile := newBench(t, func(f *Facts) {
@@ -116,7 +116,7 @@ func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
 	})
 }
 
-// A primary that has just ended is about to be replaced: only then is it told that its commits wait for nobody.
+// A primary that has just died is about to be replaced. The informational status is written only after that.
 func TestNothingIsToldInTheMomentInWhichThePrimaryEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, m, reconcile := newBench(t, func(*Facts) {})
@@ -156,7 +156,7 @@ func TestLoweredNumberIsStoredBeforeThePrimaryIsTold(t *testing.T) {
 	}
 }
 
-// Others write to the Cluster as well, above all when the number is to be lowered at once.
+// Other reconcilers write the status too, especially when the count must be lowered at once.
 func TestAStaleClusterIsReadAnewAtOnce(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) {
 		f.Cluster.Status.SemiSync.Effective = 2
@@ -191,7 +191,7 @@ func oldReport(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) { f.Cluster.Status.SemiSync = nil })
 	ackers := func() []string {
 		t.Helper()
-		for range 2 { // What is only told may wait a moment.
+		for range 2 { // An informational change may be delayed.
 			result, err := reconcile()
 			if err != nil {
 				t.Fatal(err)
@@ -249,8 +249,8 @@ func TestNothingIsLoweredBeforeEverybodyWasAsked(t *testing.T) {
 	}
 }
 
-// Whoever is being cloned answers without a server, and no event tells that commits go on waiting. They are let go in the
-// end, and that is told.
+// An instance that is being cloned reports without a server, and no event signals that commits are still blocked. They
+// are eventually released, with an event.
 func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
 	_, m, reconcile := newBench(t, func(f *Facts) {
 		delete(f.Reports, "c1-2")

@@ -18,12 +18,12 @@ func Decide(s snapshot.Snapshot) Decision { return decide.Run(s) }
 // SameCourse reports whether Decision.First, decided from one reading of a Cluster, also holds for another.
 func SameCourse(a, b *api.Cluster) bool { return decide.SameCourse(a, b) }
 
-// LossOf is what would be lost by promoting an instance, or why no accepted loss would be followed for it now.
+// LossOf returns what promoting an instance would lose, or why an accept-loss request for it would be refused now.
 func LossOf(s snapshot.Snapshot, to string) (l Loss, problem string) {
 	return decide.LossOf(&s, to)
 }
 
-// Brake says until when the failover cooldown would block an automatic failover; empty when it would not.
+// Brake describes until when the failover cooldown blocks an automatic failover; empty if it does not.
 func Brake(c *api.Cluster, now time.Time) string { return primary.DescribeCooldown(c, now) }
 
 // AckWarning warns that commits will block while these instances are out of service; empty when they will not.
@@ -38,7 +38,7 @@ type (
 	ActionKind = plan.ActionKind
 	// Event is a Kubernetes event to emit.
 	Event = plan.Event
-	// Log is a log line whose message is a contract.
+	// Log is a log line whose message is stable API.
 	Log = plan.Log
 	// Promotion is a completed change of primary.
 	Promotion = plan.Promotion

@@ -17,32 +17,32 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Explanation is why a snapshot leads to its decision, and where it would lead without the primary.
+// Explanation describes the decision for a snapshot, and what would happen without the primary.
 type Explanation struct {
 	Cluster string    `json:"cluster"`
 	At      time.Time `json:"at"`
 	// Primary is the current primary; empty while there is none.
 	Primary    string `json:"primary,omitempty"`
 	Generation int64  `json:"generation,omitempty"`
-	// Evidence is what is known of it, in a sentence.
+	// Evidence describes the primary's state.
 	Evidence string `json:"evidence,omitempty"`
 	// Lease describes the primary lease; it is empty with Group Replication, where Group describes the agreed view.
 	Lease string `json:"lease"`
 	Group string `json:"group,omitempty"`
-	// Decision is what Decide makes of the snapshot.
+	// Decision is the result of Decide for the snapshot.
 	Decision Outcome `json:"decision"`
 	// Instances are the candidates, by ordinal.
 	Instances []Prospect `json:"instances"`
-	// WithoutPrimary is what would follow if the primary died now, or if a failed one did not come back, in the order
-	// in which it would come; empty while there is no primary, or when it is what is decided now.
+	// WithoutPrimary lists, in order, the decisions that would follow if the primary died now, or if a failed one did
+	// not come back. It is empty if there is no primary, or if that is the current decision.
 	WithoutPrimary []Step `json:"withoutPrimary,omitempty"`
 	// NotAsked are the other instances that were not queried, which makes a prediction impossible.
 	NotAsked []string `json:"notAsked,omitempty"`
-	// Failover is WithoutPrimary, also where that begins with what is decided now.
+	// Failover is like WithoutPrimary, but is also set if its first step is the current decision.
 	Failover []Step `json:"-"`
 }
 
-// Outcome is a decision in words.
+// Outcome describes a decision for the user.
 type Outcome struct {
 	// Number is the rule's position in PrimaryRules or GroupRules, from 1; 0 when no rule was evaluated.
 	Number int    `json:"number"`
@@ -71,14 +71,15 @@ type Outcome struct {
 	Recheck *metav1.Duration `json:"recheck,omitempty"`
 }
 
-// Step is one decision of those that would follow.
+// Step is one of the predicted decisions.
 type Step struct {
 	// Assuming is the assumption behind this step.
 	Assuming string  `json:"assuming"`
 	Outcome  Outcome `json:"outcome"`
 }
 
-// Explain runs Decide on the snapshot, and again on what would come of it without the primary. It changes nothing.
+// Explain runs Decide on the snapshot, and again on the state that losing the primary would produce. It changes
+// nothing.
 func Explain(s snapshot.Snapshot) Explanation {
 	p := decide.Observe(&s)
 	st, m := p.Status, modeOf(s.Cluster)
@@ -165,7 +166,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 	return s, fmt.Sprintf("%s fails now, its lease has expired and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
 }
 
-// withoutSource is the instance when its source is dead.
+// withoutSource returns the instance as it would be if its source were dead.
 func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
 	if i.Source() != source {
 		return i

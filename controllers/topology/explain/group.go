@@ -70,7 +70,7 @@ func groupFailover(p *plan.Plan, v health.Verdict) []Step {
 	return []Step{{assuming + ", and the group elects the member with the lowest version and server UUID", o}}
 }
 
-// silence makes an instance dead.
+// silence modifies an instance so that it appears dead.
 func silence(i *snapshot.Instance) {
 	i.Report, i.Age, i.Asked = nil, 0, true
 	if i.Pod != nil {

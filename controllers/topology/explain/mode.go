@@ -12,7 +12,7 @@ import (
 
 // mode is the part of an explanation that depends on how the instances replicate.
 type mode struct {
-	// describe adds what entitles the primary to write.
+	// describe adds the primary's authorization to write: the lease or the agreed view.
 	describe func(*plan.Plan, *Explanation)
 	evidence func(*plan.Plan) health.Verdict
 	// failover predicts what follows without the primary. It returns at least one step.

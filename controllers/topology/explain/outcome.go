@@ -15,15 +15,15 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Change is one field of the status that is written, as it was and as it becomes; empty for absent. Values are JSON,
-// and for a condition its status and reason. The phase's reason and the election are not among them: Outcome has them.
+// Change is one status field that the decision writes, with its old and new value; empty means absent. Values are JSON;
+// for a condition, they are its status and reason. The phase reason and the election are in Outcome instead.
 type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from,omitempty"`
 	To    string `json:"to,omitempty"`
 }
 
-// outcomeOf is a decision about a snapshot, in words.
+// outcomeOf describes a decision about a snapshot.
 func outcomeOf(s *snapshot.Snapshot, d plan.Decision) Outcome {
 	o := Outcome{
 		Rule: d.Rule, Code: d.Code, Phase: d.Status.Phase, Message: d.Status.PhaseReason, Writes: changes(&s.Cluster.Status, &d.Status),
@@ -69,7 +69,7 @@ func (o Outcome) same(other Outcome) bool {
 	return o.Code == other.Code && o.Reason == other.Reason && o.Message == other.Message && o.Winner == other.Winner
 }
 
-// changes are the fields that differ, by name; of the conditions each one.
+// changes lists the fields that differ, sorted by name. Each condition is listed separately.
 func changes(from, to *api.ClusterStatus) []Change {
 	before, after := fields(from), fields(to)
 	all := conditionChanges(from, to)
@@ -87,7 +87,7 @@ func changes(from, to *api.ClusterStatus) []Change {
 	return all
 }
 
-// fields are those of a status and of its group, by name.
+// fields returns the fields of a status and of its group, by name.
 func fields(st *api.ClusterStatus) map[string]string {
 	parts := map[string]json.RawMessage{}
 	raw, err := json.Marshal(st)
@@ -97,7 +97,7 @@ func fields(st *api.ClusterStatus) map[string]string {
 	if err != nil {
 		return map[string]string{"": "cannot be written as JSON: " + err.Error()}
 	}
-	// These three are shown otherwise.
+	// These three are shown separately.
 	delete(parts, "conditions")
 	delete(parts, "phaseReason")
 	delete(parts, "lastElection")

@@ -17,14 +17,14 @@ import (
 // Prospect is one instance and its eligibility for promotion.
 type Prospect struct {
 	Instance string `json:"instance"`
-	// Role is primary or replica, leaving for one that is no member any more, or unknown where the status names no members.
+	// Role is primary or replica. It is leaving for a former member, and unknown if the status names no members.
 	Role string `json:"role"`
 	// Answers is the state of its manager and server; Age is the age of its last report.
 	Answers string           `json:"answers"`
 	Age     *metav1.Duration `json:"age,omitempty"`
-	// The counts are of transactions. Executed, Received and Held (both together) are its own; Unapplied is what it
-	// received and has not executed, Missing what the primary is known to have executed and it does not hold.
-	// They are absent when its server was not read.
+	// These are transaction counts, absent if its server was not read. Held is the union of Executed and Received.
+	// Unapplied is received but not executed. Missing is what the primary is known to have executed and this instance
+	// lacks.
 	Executed  *uint64 `json:"executed,omitempty"`
 	Received  *uint64 `json:"received,omitempty"`
 	Held      *uint64 `json:"held,omitempty"`
@@ -32,7 +32,7 @@ type Prospect struct {
 	Missing   *uint64 `json:"missing,omitempty"`
 	// RelayLogLost is set while it may have lost commits that it acknowledged.
 	RelayLogLost bool `json:"relayLogLost,omitempty"`
-	// Errant is what it holds and the primary does not, ErrantCount how many.
+	// Errant is the transactions that it holds and the primary lacks. ErrantCount is their number.
 	Errant      string `json:"errant,omitempty"`
 	ErrantCount uint64 `json:"errantCount,omitempty"`
 	// Error is the server's text of the error that stopped replication.
@@ -46,7 +46,7 @@ type Prospect struct {
 	MemberState api.GroupMemberState `json:"memberState,omitempty"`
 	// Preference is its place in failoverPolicy.preferredPrimary, from 1; 0 when it is not named.
 	Preference int `json:"preference,omitempty"`
-	// Switchover is whether it could become the primary by a switchover now: "fit", or why not.
+	// Switchover is "fit" if it is an eligible switchover target now, and otherwise the reason why it is not.
 	Switchover string `json:"switchover"`
 }
 

@@ -1,11 +1,12 @@
-// Package facts makes a snapshot.Snapshot of what was read: the Cluster, its Pods, volume claims and Secrets, the Lease
-// as the reader saw it change, and what the instances' managers said. The operator decides on such a snapshot, and
-// the kubectl plugin explains by one; both read in their own way, and what they have read comes to the same here.
+// Package facts builds a snapshot.Snapshot from what was read: the Cluster, its Pods, PVCs and Secrets, the observed
+// changes of the Lease, and the instance managers' reports. The operator decides on such a snapshot, and the kubectl
+// plugin explains one. They read the data in different ways, and this package interprets it for both.
 //
-// What holds:
-//   - A Pod of an earlier Cluster of the same name is not ours. A volume claim of its name holds data, whose ever it is.
-//   - What could not be read is absent, and never good news.
-//   - Trouble is told in the same words while nothing changes, and only once it has lasted.
+// Invariants:
+//   - A Pod of an earlier Cluster of the same name is ignored. A PVC with an instance's name holds data, regardless of
+//     its owner.
+//   - A value that could not be read is absent, and never counts as healthy.
+//   - A problem is reported only once it has persisted. Its message stays the same while nothing changes.
 //
 // The package is pure.
 package facts

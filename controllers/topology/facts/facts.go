@@ -17,33 +17,33 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-// Facts are what was read of a Cluster. A reader fills in what it can; what stays empty is not known.
+// Facts holds what was read about a Cluster. The caller fills in what it can; an empty field is unknown.
 type Facts struct {
 	// Now is the reader's clock, NewAttempt a fresh id for a transition.
 	Now        time.Time
 	NewAttempt string
 	// Cluster is the object with its defaults filled in.
 	Cluster *api.Cluster
-	// Objects are the options by which Pods would be made now.
+	// Objects are the options with which Pods would be built now.
 	Objects objects.Options
 	// Secrets are those of SecretNames that exist.
 	Secrets map[string]bool
-	// Classes are the storage classes, needed when WaitsForVolume; nil when they may not be read.
+	// Classes are the storage classes, needed if WaitsForVolume is true; nil if the caller may not read them.
 	Classes *storagev1.StorageClassList
-	// Cordoned are those of Nodes that take no more Pods.
+	// Cordoned are those of Nodes that are unschedulable.
 	Cordoned map[string]bool
 	Lease    snapshot.Lease
 	// Timeline is ignored.
 	//
 	// Deprecated: Snapshot reads the timeline from the Cluster's status.
 	Timeline gtid.Timeline
-	// Fresh tells that every instance was asked anew after the Lease was looked at.
+	// Fresh is true if every instance was queried again after the Lease was read.
 	Fresh bool
-	// Deaf tells that there is no usable certificate by which instances could be asked.
+	// Deaf is true if there is no usable client certificate for querying the instances.
 	Deaf bool
-	// Sights are what is known of each instance's manager.
+	// Sights holds the observation of each instance's manager.
 	Sights map[string]Sight
-	// Refusals are what the API server refuses to do for an instance.
+	// Refusals holds, by instance, the requests that the API server rejects.
 	Refusals map[string]Refusal
 	// NextPodRefused is why the API server would refuse a new Pod of the instance Replaced; empty when it would not.
 	NextPodRefused string
@@ -54,46 +54,47 @@ type Facts struct {
 	claims map[string]*corev1.PersistentVolumeClaim
 }
 
-// Sight is what is known of one instance's manager.
+// Sight is the observation of one instance's manager.
 type Sight struct {
-	// Report is the last one; nil while the instance is silent. Age is how long ago it arrived.
+	// Report is the last report; nil while the instance is unreachable. Age is how long ago it arrived.
 	Report *protocol.Report
 	Age    time.Duration
-	// Asked tells that an attempt to reach the present Pod has finished, one way or the other.
+	// Asked is true once an attempt to reach the current Pod has finished, successfully or not.
 	Asked bool
-	// Silence is why that attempt gave no report, as ask.Cause says it.
+	// Silence is why that attempt returned no report, as described by ask.Cause.
 	Silence string
-	// Unread is how long ago its server's facts were last had; zero while they come, and when nobody has waited for them.
+	// Unread is the time since its server's state was last read. It is zero while reports have that state, and if the
+	// caller has not waited for it.
 	Unread time.Duration
 }
 
-// Refusal is what the API server refuses and what to do about it, with a condition's reason.
+// Refusal describes a request that the API server rejects, with the remedy and a condition reason.
 type Refusal struct{ Text, Reason string }
 
-// Of begins the facts of a Cluster as it was read, with the Pods and volume claims that carry its label.
+// Of creates the Facts from a Cluster as it was read, and from the Pods and PVCs that have its label.
 func Of(read *api.Cluster, pods []corev1.Pod, claims []corev1.PersistentVolumeClaim) *Facts {
 	f := &Facts{Cluster: read.DeepCopy(), pods: map[string]*corev1.Pod{}, claims: map[string]*corev1.PersistentVolumeClaim{}}
 	f.Cluster.Default()
 	for i := range pods {
-		// A Pod of an earlier Cluster of this name is on its way out and not ours.
+		// A Pod of an earlier Cluster of this name is being deleted and is not ours.
 		if metav1.IsControlledBy(&pods[i], f.Cluster) {
 			f.pods[pods[i].Name] = &pods[i]
 		}
 	}
 	for i := range claims {
-		// One that lost its owner, or had another, holds data all the same.
+		// A PVC holds data even if it has no owner or a different one.
 		f.claims[claims[i].Name] = &claims[i]
 	}
 	return f
 }
 
-// Pods are the Cluster's own, by name.
+// Pods returns the Pods that the Cluster owns, by name.
 func (f *Facts) Pods() map[string]*corev1.Pod { return f.pods }
 
 // Claim returns a PVC with the Cluster's label; nil if there is none of that name.
 func (f *Facts) Claim(name string) *corev1.PersistentVolumeClaim { return f.claims[name] }
 
-// Nodes are those that the Pods are on.
+// Nodes returns the nodes that the Pods are on.
 func (f *Facts) Nodes() []string {
 	var all []string
 	for _, pod := range f.pods {
@@ -105,7 +106,7 @@ func (f *Facts) Nodes() []string {
 	return slices.Compact(all)
 }
 
-// Names are all instances that the status, a Pod or a claim names, by ordinal.
+// Names returns all instances that the status, a Pod or a PVC names, by ordinal.
 func (f *Facts) Names() []string {
 	all := slices.Clone(f.Cluster.Status.InstanceNames)
 	for name := range f.pods {
@@ -126,7 +127,7 @@ func (f *Facts) Names() []string {
 	return slices.Compact(all)
 }
 
-// SecretNames are the Secrets whose existence matters: those of the whole first, then each instance's.
+// SecretNames returns the Secrets whose existence matters: the Cluster-wide ones first, then each instance's.
 func (f *Facts) SecretNames() []string {
 	var all []string
 	for _, n := range f.needs() {
@@ -138,11 +139,12 @@ func (f *Facts) SecretNames() []string {
 	return all
 }
 
-// need is a Secret without which no Pod is made, what it is for, and the condition that tells why it is not there.
+// need is a Secret that must exist before a Pod is created, its purpose, and the condition that explains its absence.
 type need struct{ secret, what, condition string }
 
-// needs are those of every instance. An instance that has data needs no more than its Pod does not start without: a password
-// that its server was made with, or the authority that signed its certificates, may be missing or wrong by now.
+// needs returns the Secrets that every instance requires. An instance with data requires only those without which its
+// Pod cannot start. A password that its server was initialized with, or the CA that signed its certificates, may be
+// missing or wrong by now.
 func (f *Facts) needs() []need {
 	c := f.Cluster
 	list := []need{{c.ReplicaTLSSecretName(), "certificates", api.ConditionCertificatesReady}}
@@ -156,7 +158,7 @@ func (f *Facts) needs() []need {
 		need{c.ClientTLSSecretName(), "certificates", api.ConditionCertificatesReady})
 }
 
-// WaitsForVolume tells that a claim has no volume yet, so that the storage classes tell why.
+// WaitsForVolume reports whether a PVC is still unbound. The storage classes are then needed to explain why.
 func (f *Facts) WaitsForVolume() bool {
 	for _, claim := range f.claims {
 		if waits(claim) {
@@ -166,7 +168,7 @@ func (f *Facts) WaitsForVolume() bool {
 	return false
 }
 
-// Snapshot is what the facts come to.
+// Snapshot builds the snapshot from the facts.
 func (f *Facts) Snapshot() snapshot.Snapshot {
 	s := snapshot.Snapshot{
 		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.Lease,
@@ -190,8 +192,8 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 	return s
 }
 
-// notReadyYet says what instances need before their Pods can be made and is not there. The first server of a Cluster is made
-// with all passwords, and none of them is corrected afterwards.
+// notReadyYet returns what is missing before the instances' Pods can be created. A Cluster's first server is
+// initialized with all passwords, and none of them is corrected afterwards.
 func (f *Facts) notReadyYet() string {
 	if ref := f.Cluster.Spec.ImageCatalogRef; ref != nil && f.Cluster.WantedImage() == "" {
 		return "an image of series " + ref.Series + " in " + string(ref.Kind) + " " + ref.Name + " (see the condition SpecValid)"
@@ -216,7 +218,7 @@ func (f *Facts) notReadyYet() string {
 	return ""
 }
 
-// instance is what is known of one instance.
+// instance builds the snapshot of one instance.
 func (f *Facts) instance(name string, classes *storageClasses, w *patience) snapshot.Instance {
 	ordinal, _ := f.Cluster.InstanceOrdinal(name)
 	refused := f.Refusals[name]
@@ -231,11 +233,12 @@ func (f *Facts) instance(name string, classes *storageClasses, w *patience) snap
 		i.Pod.OtherImage = !objects.RunsWantedServer(f.Cluster, pod)
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
 		sight := f.Sights[name]
-		// Whoever cannot be asked for want of a certificate is silent, which is a fact like any other.
+		// An instance that cannot be queried for lack of a certificate counts as unreachable.
 		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
 		i.Silence = sight.Silence
 		if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
-			// Nobody is asked there, and nobody waited for who has had no node for long.
+			// An unscheduled Pod is never queried. Count its time without a node, so that elections do not wait for it
+			// if that is long.
 			i.Unread = max(i.Unread, f.Now.Sub(c.LastTransitionTime.Time))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// LeaseRecord is what matters of a primary Lease at one moment.
+// LeaseRecord holds the relevant state of a primary Lease at one moment.
 type LeaseRecord struct {
 	UID             types.UID
 	ResourceVersion string
@@ -22,9 +22,9 @@ type LeaseRecord struct {
 	// Handoff is nil when there is none or it cannot be read.
 	Handoff        *gtid.Set
 	HandoffAttempt string
-	// Kept tells that the holder does not renew it.
+	// Kept is true if the holder does not renew the Lease.
 	Kept bool
-	// Boot is the manager process of the holder that took it.
+	// Boot is the boot ID of the manager process that acquired it.
 	Boot string
 }
 
@@ -49,12 +49,13 @@ func LeaseOf(l *coordinationv1.Lease) LeaseRecord {
 	return r
 }
 
-// Same tells that two records are one: nobody renewed, took or released the Lease in between.
+// Same reports whether the Lease was not renewed, acquired or released between two records.
 func (l LeaseRecord) Same(m LeaseRecord) bool {
 	return l.UID == m.UID && l.Holder == m.Holder && l.Renewed.Equal(&m.Renewed) && l.Transitions == m.Transitions
 }
 
-// Snapshot is the Lease for a snapshot; unchanged is how long ago the reader saw it change, by its monotonic clock.
+// Snapshot converts the record for a snapshot. unchanged is how long ago the caller saw it change, by its monotonic
+// clock.
 func (l LeaseRecord) Snapshot(unchanged time.Duration) snapshot.Lease {
 	return snapshot.Lease{Known: true, Holder: l.Holder, Unchanged: max(unchanged, 0), Handoff: l.Handoff, HandoffAttempt: l.HandoffAttempt, Kept: l.Kept, Boot: l.Boot}
 }

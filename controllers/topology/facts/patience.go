@@ -2,31 +2,31 @@ package facts
 
 import "time"
 
-// How long something may take before it counts as trouble. What is younger may only be on its way.
+// Timeouts after which a wait is reported as a problem. A shorter wait may be normal progress.
 const (
-	// unscheduledShown is for a Pod that a scheduler has just found no node for: claims and nodes that were only
-	// just made pass by themselves.
+	// unscheduledShown applies to a Pod for which the scheduler has found no node. If a PVC or node was only just
+	// created, that resolves by itself.
 	unscheduledShown = 5 * time.Second
-	// volumePatience is for a provisioner that was asked for a volume.
+	// volumePatience is how long a provisioner may take to create a volume.
 	volumePatience = 30 * time.Second
-	// podPatience is for a scheduler, and for a node to make a Pod's volumes and network.
+	// podPatience applies to the scheduler, and to a node that sets up a Pod's volumes and network.
 	podPatience = time.Minute
-	// restartPatience is for a container that ran before. The kubelet waits 10 s before the second start in a row, and twice as
-	// long before each further one.
+	// restartPatience applies to a container that ran before. The kubelet waits 10 s before the second consecutive
+	// start, and doubles that for each further one.
 	restartPatience = 3 * time.Minute
-	// pullPatience is for images, which are large.
+	// pullPatience applies to image pulls; the images are large.
 	pullPatience = 5 * time.Minute
 )
 
-// patience judges for how long something has been so, and notes when the next of it will count as trouble. The
-// times are those of the API server and its nodes: a clock that differs makes a message come sooner or later.
+// patience checks timeouts, and records when the next one expires. The timestamps come from the API server and the
+// nodes, so clock skew makes a message appear earlier or later.
 type patience struct {
 	now time.Time
-	// again is after how long the next thing that is waited for counts; zero when nothing is waited for.
+	// again is the time until the next timeout expires; zero if none is running.
 	again time.Duration
 }
 
-// over tells that something has been so for longer than it may. What nobody dated is young.
+// over reports whether a state has lasted longer than its timeout. A state without a timestamp has not.
 func (p *patience) over(since time.Time, may time.Duration) bool {
 	if since.IsZero() {
 		return false

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// podFacts is what matters of a Pod; template is the hash of the Pod that would be made now.
+// podFacts extracts the relevant state of a Pod. template is the hash of the Pod that would be created now.
 func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
 	p := &snapshot.Pod{
 		UID:         string(pod.UID),
@@ -49,8 +49,8 @@ func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
 	return p
 }
 
-// endedBoots are the managers that ran in the containers of which the kubelet tells the end: process 1 of each, with which the
-// kernel ended all others.
+// endedBoots returns the boot IDs of the managers whose containers the kubelet reports as terminated. The manager is
+// PID 1, so the kernel killed all other processes when it exited.
 func endedBoots(s *corev1.ContainerStatus) []string {
 	var all []string
 	for _, t := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
@@ -64,8 +64,8 @@ func endedBoots(s *corev1.ContainerStatus) []string {
 	return all
 }
 
-// away reports whether a Pod whose server ran before has not been Ready for longer than the kubelet takes to start a container that
-// was killed, even a few times in a row.
+// away reports whether a Pod whose server ran before has not been Ready for longer than the kubelet takes to restart a
+// killed container, even several times in a row.
 func away(pod *corev1.Pod, w *patience) bool {
 	c := podCondition(pod, corev1.PodReady)
 	return c != nil && c.Status != corev1.ConditionTrue && w.over(c.LastTransitionTime.Time, restartPatience)
@@ -80,14 +80,14 @@ func podCondition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCond
 	return nil
 }
 
-// underWay tells that nothing is known to keep a Pod from running but how long that has taken.
+// underWay reports whether a Pod's only known problem is that it is slow to start.
 func underWay(pod *corev1.Pod) bool {
 	message, _ := podTrouble(pod, &patience{now: pod.CreationTimestamp.Time})
 	c := podCondition(pod, corev1.PodScheduled)
 	return message == "" && (c == nil || c.Status != corev1.ConditionFalse)
 }
 
-// podTrouble is why a Pod does not run, with what to do about it. The text stays the same while nothing changes.
+// podTrouble returns why a Pod is not running, with the remedy. The text stays the same while nothing changes.
 func podTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
 	if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 		return unscheduled(pod, c, w)
@@ -106,14 +106,14 @@ func podTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
 	return stuck(pod, w)
 }
 
-// pullFailures are the reasons with which a container waits for an image that cannot be pulled.
+// pullFailures are the waiting reasons of a container whose image cannot be pulled.
 var pullFailures = []string{"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable"}
 
 // waitTrouble is why a container waits.
 func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason string) {
 	w := s.State.Waiting
 	if slices.Contains(pullFailures, w.Reason) {
-		// The kubelet's own message alternates; it stays with the Pod.
+		// The kubelet's own message alternates, so it is not copied from the Pod.
 		if s.Name == objects.ContainerBootstrap {
 			return fmt.Sprintf("the operator's image %s cannot be pulled: make it available to the node, or set OPERATOR_IMAGE on the operator", s.Image), api.ReasonImagePull
 		}
@@ -130,7 +130,7 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 	return "", ""
 }
 
-// lastEnd is how a container ended, by its last words if it had any.
+// lastEnd describes how a container exited, using its termination message if it has one.
 func lastEnd(pod *corev1.Pod, s *corev1.ContainerStatus) string {
 	t := s.LastTerminationState.Terminated
 	if t == nil {

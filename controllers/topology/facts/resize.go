@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// offlineResize notes that an instance's Pod must stop, or stay away, for the expansion of a volume.
+// offlineResize records that an instance's Pod must be deleted, or not be recreated yet, for the expansion of a volume.
 func (f *Facts) offlineResize(i *snapshot.Instance) {
 	// The volumes reconciler starts the timeout. If it cannot write, the wait would have no end.
 	if c := meta.FindStatusCondition(f.Cluster.Status.Conditions, api.ConditionVolumesReady); c != nil && c.Reason == api.ReasonApplyFailed {

@@ -14,8 +14,8 @@ import (
 // A sidecar is any container that is not the operator's: one of spec.sidecars, or one that a webhook has injected.
 
 const (
-	// sidecarPatience is for a sidecar to start or restart. It is below the time after which an unroutable primary is
-	// replaced, so that the status names the cause first.
+	// sidecarPatience is how long a sidecar may take to start or restart. It is shorter than the time after which an
+	// unroutable primary is replaced, so that the status names the cause first.
 	sidecarPatience = 10 * time.Second
 	// sidecarMemory is how long a Pod counts as unstable after one of its sidecars has exited.
 	sidecarMemory = time.Hour

@@ -22,7 +22,7 @@ func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *patience) (message,
 	return fmt.Sprintf("the Pod is not scheduled (%s): %s; see kubectl describe pod %s", c.Reason, text, pod.Name), api.ReasonPodUnschedulable
 }
 
-// stuck is what is known of a Pod that has never run its server and whose containers give no reason.
+// stuck describes a Pod that has never run its server and whose container statuses give no reason.
 func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
 	if !unstarted(pod) {
 		return "", ""
@@ -51,7 +51,7 @@ func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
 	return "", ""
 }
 
-// unstarted tells that the server's container never ran, and nothing is known to be wrong with it.
+// unstarted reports whether the server's container has never run, and so has never failed.
 func unstarted(pod *corev1.Pod) bool {
 	for _, s := range pod.Status.ContainerStatuses {
 		if s.Name == objects.ContainerMySQL {
@@ -61,7 +61,7 @@ func unstarted(pod *corev1.Pod) bool {
 	return true
 }
 
-// unmade is why a container cannot be made, with the field that asks for what is missing.
+// unmade returns why a container cannot be created, with the spec field that references the missing object.
 func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
 	if strings.Contains(text, "runAsNonRoot") || strings.Contains(text, "non-root") {
 		return fmt.Sprintf("the container cannot be created: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser to a non-root ID", text), api.ReasonServerDoesNotStart
@@ -76,8 +76,8 @@ func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
 	return fmt.Sprintf("the container cannot be created: %s; create the missing object", text), reason
 }
 
-// asksFor is the field from which a container has a Secret or ConfigMap that a text names; empty when it is not
-// of the Cluster's specification.
+// asksFor returns the spec field through which a container references the Secret or ConfigMap named in text; empty if
+// the reference is not from the Cluster's spec.
 func asksFor(pod *corev1.Pod, container, text string) string {
 	names := func(name string) bool {
 		return name != "" && (strings.Contains(text, `"`+name+`"`) || strings.HasSuffix(text, "/"+name))

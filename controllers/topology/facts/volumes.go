@@ -14,17 +14,17 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// annotationDefaultClass marks the storage class of claims that name none.
+// annotationDefaultClass marks the default storage class.
 const annotationDefaultClass = "storageclass.kubernetes.io/is-default-class"
 
-// annotationSelectedNode is set by the scheduler on a claim that is to have its volume now, on that node.
+// annotationSelectedNode is set by the scheduler on a PVC to request that its volume be provisioned on that node.
 const annotationSelectedNode = "volume.kubernetes.io/selected-node"
 
-// storageClasses are those that exist.
+// storageClasses holds the existing storage classes.
 type storageClasses struct {
 	names []string
 	of    map[string]*storagev1.StorageClass
-	// standard is the one of claims that name none; empty when there is none.
+	// standard is the default class; empty if there is none.
 	standard string
 }
 
@@ -46,18 +46,18 @@ func classesOf(list *storagev1.StorageClassList) *storageClasses {
 	return s
 }
 
-// waits tells that a claim has no volume yet.
+// waits reports whether a PVC is still pending.
 func waits(claim *corev1.PersistentVolumeClaim) bool {
 	return claim.Status.Phase == corev1.ClaimPending
 }
 
-// NeverBound tells that a claim never had a volume: the API server lets nobody change the name of one again.
+// NeverBound reports whether a PVC never had a volume. The API server keeps volumeName immutable once it is set.
 func NeverBound(claim *corev1.PersistentVolumeClaim) bool {
 	return waits(claim) && claim.Spec.VolumeName == ""
 }
 
-// misfit tells that a claim that never had a volume was made with another specification than it would be now. What the API
-// server filled in is no difference.
+// misfit reports whether a PVC that was never bound was created from a different spec than the current one. Fields that
+// the API server defaulted do not count.
 func misfit(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 	// A restored PVC gets its data when it is bound.
 	restored := c.Status.Adopting() || claim.Spec.DataSource != nil || claim.Spec.DataSourceRef != nil
@@ -66,14 +66,13 @@ func misfit(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 	})
 }
 
-// former tells that a claim belongs to an earlier Cluster of this name. There is one at a time.
+// former reports whether a PVC belongs to an earlier Cluster of this name. Only one Cluster has a name at a time.
 func former(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 	owner := metav1.GetControllerOf(claim)
 	return owner != nil && owner.Kind == "Cluster" && owner.Name == c.Name && owner.UID != c.UID
 }
 
-// volumeFacts is what matters of a claim for an instance's data, or for its binary logs; pod is the instance's,
-// nil when there is none.
+// volumeFacts extracts the relevant state of an instance's data or binary log PVC. pod is the instance's Pod, or nil.
 func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *patience) snapshot.Volume {
 	v := snapshot.Volume{
 		Name: claim.Name, UID: string(claim.UID), Ours: objects.BelongsTo(claim, c), Terminating: claim.DeletionTimestamp != nil,
@@ -95,7 +94,7 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 	return v
 }
 
-// asked is what the specification says of the volume of a claim, and where.
+// asked returns the storage configuration for a PVC, and its field path in the spec.
 func asked(c *api.Cluster, claim *corev1.PersistentVolumeClaim) (what *api.StorageConfiguration, field string) {
 	if c.Spec.BinlogStorage != nil && claim.Name == api.BinlogPVCName(claim.Labels[api.LabelInstance]) {
 		return c.Spec.BinlogStorage, "spec.binlogStorage"
@@ -103,7 +102,7 @@ func asked(c *api.Cluster, claim *corev1.PersistentVolumeClaim) (what *api.Stora
 	return &c.Spec.Storage, "spec.storage"
 }
 
-// classField is the field that names the class of a claim, or would.
+// classField is the spec field that sets, or would set, a PVC's storage class.
 func classField(c *api.Cluster, claim *corev1.PersistentVolumeClaim) string {
 	what, field := asked(c, claim)
 	if what.StorageClass == nil && what.PVCTemplate != nil && what.PVCTemplate.StorageClassName != nil {
@@ -112,7 +111,8 @@ func classField(c *api.Cluster, claim *corev1.PersistentVolumeClaim) string {
 	return field + ".storageClass"
 }
 
-// missing is why no volume can come: the class is not there. It can be corrected as long as there are no data.
+// missing explains that a PVC cannot be bound because its storage class does not exist. The class can be corrected as
+// long as there is no data.
 func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeClaim, field string) string {
 	there := "available: none"
 	if len(s.names) > 0 {
@@ -131,8 +131,8 @@ func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeC
 	return ""
 }
 
-// unserved is that a volume does not come although it was asked for. Before a claim that waits for its Pod has a
-// node, the Pod tells.
+// unserved explains that a requested volume was not provisioned. With WaitForFirstConsumer, the Pod reports the problem
+// until it has a node.
 func (s *storageClasses) unserved(claim *corev1.PersistentVolumeClaim, field string, pod *corev1.Pod, w *patience) string {
 	name := s.standard
 	if claim.Spec.StorageClassName != nil {
@@ -147,7 +147,7 @@ func (s *storageClasses) unserved(claim *corev1.PersistentVolumeClaim, field str
 		if claim.Annotations[annotationSelectedNode] == "" || pod == nil {
 			return ""
 		}
-		// The node was chosen after the Pod was made; when, nobody tells.
+		// The node was selected at an unknown time after the Pod was created.
 		if made := pod.CreationTimestamp.Time; made.After(since) {
 			since = made
 		}

@@ -1,6 +1,6 @@
 package snapshot
 
-// Adoption is what the volumes of an earlier Cluster offer to a new Cluster of the same name.
+// Adoption describes the volumes of an earlier Cluster that a new Cluster of the same name can adopt.
 type Adoption struct {
 	// Problem is why they cannot be adopted, with the remedy. The other fields are then empty.
 	Problem string `json:"problem,omitempty"`
@@ -12,7 +12,7 @@ type Adoption struct {
 	Latest    int32    `json:"latest,omitempty"`
 	// Primary is the recorded primary; empty if there is no record.
 	Primary string `json:"primary,omitempty"`
-	// Unread are the instances whose PVC names no Cluster and whose manager has not read the volume yet. Until they
-	// have, From is not settled.
+	// Unread are the instances whose PVC names no Cluster and whose manager has not read the volume yet. From is not
+	// final until all managers have.
 	Unread []string `json:"unread,omitempty"`
 }

@@ -48,8 +48,8 @@ func (i *Instance) RefusesPromotion(t *api.PrimaryTransition) bool {
 	return i != nil && i.Report != nil && t != nil && i.Report.Role.PromotionRefusedAttempt == t.Attempt
 }
 
-// Settling reports whether more will soon be known of an instance: its server has just started and is connecting to the
-// primary, or it has not been read yet, as after an operator start.
+// Settling reports whether the instance's state will soon be known. Either its server has just started and is
+// connecting to the primary, or it has not been read yet, as after an operator start.
 func (i *Instance) Settling(now time.Time) bool {
 	switch {
 	case i == nil || i.Pod == nil || !i.Pod.Running:
@@ -62,7 +62,7 @@ func (i *Instance) Settling(now time.Time) bool {
 	return i.Running() && r.Replication != nil && r.Replication.IORunning && !r.Replication.Connected && now.Sub(i.Report.Server.Since).Abs() < protocol.SilentAfter
 }
 
-// Running reports whether the instance's server answers its manager.
+// Running reports whether the instance's server responds to its manager.
 func (i *Instance) Running() bool {
 	return i != nil && i.Report != nil && i.Report.Server.State == protocol.ServerRunning && i.Report.MySQL != nil
 }
@@ -96,7 +96,7 @@ func (i *Instance) StorageProblem() string {
 	return i.Report.NoRoom()
 }
 
-// Source is the instance that this one replicates from; empty when from none.
+// Source is the instance that this one replicates from; empty if there is none.
 func (i *Instance) Source() string {
 	if !i.Running() || i.Report.MySQL.Replication == nil {
 		return ""
@@ -137,7 +137,7 @@ func (i *Instance) Starting() bool {
 		(i.Report.Server.State == protocol.ServerStarting || i.Report.Server.State == protocol.ServerFenced)
 }
 
-// Unreachable reports whether the instance was queried and did not answer.
+// Unreachable reports whether the instance was queried and did not respond.
 func (i *Instance) Unreachable() bool { return i != nil && i.Report == nil && i.Asked }
 
 // ReturnTimeout is how long an election waits for recently lost instances that it could proceed without. After all Pods

@@ -28,7 +28,8 @@ type Snapshot struct {
 	Timeline gtid.Timeline `json:"-"`
 	// Fresh is set if every report was requested in this pass, after the Lease was read and less than AnswersHold ago.
 	Fresh bool `json:"fresh"`
-	// Patience is the time until the next wait of an instance counts as a problem; zero when nothing waits.
+	// Patience is the time until the next instance that is waiting to start times out and is reported as a problem;
+	// zero if none is waiting.
 	Patience time.Duration `json:"-"`
 	// SpecProblem is why the spec is invalid; empty when it is valid. SpecDanger is the part that would endanger
 	// existing data. An existing instance is recreated despite any other error.
@@ -105,7 +106,7 @@ type Pod struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// Due is why the operator must recreate the Pod, such as "the spec has changed"; empty if it need not.
 	Due string `json:"due,omitempty"`
-	// Behind is set if a rollout has yet to bring the Pod to the revision of the present spec.
+	// Behind is set if a rollout has not yet updated the Pod to the revision of the current spec.
 	Behind bool `json:"behind,omitempty"`
 	// Stuck is set if its server is not running and will not start by itself: it never ran, or has been down too long.
 	Stuck bool `json:"stuck,omitempty"`
@@ -146,8 +147,8 @@ type Lease struct {
 	Holder string `json:"holder,omitempty"`
 	// Unchanged is how long ago this operator saw the record change, by its own monotonic clock.
 	Unchanged time.Duration `json:"-"`
-	// Handoff is what the last holder had executed when it was read-only, HandoffAttempt the transition it
-	// was recorded for; nil when there is none or it cannot be read.
+	// Handoff is the executed GTID set that the last holder published after it became read-only; nil if there is none
+	// or it cannot be parsed. HandoffAttempt is the transition that it was published for.
 	Handoff        *gtid.Set `json:"handoff,omitempty"`
 	HandoffAttempt string    `json:"handoffAttempt,omitempty"`
 	// Kept is set if the holder does not renew it (enablePrimaryLease is false), so it never expires.
@@ -171,7 +172,7 @@ func (l Lease) HeldBy(instance string) bool {
 	return l.Known && l.Holder != "" && !l.Expired() && api.HolderInstance(l.Holder) == instance
 }
 
-// Remaining is how long it takes until the lease has expired if it is not renewed.
+// Remaining is the time until the lease expires, unless it is renewed.
 func (l Lease) Remaining() time.Duration {
 	if l.Kept {
 		return api.PrimaryLeaseTTL
@@ -189,7 +190,7 @@ func (s *Snapshot) Instance(name string) *Instance {
 	return nil
 }
 
-// String is the lease in a sentence.
+// String describes the lease for the user.
 func (l Lease) String() string {
 	switch {
 	case !l.Known:

@@ -70,7 +70,7 @@ func lastHeld(p *plan.Plan, i *snapshot.Instance, stay []string) (held gtid.Set,
 	return held, final
 }
 
-// acknowledging is how many of these acknowledge commits.
+// acknowledging counts the instances among these that acknowledge commits.
 func acknowledging(p *plan.Plan, names []string) int {
 	n := 0
 	for _, name := range names {

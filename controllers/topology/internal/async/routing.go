@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// route is the role and routability that an instance should show.
+// route returns the role and routable labels that an instance should have.
 func route(p *plan.Plan, i *snapshot.Instance) (role string, routable bool) {
 	switch {
 	case i.Name == p.Status.CurrentPrimary:

@@ -30,7 +30,7 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 		i.Name, api.Acknowledgements(s.WaitFor), s.Clients)
 }
 
-// neededToAcknowledge says why commits would block without an instance; empty when they would not.
+// neededToAcknowledge returns why commits would block without an instance; empty if they would not.
 func neededToAcknowledge(p *plan.Plan, name string) string {
 	if !health.Following(p.View, p.Instance(name)) {
 		return ""

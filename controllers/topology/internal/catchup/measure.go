@@ -100,7 +100,7 @@ func rate(from, to *api.TransactionCount) (perSecond float64, known bool) {
 	return float64(to.Count-from.Count) / window.Seconds(), true
 }
 
-// describe puts a record into words. It uses nothing else, so the text changes only when the record does.
+// describe formats a record for the user. It uses nothing else, so the text changes only when the record does.
 func describe(c *api.CatchUpStatus) string {
 	text := fmt.Sprintf("%s has %d transactions left to apply", c.Instance, c.Transactions)
 	if c.Transactions == 1 {

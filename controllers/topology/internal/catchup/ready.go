@@ -102,7 +102,7 @@ func unreceived(view *plan.View, i *snapshot.Instance) int64 {
 	return signed(view.LastSeen().Minus(i.Report.MySQL.Held()).Count())
 }
 
-// signed converts a count, with room to add two.
+// signed converts a count, capped so that the sum of two cannot overflow.
 func signed(n uint64) int64 {
 	return int64(min(n, math.MaxInt64/2)) // #nosec G115 -- bounded
 }

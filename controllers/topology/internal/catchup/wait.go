@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Poll is how often a waiting switchover checks its target. No event announces a smaller backlog.
+// Poll is how often a waiting switchover checks its target. A shrinking backlog triggers no event.
 const Poll = 500 * time.Millisecond
 
 // Await makes a switchover wait for an eligible target that is not Ready. After maxSwitchoverDelay it aborts the wait

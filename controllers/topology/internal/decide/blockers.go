@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// explainBlockedWrites puts commits that do not complete before everything else: that is what clients notice.
+// explainBlockedWrites reports blocked commits ahead of any other problem, because clients notice them.
 func explainBlockedWrites(p *plan.Plan) {
 	reason, text := p.Judge.BlockedWrites()
 	if text == "" || !slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseDegraded}, p.Outcome.Phase) {
@@ -31,7 +31,7 @@ func explainBlockedWrites(p *plan.Plan) {
 	}
 }
 
-// withheld is why the operator does not create an instance's Pod; empty when it has one, or is about to.
+// withheld is why the operator does not create an instance's Pod; empty if the Pod exists or is about to.
 func withheld(p *plan.Plan, i *snapshot.Instance) string {
 	switch {
 	case i == nil || i.Pod != nil || p.Hibernated() || p.Discarding(i.Name):
@@ -53,7 +53,7 @@ func withheld(p *plan.Plan, i *snapshot.Instance) string {
 	return text
 }
 
-// explainWithheld names what each Pod waits for that the operator does not create.
+// explainWithheld reports what each Pod that the operator has not created is waiting for.
 func explainWithheld(p *plan.Plan) {
 	if p.Status.CurrentPrimary == "" && (p.Snapshot.NotReadyYet != "" || p.Snapshot.SpecProblem != "") {
 		return // the bootstrap rules report these

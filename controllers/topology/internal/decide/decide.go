@@ -20,10 +20,10 @@ const CodeDeleting = "ClusterDeleting"
 // Run decides what to record and what to do.
 func Run(s snapshot.Snapshot) plan.Decision { return modeOf(s.Cluster).run(&s) }
 
-// Observe returns the plan as the rules about the primary would find it.
+// Observe returns the plan as it is just before the primary rules run.
 func Observe(s *snapshot.Snapshot) *plan.Plan { return modeOf(s.Cluster).observe(s) }
 
-// LossOf is what would be lost by making an instance the primary, or why no accepted loss would be followed for it now.
+// LossOf returns what promoting an instance would lose, or why an accept-loss request for it would be refused now.
 func LossOf(s *snapshot.Snapshot, to string) (l election.Loss, problem string) {
 	return modeOf(s.Cluster).lossOf(Observe(s), to)
 }

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/quorum"
 )
 
-// mode is all that depends on how the instances replicate.
+// mode holds everything that depends on the replication mode.
 type mode struct {
 	// judge records the state of replication in the status, and returns the judgment that the shared steps read.
 	judge func(*plan.Plan) plan.Judge

@@ -7,8 +7,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// explainRollout shows an open rollout in the phase. A fault takes precedence, but the instance that is being updated
-// is none.
+// explainRollout shows an open rollout in the phase. A fault takes precedence, but the downtime of the instance that is
+// being updated is not a fault.
 func explainRollout(p *plan.Plan) {
 	r := p.Status.Rollout
 	if !r.Open() {

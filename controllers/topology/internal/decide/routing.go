@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// updateLabels keeps the role labels in step with the instances' reports. Labels are removed before one is added, so
+// updateLabels keeps the role labels in sync with the instances' reports. Labels are removed before one is added, so
 // that two Pods never have the primary label at once.
 //
 // A request from an earlier generation to label another Pod may still be in flight, although its sender has given up.

@@ -84,7 +84,7 @@ var Holdbacks = []HoldbackRule{
 	},
 }
 
-// merits explains why the winner may be promoted, and what that may lose.
+// explainWinner explains why the winner may be promoted, and what that may lose.
 func merits(view *plan.View, e *Result, c *candidate) string {
 	text := "it holds all known transactions of the primary"
 	if c.missing > 0 {

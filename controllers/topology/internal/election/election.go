@@ -32,7 +32,7 @@ type candidate struct {
 	missing uint64
 	// lacks is what is reported as missing. It adds what only the best candidate is known to have received.
 	lacks uint64
-	// lag is how far behind it was when the primary failed; nil if unknown.
+	// lag is its replication lag when the primary failed; nil if unknown.
 	lag *time.Duration
 	// late reports whether its backlog would make it writable much later than the others.
 	late bool
@@ -122,7 +122,8 @@ func Elect(view *plan.View) Result {
 	return e
 }
 
-// measure counts what each candidate lacks of a set. One that is refused for its loss keeps the number in that verdict.
+// measure counts the transactions of a set that each candidate lacks. A candidate that exceeds the loss limits keeps
+// the count that its verdict shows.
 func (e Result) measure(all gtid.Set) {
 	for n := range e.candidates {
 		if c := &e.candidates[n]; !c.behind {
@@ -139,7 +140,7 @@ func remedy(view *plan.View, c *candidate) string {
 	return "fix that, or accept the loss with " + view.AcceptLossCommand("INSTANCE")
 }
 
-// bestCandidate is the candidate that comes first; -1 when there is none.
+// bestCandidate returns the index of the highest-ranked eligible candidate, or -1.
 func bestCandidate(view *plan.View, e *Result) int {
 	best, author := -1, -1
 	for n := range e.candidates {
@@ -236,7 +237,7 @@ func (e Result) refusals() string {
 	return strings.Join(all, "; ")
 }
 
-// record is the election as the status keeps it.
+// record converts the result to its status representation.
 func (e Result) record(now time.Time) *api.Election {
 	r := &api.Election{At: metav1.NewTime(now), Verdict: e.Verdict, Winner: e.Winner}
 	// Once all candidates have refused, start over.
@@ -269,8 +270,8 @@ func keepLags(next, last *api.Election) {
 	}
 }
 
-// Record returns an election as the status stores it. One without a winner that came to the same verdict as the last keeps its time,
-// whatever else has changed about the candidates.
+// Record converts an election to its status representation. An election without a winner keeps the previous timestamp
+// if the verdict is unchanged, even if the candidates have changed.
 func Record(view *plan.View, e Result) *api.Election {
 	next := e.record(view.Snapshot.Now)
 	if e.Waits {

@@ -85,7 +85,7 @@ var aloneBars = []Bar{
 	}},
 }
 
-// lossBars are the bounds of what a failover may lose.
+// lossChecks enforce the limits on what a failover may lose.
 var lossBars = []Bar{
 	{"is missing … transactions, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
 		return tooFarBehind(view, c.missing)
@@ -129,7 +129,7 @@ func IneligibleWithoutHandoff(view *plan.View, i *snapshot.Instance) string {
 
 // Preference is one criterion for ranking candidates.
 type Preference struct {
-	// Says is how the verdict names it.
+	// Says is the text that the verdict shows for it.
 	Says string
 	// before is negative if the first candidate ranks first, and 0 on a tie.
 	before func(a, b *candidate) int
@@ -175,7 +175,7 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// precedes reports whether a candidate comes before another, and by what.
+// precedes reports whether a candidate ranks before another, and by which criterion.
 func (c *candidate) precedes(other *candidate) (before bool, why string) {
 	for _, q := range Preferences {
 		if n := q.before(c, other); n != 0 {

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// Loss is what is given up when an instance is promoted as it is.
+// Loss is the data that is lost if an instance is promoted as it is.
 type Loss struct {
 	// Lost is what the instance lacks of the reachable instances' transactions and the primary's known ones. The user
 	// must accept this set.
@@ -20,7 +20,7 @@ type Loss struct {
 	Unread []string
 }
 
-// Holder is an instance with what it holds and the one to be promoted does not.
+// Holder is an instance and the transactions that it holds but the promotion target lacks.
 type Holder struct {
 	Instance string
 	More     gtid.Set
@@ -31,7 +31,7 @@ func NoInstance(view *plan.View, name string) string {
 	return when(view.Instance(name) == nil || !view.IsMember(name), fmt.Sprintf("there is no instance %q", name))
 }
 
-// LossOf is what would be lost by promoting an instance, or why it cannot be promoted whatever is accepted.
+// LossOf returns what promoting an instance would lose, or why it cannot be promoted even with an accepted loss.
 func LossOf(view *plan.View, to string) (l Loss, problem string) {
 	i := view.Instance(to)
 	if why := IneligibleWithoutHandoff(view, i); why != "" {

@@ -6,8 +6,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// otherSeries reports whether an instance is known to run another series than the primary. Promoting it would make an
-// upgrade irreversible before its time, or turn one back that can only go forward.
+// otherSeries reports whether an instance is known to run a different server series than the primary. Promoting it
+// would either make an upgrade irreversible too early, or revert an upgrade that is already irreversible.
 func otherSeries(view *plan.View, i *snapshot.Instance) bool {
 	if i.Report.Server.Version == view.Status.ServerVersion {
 		return false

@@ -28,7 +28,7 @@ func TargetBlocker(view *plan.View, name string) string {
 	return fmt.Sprintf("it is not Ready because its lag exceeds maxReadyLag (%s); retry when it has caught up", view.Cluster.MaxReadyLag())
 }
 
-// probeTimeout is how long the kubelet may take to mark a Pod Ready that is.
+// probeTimeout is how long the kubelet may take to mark a ready Pod as Ready.
 const probeTimeout = 15 * time.Second
 
 // AwaitsProbe reports whether an eligible replica may be not Ready only because it has just started or stepped down.
@@ -74,7 +74,7 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 	r := i.Report.MySQL.Replication
 	switch fault := r.Fault(); {
 	case fault != nil && fault.Applier:
-		// It keeps a replica from following another primary, too.
+		// An applier error would also keep it from replicating from another primary.
 		return fault.String()
 	case i.Source() != view.Status.CurrentPrimary:
 		return fmt.Sprintf("it replicates from %s, not from the current primary %s", i.Source(), view.Status.CurrentPrimary)
@@ -92,8 +92,8 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 	return ""
 }
 
-// BestReplica returns the eligible instance with the least lag among those that may accepts, or "". Instances on
-// cordoned nodes rank last, and before them those of another series than the primary's.
+// BestReplica returns the eligible instance with the least lag among those that pass the filter may, or "". Instances
+// on cordoned nodes rank last. Instances of a different series than the primary rank next to last.
 func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 	var best *snapshot.Instance
 	var least uint64

@@ -12,8 +12,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Evidence assesses the instance that the status names as the primary. Unreachable stands for all that the operator
-// cannot confirm.
+// Evidence assesses the instance that the status names as the primary. Any state that the operator cannot confirm is
+// Unreachable.
 func Evidence(view *plan.View) health.Verdict {
 	i := view.Primary()
 	if why := failure(view, i); why != "" {

@@ -19,7 +19,7 @@ func seenBy(i *snapshot.Instance) *protocol.Group {
 	return i.Report.Group()
 }
 
-// membership is what an instance's manager says about its work in the group.
+// membership is what an instance's manager reports about its group membership.
 func membership(i *snapshot.Instance) protocol.Membership {
 	if i == nil || i.Report == nil || i.Report.Membership == nil {
 		return protocol.Membership{}
@@ -43,7 +43,7 @@ func lastView(view *plan.View) protocol.ViewID {
 	return ""
 }
 
-// excluded reports whether a recovery went on without an instance.
+// excluded reports whether a recovery proceeded without an instance.
 func excluded(view *plan.View, name string) bool {
 	return view.Status.GroupReplication.Exclusion(name) != nil
 }
@@ -89,7 +89,7 @@ func online(view *plan.View, i *snapshot.Instance) bool {
 	return seenBy(i).Serves() && !excluded(view, i.Name) && !dropped(view, i.Name)
 }
 
-// departure says why an instance is on its way out of the group; empty if it stays.
+// departure returns why an instance is leaving the group; empty if it stays.
 func departure(view *plan.View, name string) string {
 	switch {
 	case view.Fenced(name):

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// onceRouted holds a rule back while a new primary awaits its label, so that clients are served between two moves.
+// onceRouted delays a rule while a new primary awaits its label, so that clients are served between two switchovers.
 func onceRouted(rule func(*plan.Plan) bool) func(*plan.Plan) bool {
 	return func(p *plan.Plan) bool { return !p.PrimaryUnlabeled() && rule(p) }
 }

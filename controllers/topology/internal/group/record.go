@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// dataReplaced reports whether the data that an instance was judged by is gone.
+// dataReplaced reports whether the data on which an instance's verdict was based is gone.
 func dataReplaced(view *plan.View, i *snapshot.Instance) bool {
 	if view.Discarded(i) {
 		return true
@@ -67,8 +67,9 @@ func brokenProblem(view *plan.View, name string) string {
 	return "cannot catch up with the group (see status.replicationErrorByInstance); if this persists, " + reinit
 }
 
-// trackPrimary records since when the primary has been healthy, failing or unrouted. An agreed view ends the failure
-// for package quorum, but its primary may still be unable to write: failing is the timer from before that.
+// trackPrimary records since when the primary has been healthy, failing or unrouted. Package quorum clears the failure
+// timer on an agreed view, but that view's primary may still be unable to write. failing is the timer's value before it
+// was cleared.
 func trackPrimary(p *plan.Plan, failing *metav1.MicroTime) {
 	st := p.Status
 	if st.CurrentPrimary == "" || p.Hibernated() || p.Pending() != nil && pendingSwitchover(p.View) == nil {

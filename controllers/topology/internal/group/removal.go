@@ -8,11 +8,11 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// disruptionBlocker says why the group cannot spare an instance now; empty when it can. size is how many instances the
-// Cluster is to have afterwards.
+// disruptionBlocker returns why an instance must not leave the group now; empty if it may. size is the number of
+// instances that the Cluster will have afterwards.
 //
-// A member that leaves shrinks the view, so the group would survive with fewer. But from three instances on, the user
-// expects every commit to be on a majority of them.
+// A member that leaves shrinks the view, so the group would survive with fewer. But with three or more instances, the
+// user expects every commit to be on a majority of them.
 func disruptionBlocker(view *plan.View, name string, size int) string {
 	if outside(view, name) {
 		return ""
@@ -42,7 +42,8 @@ func disruptionBlocker(view *plan.View, name string, size int) string {
 // removal returns the next step of a scale-down to size instances. told is set once the instance was asked to leave.
 func removal(p *plan.Plan, name string, size int, told bool) plan.Removal {
 	i, inView := p.Instance(name), Agreed(p.View).Member(name) != nil
-	// An admitted instance may be joining at this moment. A running one is unlisted once it has seen the order.
+	// An admitted instance may be joining right now. A running one is removed from the list once it has seen the
+	// instruction to leave.
 	mayJoin := p.Status.GroupReplication.Admits(name) && (!told || i.Running() && i.Joined() && !p.Diverged(name))
 	if !inView && !mayJoin {
 		return plan.Remove

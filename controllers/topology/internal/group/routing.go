@@ -13,12 +13,12 @@ import (
 // electionTime is how long the group may take to notice a lost primary and elect another.
 const electionTime = 10 * time.Second
 
-// route is the role and routability that an instance should show.
+// route returns the role and routable labels that an instance should have.
 func route(p *plan.Plan, i *snapshot.Instance) (role string, routable bool) {
 	isPrimary := i.Name == p.Status.CurrentPrimary
 	switch {
 	case isPrimary && (p.Fenced(i.Name) || failure(p.View, i) != ""):
-		// At once, so that kube-proxy is ready for the next change when the group has elected.
+		// Remove the labels at once, so that kube-proxy is ready for the next change when the group has elected.
 		return "", false
 	case isPrimary:
 		return routePrimary(p, i)

@@ -12,7 +12,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 )
 
-// startSwitchover writes the transition. A manager then asks the group for the change, and the mirror ends it.
+// startSwitchover writes the transition. A manager then asks the group for the change. The transition ends when package
+// quorum mirrors the new primary.
 func startSwitchover(p *plan.Plan, cause api.TransitionCause, to, why string) {
 	p.StartTransition(api.TransitionSwitchover, cause, to, why)
 	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s (%s)", p.Status.CurrentPrimary, to, why)

@@ -19,7 +19,7 @@ import (
 // retryPause is the pause before an urgent switchover is tried again with the same instances.
 const retryPause = 15 * time.Second
 
-// TargetBlocker says why a requested switchover to an instance is refused; empty if it is accepted.
+// TargetBlocker returns why a requested switchover to an instance is refused; empty if it is accepted.
 func TargetBlocker(view *plan.View, name string) string {
 	if why := switchoverBlocker(view, name); why != "" {
 		return why
@@ -30,7 +30,7 @@ func TargetBlocker(view *plan.View, name string) string {
 	return ""
 }
 
-// switchoverBlocker says why the group would not make an instance its primary; empty if it would.
+// switchoverBlocker returns why the group would not make an instance its primary; empty if it would.
 func switchoverBlocker(view *plan.View, name string) string {
 	i := view.Instance(name)
 	if why := targetUnavailable(view, name); why != "" {
@@ -89,7 +89,7 @@ func lastOfItsVersion(view *plan.View) bool {
 	return own != nil && len(rest) > 0 && !slices.ContainsFunc(rest, func(m protocol.GroupMember) bool { return !newer(m, *own) })
 }
 
-// targets are the secondaries that could take over and that may accepts, the best first.
+// targets returns the secondaries that could take over and pass the filter may, best first.
 func targets(view *plan.View, may func(*snapshot.Instance) bool) []string {
 	all := view.Names(func(i *snapshot.Instance) bool {
 		return i.Name != view.Status.CurrentPrimary && switchoverBlocker(view, i.Name) == "" && may(i)

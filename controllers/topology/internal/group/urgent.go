@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// failureTimeout is how long a primary that the group keeps may be of no use to clients before the operator acts.
+// failureTimeout is how long the operator tolerates a primary that the group keeps but clients cannot use.
 const failureTimeout = 15 * time.Second
 
 // primaryStopping switches over before the primary leaves the group.
@@ -53,7 +53,7 @@ func primaryUnroutable(p *plan.Plan) bool {
 	if since == nil || !elapsed(p, since.Time, failureTimeout) {
 		return false
 	}
-	// A sidecar that fails here may fail everywhere, and must not chase the role from Pod to Pod.
+	// A sidecar that fails here may fail in every Pod, and must not cause one switchover after another.
 	bySidecar := p.Primary().Pod.TroubleReason == api.ReasonSidecarNotReady
 	to := urgentTarget(p, func(i *snapshot.Instance) bool { return i.Pod.Ready && (!bySidecar || !i.Pod.SidecarUnstable) })
 	if to == "" {
@@ -91,7 +91,7 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	return true
 }
 
-// coolsDown reports whether the failover cooldown keeps the operator from replacing the primary, and says so.
+// coolsDown reports whether the failover cooldown blocks replacing the primary, and adds that to the status.
 func coolsDown(p *plan.Plan) bool {
 	c := primary.FailoverCooldown(p)
 	if c.Active() {

@@ -23,7 +23,7 @@ const (
 	StorageFailed
 	// Opening means that its server runs but is not writable yet.
 	Opening
-	// Unreachable means that it does not answer the operator, which proves nothing yet.
+	// Unreachable means that the operator cannot reach it, which does not prove a failure.
 	Unreachable
 	// Fencing means that it is fenced and its server is about to stop.
 	Fencing
@@ -231,7 +231,7 @@ func HeardBy(view *plan.View, primary string) string {
 	return ""
 }
 
-// String is the state in a word.
+// String returns the state's display name.
 func (s State) String() string {
 	return [...]string{Unknown: "unknown", Healthy: "healthy", StorageFailed: "cannot write", Opening: "not writable yet", Unreachable: "unreachable", Fencing: "fenced", Failed: "failed"}[s]
 }

@@ -80,7 +80,7 @@ func RetriesFail(i *snapshot.Instance) bool {
 	return i.Report.Server.FailedStarts >= CrashLoop
 }
 
-// loginRefused follows "the server".
+// loginRefused completes a message that begins with "the server".
 const loginRefused = "denies its manager's login (" + api.AccountControl + ")"
 
 // CorrectParameters is the remedy for an option that mysqld rejects.

@@ -33,7 +33,7 @@ func Percent(pr *protocol.Provision) int32 {
 	return pr.Percent / 10 * 10
 }
 
-// Progress describes how far an instance's provisioning has come.
+// Progress describes the progress of an instance's provisioning.
 func Progress(name string, i *snapshot.Instance) string {
 	switch {
 	case i == nil || i.Pod == nil:

@@ -11,8 +11,8 @@ import (
 // resizePoll is how soon the timeout of an offline expansion is noticed. Its completion wakes the reconciler.
 const resizePoll = 5 * time.Second
 
-// awaitsExpansion reports whether an instance's Pod is not recreated yet, because a volume is being expanded offline.
-// It never keeps away an instance that a failover or another missing instance may need.
+// awaitsExpansion reports whether an instance's Pod must not be recreated yet, because a volume is being expanded
+// offline. It never delays an instance that a failover or another missing instance may need.
 func awaitsExpansion(p *plan.Plan, i *snapshot.Instance) bool {
 	n := slices.IndexFunc(i.Volumes, func(v snapshot.Volume) bool { return v.Expanding })
 	if n < 0 || p.Pending() != nil {

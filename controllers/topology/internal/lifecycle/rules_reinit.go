@@ -20,7 +20,7 @@ type ReinitRule struct {
 	Name, Does string
 	// Refuses is set if the request is removed. Otherwise it waits.
 	Refuses bool
-	// keeps returns the message for this instance; empty when the rule does not apply.
+	// keeps returns the message for this instance; empty if the rule does not apply.
 	keeps func(p *plan.Plan, name string) string
 }
 
@@ -136,7 +136,7 @@ func sourceProblem(p *plan.Plan) string {
 // for a new instance.
 func OtherSeries(p *plan.Plan, name string) string {
 	if r := p.Status.Rollout; r != nil && !slices.Contains(r.Instances, name) {
-		name = "" // an instance of a reverted upgrade is re-cloned with the stable revision, as a new one is
+		name = "" // after a reverted upgrade it is re-cloned with the stable revision, like a new instance
 	}
 	image := p.Cluster.ForInstance(name).Spec.ImageName
 	next, unknown := flavor.ForImage(image)
@@ -196,7 +196,7 @@ func anotherIsAway(p *plan.Plan, name string) string {
 	if !this.Receiving {
 		return ""
 	}
-	// One whose applier has stopped may be the only one that acknowledges.
+	// A replica whose applier has stopped may be the only acker.
 	follows := func(r plan.Replica) bool { return r.Following || !this.Following && r.Receiving }
 	var away []string
 	for _, other := range p.Status.InstanceNames {

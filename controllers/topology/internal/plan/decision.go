@@ -28,7 +28,7 @@ type Decision struct {
 	Actions []Action
 	// Events announce the changes in Status.
 	Events []Event
-	// Logs are lines of the log whose message is a contract.
+	// Logs are log lines whose messages are stable API.
 	Logs []Log
 	// Promoted is the promotion that this decision completes; nil for none.
 	Promoted *Promotion
@@ -36,22 +36,22 @@ type Decision struct {
 	Risk Risk
 	// Brake is the remaining failover cooldown, failoverPolicy.minTimeBetweenFailovers.
 	Brake time.Duration
-	// Recheck is when to look again although nothing happened; zero for never.
+	// Recheck is when to reconcile again if no event arrives; zero for never.
 	Recheck time.Duration
 }
 
 // Risk is the possible data loss that the verdict of an election reports.
 type Risk struct {
-	// UnreadAckers is set when an acknowledged commit may exist only on instances that do not answer.
+	// UnreadAckers is set when an acknowledged commit may exist only on unreachable instances.
 	UnreadAckers bool
 	// Unacknowledged is set when the primary's last commits did not wait for an instance's acknowledgement.
 	Unacknowledged bool
 }
 
-// Soon is how long to wait before looking again when what was read turned out to be stale.
+// Soon is how long to wait before retrying after a stale read.
 const Soon = 100 * time.Millisecond
 
-// ActionKind names a thing that the operator does.
+// ActionKind is the kind of an Action.
 type ActionKind string
 
 // The kinds of action.
@@ -76,7 +76,7 @@ const (
 	ClearGroupRecover ActionKind = "clear group-recover"
 )
 
-// Action is one thing to do. It may be repeated.
+// Action is one idempotent change.
 type Action struct {
 	Kind     ActionKind
 	Instance string
@@ -89,14 +89,16 @@ type Action struct {
 	// Volume and VolumeUID are the target of DeleteVolume and DeleteUnbound. Another PVC of the same name is left
 	// alone.
 	Volume, VolumeUID string
-	// Role and Routable are what LabelPod sets, in a Generation of the primary; an empty role removes the label. Seen is the
-	// generation in which the Pod's labels were last written, as it was read: they are left alone if that has changed.
+	// Role and Routable are the labels that LabelPod sets for the primary's Generation. An empty role removes the
+	// label. Seen is the generation that the Pod's labels had when they were read. LabelPod does nothing if that has
+	// changed.
 	Role             string
 	Routable         bool
 	Generation, Seen int64
 	// Record is what RecordFailover writes into the Cluster's annotations; nil removes it.
 	Record *FailoverRecord
-	// Value is the annotation that is cleared, or that RewriteReinit replaces by Next; by nothing when that is empty.
+	// Value is the annotation value to clear, or that RewriteReinit replaces with Next. An empty Next removes the
+	// annotation.
 	Value, Next string
 	// Why is the cause, for the user.
 	Why string
@@ -104,7 +106,7 @@ type Action struct {
 	Done *Event
 }
 
-// Promotion is a change of primary that was completed.
+// Promotion is a completed change of primary.
 type Promotion struct {
 	Cause api.TransitionCause
 	// Took runs from the first observation of the failure, or from the start of a planned transition, until the
@@ -112,10 +114,10 @@ type Promotion struct {
 	Took time.Duration
 }
 
-// Log is a line of the log.
+// Log is a log line.
 type Log struct {
 	Message string
-	// Fields are names and values in turn.
+	// Fields are alternating keys and values.
 	Fields []any
 }
 
@@ -129,13 +131,13 @@ type Event struct {
 // FailoverRecord records the last automatic promotion. It is stored in both the status and the annotations, because
 // these are separate writes and either can fail alone.
 type FailoverRecord struct {
-	// At has the precision of a second, in which both copies are written.
+	// At is truncated to seconds, the precision of both copies.
 	At         time.Time
 	Target     string
 	Generation int64
 }
 
-// Annotations are the record as the Cluster carries it; every value is nil when there is none.
+// Annotations returns the record as Cluster annotations. For a nil record, every value is nil.
 func (r *FailoverRecord) Annotations() map[string]*string {
 	all := map[string]*string{api.AnnotationLastFailover: nil, api.AnnotationLastFailoverTarget: nil, api.AnnotationLastFailoverGeneration: nil}
 	if r != nil {
@@ -146,7 +148,7 @@ func (r *FailoverRecord) Annotations() map[string]*string {
 	return all
 }
 
-// String is what is done and why, in a sentence.
+// String describes the action and its cause.
 func (a Action) String() string {
 	text := string(a.Kind)
 	switch a.Kind {
@@ -171,5 +173,5 @@ func orNone(role string) string {
 	return role
 }
 
-// PollInterval is how soon to check again for what no event announces, such as a replica that has caught up.
+// PollInterval is how often to poll for a change that triggers no event, such as a replica catching up.
 const PollInterval = 5 * time.Second

@@ -23,7 +23,7 @@ type Plan struct {
 	// Outcome becomes the phase and the conditions.
 	Outcome Outcome
 	// RecordFailover updates the annotations that record the last failover. ClearAcceptLoss and ClearGroupRecover
-	// remove an annotation that was answered. They follow all other actions.
+	// remove a request annotation that was handled. They run after all other actions.
 	RecordFailover, ClearAcceptLoss, ClearGroupRecover *Action
 	// Note is a remark on a healthy primary. Waiting describes instances that wait to be removed, re-cloned or restarted.
 	Note, Waiting string
@@ -54,7 +54,7 @@ type Outcome struct {
 	Blocked bool
 	// Creating is set while instances are being created in a Cluster that already works.
 	Creating bool
-	// Keep leaves phase and conditions as they are: nothing is known yet.
+	// Keep leaves the phase and conditions unchanged, because nothing is known yet.
 	Keep bool
 }
 
@@ -79,7 +79,7 @@ func (p *Plan) Warn(reason, format string, args ...any) {
 	p.Decision.Events = append(p.Decision.Events, Event{Warning: true, Reason: reason, Message: fmt.Sprintf(format, args...)})
 }
 
-// OnDone is the event of an action that is done.
+// OnDone returns the event to emit when an action succeeds.
 func OnDone(reason, format string, args ...any) *Event {
 	return &Event{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
@@ -90,7 +90,7 @@ func (p *Plan) Act(a Action) {
 	p.Disrupted = p.Disrupted || a.Kind == DeletePod || a.Kind == DeleteVolume
 }
 
-// Recheck asks to look again after d at the latest.
+// Recheck requests another pass after d at the latest.
 func (p *Plan) Recheck(d time.Duration) {
 	d = max(d, 50*time.Millisecond)
 	if p.Decision.Recheck == 0 || d < p.Decision.Recheck {
@@ -149,7 +149,8 @@ func (p *Plan) SetCondition(kind string, is bool, reason, message string) {
 	})
 }
 
-// RemoveCondition takes one out of the status. meta.RemoveStatusCondition would copy the list in every pass, also where it is not there.
+// RemoveCondition removes a condition from the status. meta.RemoveStatusCondition would copy the list in every pass,
+// even if the condition is absent.
 func (p *Plan) RemoveCondition(kind string) {
 	p.Status.Conditions = slices.DeleteFunc(p.Status.Conditions, func(c metav1.Condition) bool { return c.Type == kind })
 }

@@ -1,6 +1,6 @@
 package plan
 
-// Judge is what the code that all replication modes share knows about replication. Its answers follow the plan, so they
+// Judge gives the code shared by all replication modes its view of replication. It reads the plan, so its results
 // reflect the steps that have already run.
 type Judge interface {
 	Standing(instance string) Standing
@@ -9,7 +9,7 @@ type Judge interface {
 	ScaleUpBlocker() string
 	// BlockedWrites is why commits on a writable primary hang, with a condition's reason; empty when they complete.
 	BlockedWrites() (reason, text string)
-	// DisruptionBlocker is why the other instances cannot spare this one now; empty when they can.
+	// DisruptionBlocker is why this instance must not be disrupted now; empty if it may be.
 	DisruptionBlocker(instance string) string
 	Traits() Traits
 }
@@ -18,10 +18,10 @@ type Judge interface {
 type Traits struct {
 	// Quorum is set if commits need a majority of the instances, so that they leave strictly one after another.
 	Quorum bool
-	// Leaving follows the name of an instance that a scale-down is removing.
+	// Leaving is the text that follows an instance's name in the message about its removal by a scale-down.
 	Leaving string
-	// Asleep, Awake and Waking say what becomes of the primary role when hibernation starts, when it ends, and until
-	// there is a primary again.
+	// Asleep, Awake and Waking are message texts about the primary role: when hibernation starts, when it ends, and
+	// until there is a primary again.
 	Asleep, Awake, Waking string
 }
 
@@ -36,15 +36,15 @@ type Standing interface {
 	Problem() string
 	// Removal is the next step of removing it while the replicas in stay remain. leaving is set after the step Leave.
 	Removal(stay []string, leaving bool) Removal
-	// Handover is why no replica can take over from it, the primary, for a restart; empty when one can.
+	// Handover is why the primary cannot switch over to a replica before a restart; empty if it can.
 	Handover() string
-	// Indispensable is why its data must not be discarded while it serves; empty when they may.
+	// Indispensable is why its data must not be discarded while it is in service; empty if it may be.
 	Indispensable() string
 	// OutageWarning is the effect of its absence on commits, to append to a message; empty for none.
 	OutageWarning() string
 }
 
-// Replica is how well an instance replicates.
+// Replica is an instance's replication state.
 type Replica struct {
 	// Receiving is set while it is in service and receives from the primary, Following while it also applies.
 	Receiving, Following bool
@@ -68,7 +68,7 @@ type Replica struct {
 type PrimaryStanding struct {
 	// Problem is why it is not healthy; empty when it is.
 	Problem string
-	// Failed is set on evidence that it cannot serve, Unreachable when it only does not answer the operator.
+	// Failed is set on evidence that it cannot serve. Unreachable is set if the operator merely cannot reach it.
 	Failed, Unreachable bool
 	// AcksMissing is set while its commits wait for acknowledgements.
 	AcksMissing bool

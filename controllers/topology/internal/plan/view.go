@@ -58,7 +58,7 @@ func (view *View) MaxSwitchoverDelay() time.Duration {
 	return time.Duration(view.Cluster.Spec.MaxSwitchoverDelay) * time.Second
 }
 
-// HadReason reports whether the status already gives this reason, so that an event about it would be a repetition.
+// HadReason reports whether the stored Ready condition already has this reason, so that an event would be a duplicate.
 func (view *View) HadReason(reason string) bool {
 	c := meta.FindStatusCondition(view.Cluster.Status.Conditions, api.ConditionReady)
 	return c != nil && c.Reason == reason
@@ -135,7 +135,7 @@ func (view *View) Diverged(name string) bool {
 	return slices.Contains(view.Status.DivergedInstances, name)
 }
 
-// Names lists the instances that fulfil a condition.
+// Names lists the instances that match a predicate.
 func (view *View) Names(is func(*snapshot.Instance) bool) []string {
 	var out []string
 	for n := range view.Snapshot.Instances {
@@ -146,7 +146,7 @@ func (view *View) Names(is func(*snapshot.Instance) bool) []string {
 	return out
 }
 
-// LastRecorded is the executed set recorded of an instance; empty when none is or it cannot be read.
+// LastRecorded is an instance's executed GTID set from the status; empty if there is none or it cannot be parsed.
 func (view *View) LastRecorded(name string) gtid.Set {
 	s, err := view.Snapshot.Timeline.Parse(view.Status.GTIDExecutedByInstance[name])
 	if err != nil {

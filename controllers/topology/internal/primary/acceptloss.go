@@ -93,7 +93,7 @@ func needless(p *plan.Plan, v health.Verdict) string {
 func unsettled(p *plan.Plan, v health.Verdict) string {
 	switch t := p.Pending(); {
 	case v.State != health.Failed && (v.State != health.StorageFailed || health.TimeLeft(p.View) > 0):
-		// It may be alive. It will come back, or be known to have failed.
+		// It may be alive. It will either come back or be confirmed as failed.
 		return plan.WithCause("the primary "+p.Status.CurrentPrimary+" is not known to have failed", v.Why)
 	case t != nil && p.Snapshot.Lease.HeldBy(t.To):
 		// The instance being promoted either finishes or is forced to release the lease.
@@ -116,7 +116,8 @@ func whoMayWrite(p *plan.Plan) string {
 	return ""
 }
 
-// answer removes the annotation and, unless there is a problem, starts the promotion. It reports whether it did.
+// answer removes the annotation and, unless there is a problem, starts the promotion. It reports whether the promotion
+// started.
 func answer(p *plan.Plan, text, to string, accepted gtid.Set, problem string) bool {
 	if problem != "" {
 		RefuseLoss(p, text, problem)
@@ -127,7 +128,7 @@ func answer(p *plan.Plan, text, to string, accepted gtid.Set, problem string) bo
 	return true
 }
 
-// RefuseLoss removes the accept-loss annotation with this value, and says why.
+// RefuseLoss removes the accept-loss annotation with this value, and emits an event with the reason.
 func RefuseLoss(p *plan.Plan, text, why string) {
 	ClearAcceptance(p, text)
 	p.Warn(api.EventAcceptLossRefused, "the annotation %s=%s was refused: %s", api.AnnotationAcceptLoss, text, why)
@@ -138,7 +139,7 @@ func ClearAcceptance(p *plan.Plan, text string) {
 	p.ClearAcceptLoss = &plan.Action{Kind: plan.ClearAcceptLoss, Instance: p.Cluster.Name, Value: text, Why: "the request was handled"}
 }
 
-// ReadAcceptance reads "<instance>=<GTID set>".
+// ReadAcceptance parses "<instance>=<GTID set>".
 func ReadAcceptance(p *plan.Plan, text string) (to string, accepted gtid.Set, problem string) {
 	to, loss, ok := strings.Cut(text, "=")
 	to = strings.TrimSpace(to)

@@ -145,8 +145,8 @@ func adoptedPrimary(p *plan.Plan, recorded string) (to, problem string) {
 	return "", problem
 }
 
-// adoptedHeld is what an instance holds, in a form that is equal for equal positions. The timeline was lost with the
-// status, so positions that end on different servers contain none of each other.
+// adoptedHeld returns an instance's transactions, in a form that is equal for equal positions. The timeline was lost
+// with the status, so of two positions that end on different servers, neither contains the other.
 func adoptedHeld(p *plan.Plan, name string) gtid.Set {
 	return p.Snapshot.Timeline.Resolve(p.Instance(name).Report.MySQL.Held().Position())
 }

@@ -73,7 +73,7 @@ func RefuseBootstrap(p *plan.Plan, format string, args ...any) {
 	p.Block(api.ReasonBootstrapRefused, format, args...)
 }
 
-// NoPrimaryYet names the first instance once everything that it needs is there.
+// NoPrimaryYet names the first instance once everything that it needs exists.
 func NoPrimaryYet(p *plan.Plan) bool {
 	if p.Status.CurrentPrimary != "" || p.Pending() != nil {
 		return false

@@ -16,7 +16,7 @@ import (
 type Cooldown struct {
 	// Left is the remaining cooldown; 0 when there is none.
 	Left time.Duration
-	// until is when that ends.
+	// until is when the cooldown ends.
 	until time.Time
 	// problem is why the last failover is unknown, which blocks every automatic change; empty when it is known.
 	problem string
@@ -71,7 +71,7 @@ func cooldownSettings(p *plan.Plan) (least, window time.Duration) {
 	return max(f.MinTimeBetweenFailovers.Duration, 0), max(window, 0)
 }
 
-// settledAt is when the last failover had settled, or will have if the primary stays healthy.
+// settledAt is when the last failover settled, or will settle if the primary stays healthy.
 func settledAt(p *plan.Plan, window time.Duration) time.Time {
 	if s := p.Status.LastFailoverSettled; s != nil && !s.Time.Before(p.LastFailover.At) {
 		return s.Time
@@ -147,7 +147,7 @@ func (c Cooldown) String() string {
 	return fmt.Sprintf("blocked until %s by failoverPolicy.minTimeBetweenFailovers", CeilSecond(c.until).UTC().Format(time.RFC3339))
 }
 
-// CeilSecond is the next full second.
+// CeilSecond rounds up to a whole second.
 func CeilSecond(t time.Time) time.Time {
 	if down := t.Truncate(time.Second); down.Before(t) {
 		return down.Add(time.Second)

@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// primaryFailed replaces a primary that has failed: evidence, then the delay, then the lease, then fresh
-// facts, then the election.
+// primaryFailed replaces a failed primary. In order, it checks the evidence, waits for the delay, waits for the lease,
+// queries every instance again, and holds the election.
 func primaryFailed(p *plan.Plan) bool {
 	if p.Pending() != nil {
 		return false

@@ -104,7 +104,7 @@ func statusCopy(p *plan.Plan) recordCopy {
 	return m
 }
 
-// annotationCopy reads the annotations' copy.
+// annotationCopy reads the copy in the annotations.
 func annotationCopy(p *plan.Plan) recordCopy {
 	m := recordCopy{where: "the annotations"}
 	at, hasAt := p.Cluster.Annotations[api.AnnotationLastFailover]

@@ -105,7 +105,7 @@ func primaryUnreachable(p *plan.Plan) bool {
 	}
 	i := p.Primary()
 	if to := p.RequestedPrimary(); to != "" && p.Snapshot.Lease.HeldBy(i.Name) && election.TargetBlocker(p.View, to) == "" && RequestMayStart(p) {
-		// It reads the Cluster, and can hand over.
+		// It can read the Cluster, so it can hand over.
 		return false
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
@@ -119,8 +119,8 @@ func primaryUnreachable(p *plan.Plan) bool {
 	return true
 }
 
-// OpeningQuietPeriod is how long the status omits the steps by which a primary becomes writable. Each step would be one
-// more status write, just when a status write stands between clients and their primary.
+// OpeningQuietPeriod is how long the status omits the steps by which a primary becomes writable. Each step would add a
+// status write, at a time when status writes delay clients.
 const OpeningQuietPeriod = 3 * time.Second
 
 // primaryOpening waits for a newly promoted or resuming primary to become writable.

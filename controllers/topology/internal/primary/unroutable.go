@@ -54,7 +54,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 		p.Recheck(left)
 		return false
 	}
-	// A sidecar that fails here may fail everywhere, and must not chase the role from Pod to Pod.
+	// A sidecar that fails here may fail in every Pod, and must not cause one switchover after another.
 	bySidecar := i.Pod.TroubleReason == api.ReasonSidecarNotReady
 	to := election.BestReplica(p.View, func(i *snapshot.Instance) bool { return i.Pod.Ready && (!bySidecar || !i.Pod.SidecarUnstable) })
 	if to == "" {

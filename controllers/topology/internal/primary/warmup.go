@@ -24,7 +24,7 @@ func WarmUpWait(p *plan.Plan, blocker func(*plan.View, string) string) string {
 		strings.Join(successors, " or "), protocol.MaxWarmUp.Minutes())
 }
 
-// readyToSucceed is MayTakeOver without the buffer pool.
+// readyToSucceed is MayTakeOver without the buffer pool check.
 func readyToSucceed(p *plan.Plan, i *snapshot.Instance) bool {
 	return i.Pod.Ready && (!lifecycle.UpdatesPrimary(p) || !i.Pod.Behind)
 }

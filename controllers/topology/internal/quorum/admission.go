@@ -85,7 +85,7 @@ func mayJoin(p *plan.Plan, name string) bool {
 		!p.Discarding(name) && !p.Fenced(name) && !p.Diverged(name) && !excluded(p.View, name)
 }
 
-// joining reports whether an admitted instance is on its way into the group. One that fails to join holds up no other.
+// joining reports whether an admitted instance is joining the group. One that fails to join does not block others.
 func joining(p *plan.Plan, v View, name string) bool {
 	if m := v.Member(name); m != nil {
 		return m.State == api.MemberRecovering

@@ -30,7 +30,7 @@ func narrowExclusions(p *plan.Plan, base gtid.Set) {
 	}
 }
 
-// common is the history that an excluded instance shares with the group. An unreadable record proves none.
+// common is the history that an excluded instance shares with the group; empty if the record cannot be parsed.
 func common(e *api.ExcludedMember) gtid.Set {
 	set, err := gtid.Parse(e.GTIDSet)
 	if err != nil {

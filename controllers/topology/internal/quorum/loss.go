@@ -83,7 +83,8 @@ func lossOf(answers tally, c choice) election.Loss {
 	return l
 }
 
-// refuseLoss removes the annotation and says why, unless the stored status shows that it was followed.
+// refuseLoss removes the annotation. It emits an event with the reason, unless the stored status shows that the request
+// was carried out.
 func refuseLoss(p *plan.Plan, text, why string) {
 	to, _, _ := primary.ReadAcceptance(p, text)
 	if t := pendingBootstrap(p.Stored()); t != nil && t.Cause == api.CauseAcceptedLoss && t.To != "" && t.To == to {

@@ -9,8 +9,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// Observe records the group in the status: its view and primary, and who is admitted, excluded or diverged. It runs
-// before the rules.
+// Observe records the group in the status: its view and primary, and which instances are admitted, excluded or
+// diverged. It runs before the rules.
 func Observe(p *plan.Plan) {
 	if p.Status.GroupReplication == nil {
 		p.Status.GroupReplication = &api.GroupReplicationStatus{}
@@ -52,7 +52,7 @@ func dropTransition(p *plan.Plan) {
 	}
 }
 
-// recordView records an agreed view, but for its ID: mirror compares that first.
+// recordView records an agreed view, except for its ID, which mirror must compare first.
 func recordView(p *plan.Plan, v View) {
 	g := p.Status.GroupReplication
 	g.HasQuorum, g.Bootstrapped, g.PrimaryMember, g.Members = true, true, v.Primary, nil

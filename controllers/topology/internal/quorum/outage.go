@@ -105,7 +105,7 @@ func keepOutcome(p *plan.Plan) {
 	p.Recheck(time.Second)
 }
 
-// unordered names the primary of a group that is not the recorded one and was not ordered; empty for none.
+// unordered names the primary of a group that is neither the recorded one nor started by the operator; empty for none.
 func unordered(p *plan.Plan) string {
 	for n := range p.Snapshot.Instances {
 		if v, ok := ledBy(p.View, &p.Snapshot.Instances[n]); ok && !sameGroup(v.ID, recordedView(p.View)) {

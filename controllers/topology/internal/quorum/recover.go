@@ -27,7 +27,7 @@ func requested(p *plan.Plan) bool {
 	return recovery || loss
 }
 
-// choiceWithout returns who would start the group without the awaited instances, or why no instance could.
+// choiceWithout returns which instance would start the group without the awaited ones, or why none could.
 func choiceWithout(p *plan.Plan, answers tally) (c choice, problem string) {
 	to, problem := answers.candidate()
 	if to != "" {
@@ -126,7 +126,7 @@ func restartWithLoss(p *plan.Plan, answers tally, c choice) {
 	setTarget(p, c.to, c.base, "a loss was accepted")
 }
 
-// RefuseRequests removes the requests that no rule has followed, in any replication mode. It runs after the rules.
+// RefuseRequests removes the requests that no rule has carried out, in any replication mode. It runs after the rules.
 func RefuseRequests(p *plan.Plan) {
 	if text, there := p.Cluster.Annotations[api.AnnotationGroupRecover]; there && p.ClearGroupRecover == nil && !p.Outcome.Keep {
 		refuseRecover(p, text, notWaiting(p))
@@ -153,8 +153,8 @@ func notWaiting(p *plan.Plan) string {
 	return "the group is not waiting for any instance"
 }
 
-// refuseRecover removes the annotation and says why. It says nothing about a request that was followed by an operator
-// that stopped before it could remove it.
+// refuseRecover removes the annotation and emits an event with the reason. There is no event if an earlier operator
+// carried out the request and stopped before it could remove the annotation.
 func refuseRecover(p *plan.Plan, text, why string) {
 	clearRecover(p, text)
 	attempt, without, err := api.ParseGroupRecover(text)

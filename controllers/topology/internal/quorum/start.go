@@ -30,7 +30,7 @@ func restoreMembers(p *plan.Plan) bool {
 	return true
 }
 
-// inherit makes members of the instances that have volumes, once no adoption is left to commit.
+// inherit adds the instances that have volumes as members, once no adoption is left to commit.
 func inherit(p *plan.Plan) bool { return p.Snapshot.Adoption == nil && primary.Inherit(p) }
 
 // StatusLost is the rule for a status without a primary when the Cluster had data. A running group was mirrored by

@@ -56,8 +56,8 @@ func stopped(view *plan.View, name string) (held gtid.Set, ok bool) {
 	return a.Held, a.Outcome == protocol.BootstrapStopped && !i.Report.Group().Joined() && !i.Stopping() && !view.Fenced(name)
 }
 
-// strays are the transactions that a server wrote outside the group: they have its own UUID, and no other has them. The
-// only instance that answers has none, since there is nothing to compare with.
+// strays returns the transactions that a server wrote outside the group: they have its own UUID, and no other instance
+// has them. If only one instance answered, it has none, since there is nothing to compare with.
 func (t tally) strays(name string) gtid.Set {
 	if len(t.answered) < 2 {
 		return gtid.Set{}
@@ -74,7 +74,7 @@ func (t tally) strays(name string) gtid.Set {
 	return own
 }
 
-// needed is all that the answers hold, but for errant transactions.
+// needed is the union of the reported GTID sets, without errant transactions.
 func (t tally) needed() gtid.Set {
 	var all gtid.Set
 	for name, held := range t.held {

@@ -18,8 +18,8 @@ type View struct {
 	*protocol.Group
 }
 
-// Agreed returns the view to believe: a majority of its members, the primary among them, report it with the same
-// primary. After Observe, its primary is status.currentPrimary unless the Cluster is hibernated or has lost its status.
+// Agreed returns the view to trust: a majority of its members, including the primary, report it with the same primary.
+// After Observe, its primary is status.currentPrimary unless the Cluster is hibernated or has lost its status.
 func Agreed(view *plan.View) (View, bool) {
 	var best View
 	recorded := recordedView(view)
@@ -50,7 +50,7 @@ func ledBy(view *plan.View, i *snapshot.Instance) (View, bool) {
 	return View{ID: g.View, Primary: i.Name, Group: g}, 2*votes > len(g.Members)
 }
 
-// credible rules out the views of the past, and those of a group that should not exist.
+// credible rejects stale views, and those of a group that should not exist.
 func credible(view *plan.View, v View) bool {
 	recorded := recordedView(view)
 	switch t := pendingBootstrap(view); {
@@ -61,8 +61,8 @@ func credible(view *plan.View, v View) bool {
 	case recorded == "" || sameGroup(v.ID, recorded):
 		return true
 	}
-	// The status knows of no such bootstrap: it was restored from a backup, or the user ran one by hand. The group must
-	// meet the conditions of an ordered one.
+	// The status has no record of this bootstrap: it was restored from a backup, or the user ran one by hand. The group
+	// must meet the same conditions as one that the operator starts.
 	held := view.Instance(v.Primary).Report.MySQL.Held()
 	return !slices.ContainsFunc(voters(view), func(name string) bool {
 		i := view.Instance(name)
@@ -71,7 +71,7 @@ func credible(view *plan.View, v View) bool {
 	})
 }
 
-// groupOf is what an instance's running server says of this Cluster's group; nil if it says nothing.
+// groupOf is what an instance's running server reports about this Cluster's group; nil if it reports nothing.
 func groupOf(view *plan.View, i *snapshot.Instance) *protocol.Group {
 	if !i.Running() || !i.Joined() {
 		return nil
@@ -125,7 +125,8 @@ func majorityAt(view *plan.View) string {
 	return ""
 }
 
-// unasked reports whether a running manager was not queried yet, as after an operator start. Its silence means nothing.
+// unasked reports whether a running manager was not queried yet, as after an operator start. Its missing report proves
+// nothing.
 func unasked(view *plan.View) bool {
 	return slices.ContainsFunc(view.Snapshot.Instances, func(i snapshot.Instance) bool {
 		return i.Pod != nil && i.Pod.Running && i.Report == nil && !i.Asked

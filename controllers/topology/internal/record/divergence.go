@@ -98,7 +98,8 @@ func reusedGTIDs(i, primary *snapshot.Instance) gtid.Set {
 	return own.Held()
 }
 
-// compareByTimeline judges an instance whose GTIDs the primary all has. On MariaDB it may be diverged all the same.
+// compareByTimeline judges an instance that holds only GTIDs which the primary has. On MariaDB it may still be
+// diverged.
 func compareByTimeline(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) *api.Divergence {
 	if mark != nil && timeline.KeepsMark(p.View, i) {
 		return mark

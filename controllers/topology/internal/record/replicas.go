@@ -95,8 +95,8 @@ func recordKnown(p *plan.Plan) {
 	p.Status.PrimaryKnows = slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return !known(name) })
 }
 
-// recordExecuted keeps the last executed set seen of every instance. That of a failed primary stays: the
-// next election measures its loss by it.
+// recordExecuted records every instance's last observed executed GTID set. A failed primary's set is kept, because the
+// next election measures its loss against it.
 func recordExecuted(p *plan.Plan) {
 	next := map[string]string{}
 	fresh := false
