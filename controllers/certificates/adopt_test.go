@@ -53,7 +53,7 @@ func TestIssuedSecretsGoAfterTheirCertificateAndThoseOfTheClusterNotBeforeIt(t *
 	b.Hide("c1-1-server-tls") // the cache is stale
 	b.reconcile(t)
 	if got := b.owners(t, "c1-ca"); !cmp.Equal(uids(got), []string{"uid-of-c1-ca", "uid-of-c1"}) || got[0].Controller != nil || got[1].Controller != nil {
-		t.Errorf("owners of the authority: %v", got)
+		t.Errorf("owners of the CA: %v", got)
 	}
 	if got := b.owners(t, "c1-client-tls"); !cmp.Equal(uids(got), []string{"uid-of-an-earlier-c1", "uid-of-c1-client-tls", "uid-of-c1"}) {
 		t.Errorf("owners of a Secret that was left by an earlier Cluster: %v", got)
@@ -65,7 +65,7 @@ func TestIssuedSecretsGoAfterTheirCertificateAndThoseOfTheClusterNotBeforeIt(t *
 		}
 	}
 	if got := b.owners(t, "c1-replication-tls"); len(got) != 0 {
-		t.Errorf("a Secret without our label was taken: %v", got)
+		t.Errorf("a Secret without our label was adopted: %v", got)
 	}
 	b.Hide()
 	b.reconcile(t)

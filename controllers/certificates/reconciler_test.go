@@ -155,7 +155,7 @@ func TestAtRestCertificatesAreReadFromTheCacheAlone(t *testing.T) {
 	b.reconcile(t)
 	uncached := func(o runtime.Object) {
 		if kind, err := b.GroupVersionKindFor(o); err != nil || kind.Group == cmv1.SchemeGroupVersion.Group {
-			t.Errorf("the API server is asked for a %s (%v)", kind.Kind, err)
+			t.Errorf("a %s was read from the API server (%v)", kind.Kind, err)
 		}
 	}
 	b.r.Live = noting{from: b.Live, note: uncached}
@@ -182,7 +182,7 @@ func TestAddedDNSNameAsksForANewCertificate(t *testing.T) {
 	for _, c := range b.certificates(t) {
 		asks := strings.Contains(strings.Join(c.Spec.DNSNames, " "), "db.example.com")
 		if asks != strings.HasSuffix(c.Name, "-server-tls") {
-			t.Errorf("%s asks for %v", c.Name, c.Spec.DNSNames)
+			t.Errorf("%s requests %v", c.Name, c.Spec.DNSNames)
 		}
 	}
 }
@@ -192,14 +192,14 @@ func TestWithoutCertManagerThePersonIsToldOnceAndItIsTakenUpLater(t *testing.T) 
 	b.installed = false
 	for range 3 {
 		if result := b.reconcile(t); result.RequeueAfter < 30*time.Second {
-			t.Errorf("looks again after %s", result.RequeueAfter)
+			t.Errorf("requeues after %s", result.RequeueAfter)
 		}
 	}
 	if c := b.condition(t); c.Reason != api.ReasonCertManagerMissing || !strings.Contains(c.Message, "install cert-manager") {
 		t.Errorf("condition %+v", c)
 	}
 	if len(b.events.Events) != 1 || len(b.Taken()) != 1 {
-		t.Error("it is said more than once")
+		t.Error("the event was repeated")
 	}
 	b.installed = true
 	b.reconcile(t)
@@ -238,9 +238,9 @@ func TestIssued(t *testing.T) {
 		is   bool
 	}{
 		{"not seen yet", nil, false},
-		{"no answer", &cmv1.Certificate{}, false},
+		{"no status", &cmv1.Certificate{}, false},
 		{"issued", with(cmmeta.ConditionTrue, 2), true},
-		{"issued for what was asked before", with(cmmeta.ConditionTrue, 1), false},
+		{"issued for the previous request", with(cmmeta.ConditionTrue, 1), false},
 		{"not issued", with(cmmeta.ConditionFalse, 2), false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -258,17 +258,17 @@ func TestARenewalThatIsOverdueIsTold(t *testing.T) {
 	b.reconcile(t)
 	b.issue(t)
 	if result := b.reconcile(t); result.RequeueAfter != 65*day || b.condition(t).Status != metav1.ConditionTrue {
-		t.Errorf("80 days before the end: looks again in %s, condition %+v", result.RequeueAfter, b.condition(t))
+		t.Errorf("80 days before expiry: requeues after %s, condition %+v", result.RequeueAfter, b.condition(t))
 	}
 	b.now = end.Add(-15 * day)
 	for range 3 {
 		if result := b.reconcile(t); result.RequeueAfter != 0 {
-			t.Errorf("looks again in %s", result.RequeueAfter)
+			t.Errorf("requeues after %s", result.RequeueAfter)
 		}
 	}
 	c := b.condition(t)
 	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "c1-2-server-tls expires at 2027-03-01T12:00:00Z") {
-		t.Errorf("15 days before the end: %+v", c)
+		t.Errorf("15 days before expiry: %+v", c)
 	}
 	told := 0
 	for len(b.events.Events) > 0 {
@@ -277,6 +277,6 @@ func TestARenewalThatIsOverdueIsTold(t *testing.T) {
 		}
 	}
 	if told != 1 {
-		t.Errorf("told %d times", told)
+		t.Errorf("%d events", told)
 	}
 }

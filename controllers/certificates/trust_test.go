@@ -171,7 +171,7 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	i := newIssuer(t)
 	i.settle(t)
 	if c := i.condition(t); c.Status != metav1.ConditionTrue || i.trusts(t) != [3]int{1, 1, 1} {
-		t.Fatalf("at rest: %+v, trusted %v", c, i.trusts(t))
+		t.Fatalf("steady state: %+v, trusted %v", c, i.trusts(t))
 	}
 	i.own = pkitest.New(t, "c1 certificate authority")
 	i.put(t, "c1-ca", authorityData(i.own), nil)
@@ -191,7 +191,7 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	i.mount(t, "c1-2")
 	i.reconcile(t)
 	if c := i.condition(t); !strings.Contains(c.Message, "trust the new CA: c1-1") || i.issuing(t) != "" {
-		t.Errorf("one is silent: %+v, issuing %q", c, i.issuing(t))
+		t.Errorf("one is unreachable: %+v, issuing %q", c, i.issuing(t))
 	}
 	i.mount(t, "c1-1")
 	i.reconcile(t)
@@ -201,13 +201,13 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 	i.Taken()
 	i.reconcile(t)
 	if writes := i.Taken(); len(writes) > 1 { // the condition's text
-		t.Errorf("asked again: %v", writes)
+		t.Errorf("requested again: %v", writes)
 	}
 	i.sign(t)
 	i.mount(t, "c1-1")
 	i.reconcile(t)
 	if i.trusts(t) != [3]int{2, 2, 2} {
-		t.Errorf("c1-2 shows a certificate of the former authority: trusted %v", i.trusts(t))
+		t.Errorf("c1-2 presents a certificate of the old CA: trusted %v", i.trusts(t))
 	}
 	i.mount(t, "c1-2")
 	i.reconcile(t)
@@ -237,27 +237,27 @@ func TestThePodOfAnInstanceThatUsesFormerContentIsTouchedOnceForEachContent(t *t
 		return pod.Annotations[api.AnnotationCertificates]
 	}
 	if i.reconcile(t); content("c1-1")+content("c1-2") != "" {
-		t.Error("touched although it uses what there is")
+		t.Error("annotated although it uses the current content")
 	}
 	i.own = pkitest.New(t, "c1 certificate authority")
 	i.put(t, "c1-ca", authorityData(i.own), nil)
 	i.reconcile(t)
 	first := content("c1-1")
 	if first == "" || content("c1-2") == "" {
-		t.Error("what is trusted has changed, and nobody is touched")
+		t.Error("the trust bundle changed, but no Pod was annotated")
 	}
 	i.mount(t, "c1-1")
 	i.Taken()
 	i.reconcile(t)
 	i.reconcile(t)
 	if content("c1-1") != first || strings.Contains(strings.Join(i.Taken(), " "), "Pod") {
-		t.Error("touched again for the same content")
+		t.Error("annotated again for the same content")
 	}
 	i.mount(t, "c1-2")
 	i.reconcile(t)
 	i.sign(t)
 	if i.reconcile(t); content("c1-1") == first {
-		t.Error("there are new certificates, and nobody is touched")
+		t.Error("there are new certificates, but no Pod was annotated")
 	}
 }
 
@@ -289,7 +289,7 @@ func TestAFailureToIssueAnewIsTriedAgainAfterAnHour(t *testing.T) {
 		must(t, i.Status().Update(t.Context(), &c))
 	}
 	if result := i.reconcile(t); i.issuing(t) != "" || result.RequeueAfter != 59*time.Minute {
-		t.Errorf("issuing %q, looks again in %s", i.issuing(t), result.RequeueAfter)
+		t.Errorf("issuing %q, requeues after %s", i.issuing(t), result.RequeueAfter)
 	}
 	i.now = i.now.Add(time.Hour)
 	if i.reconcile(t); i.issuing(t) == "" {
@@ -312,7 +312,7 @@ func TestTheUsersIssuerSignsForServersAlone(t *testing.T) {
 		}
 	}
 	if i.trusts(t) != [3]int{1, 2, 1} {
-		t.Errorf("trusted %v: what the user's issuer signs is to be trusted as a server's certificate alone", i.trusts(t))
+		t.Errorf("trusted %v: the user's issuer must be trusted only for server certificates", i.trusts(t))
 	}
 	if c := i.condition(t); c.Status != metav1.ConditionTrue {
 		t.Errorf("condition %+v", c)
@@ -396,7 +396,7 @@ func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 	}
 	i.reconcile(t)
 	if n := i.trusts(t); n != [3]int{1, 3, 1} {
-		t.Errorf("trusted %v: the former authority is for servers alone, by now", n)
+		t.Errorf("trusted %v: the old CA must now be trusted only for servers", n)
 	}
 	if c := i.condition(t); c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, "stays trusted") || !strings.Contains(c.Message, "c1-1, c1-2") {
 		t.Errorf("condition %+v", c)
@@ -415,7 +415,7 @@ func TestNothingIsAskedOfSomebodyElsesIssuer(t *testing.T) {
 	must(t, i.Create(t.Context(), &cmv1.Issuer{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-ca"}}))
 	i.reconcile(t)
 	if n := len(i.certificates(t)); n > 0 {
-		t.Errorf("%d certificates are asked for", n)
+		t.Errorf("%d certificates were requested", n)
 	}
 	if c := i.condition(t); c.Reason != api.ReasonForeignObject {
 		t.Errorf("condition %+v", c)
@@ -453,7 +453,7 @@ func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
 	i.put(t, "ca", map[string][]byte{"ca.crt": append(append([]byte{}, leaf.Certificate...), former.Certificate...)}, nil)
 	i.settle(t)
 	if c := i.condition(t); c.Status != metav1.ConditionTrue {
-		t.Errorf("what has ended stands first: %+v", c)
+		t.Errorf("the expired CA comes first: %+v", c)
 	}
 }
 
@@ -525,15 +525,15 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 	}{
 		"a key is missing": {func(s map[string]map[string][]byte) { delete(s["server"], "tls.key") }, []string{"Secret server,", "serverTLSSecret", "tls.key missing or empty"}},
 		"words":            {func(s map[string]map[string][]byte) { s["replica"]["tls.crt"] = []byte("words") }, []string{"Secret replica,", "holds no certificate"}},
-		"another's key":    {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
+		"mismatched key":    {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
 		"not for all instances": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{CommonName: "db", Hosts: []string{"c1-1.shop.svc"}, NotAfter: end}))
 		}, []string{"not valid for c1-2.shop.svc, db.example.com, *.db.example.com"}},
-		"of another authority": {func(s map[string]map[string][]byte) { s["server"] = data(clients.Issue(t, server)) }, []string{"cannot be verified with the CA in Secret server-ca"}},
-		"another account's": {func(s map[string]map[string][]byte) {
+		"signed by another CA": {func(s map[string]map[string][]byte) { s["server"] = data(clients.Issue(t, server)) }, []string{"cannot be verified with the CA in Secret server-ca"}},
+		"wrong subject": {func(s map[string]map[string][]byte) {
 			s["replica"] = data(clients.Issue(t, pkitest.Leaf{CommonName: "app", NotAfter: end}))
 		}, []string{`"CN=app"`, "cnmsql-replication"}},
-		"at its end": {func(s map[string]map[string][]byte) {
+		"about to expire": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{Hosts: hosts, NotAfter: i.now.Add(-time.Hour)}))
 		}, []string{"expired at"}},
 		"no authority": {func(s map[string]map[string][]byte) { s["client-ca"]["ca.crt"] = s["replica"]["tls.crt"] }, []string{"Secret client-ca,", "not a CA certificate"}},
@@ -551,7 +551,7 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 				}
 			}
 			if c := state(good()); c.Status != metav1.ConditionTrue {
-				t.Errorf("mended: %+v", c)
+				t.Errorf("fixed: %+v", c)
 			}
 		})
 	}
@@ -580,7 +580,7 @@ func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 	i.now = end.Add(-10 * day)
 	i.reconcile(t)
 	if c := i.condition(t); c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "Secret server, which you must renew, expires at") {
-		t.Errorf("ten days before the end: %+v", c)
+		t.Errorf("ten days before expiry: %+v", c)
 	}
 }
 
@@ -596,7 +596,7 @@ func TestAShortLivedCertificateOfTheUsersIsNotAlwaysExpiring(t *testing.T) {
 		i.now = end.Add(-left)
 		i.settle(t)
 		if c := i.condition(t); strings.Contains(c.Message, "Secret server, which you must renew") != told {
-			t.Errorf("%s before the end: %+v", left, c)
+			t.Errorf("%s before expiry: %+v", left, c)
 		}
 	}
 }

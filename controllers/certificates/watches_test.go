@@ -86,7 +86,7 @@ func TestCertManagerIsFoundWhenItComes(t *testing.T) {
 	installed.Store(true)
 	failing.Store(true)
 	if ok, err := w.ready(); ok || err == nil {
-		t.Errorf("nobody answers: ready %v, %v", ok, err)
+		t.Errorf("the API server is unreachable: ready %v, %v", ok, err)
 	}
 	failing.Store(false)
 	if ok, err := w.ready(); !ok || err != nil {

@@ -81,7 +81,7 @@ func TestWhatTheAnnotationNamesIsFenced(t *testing.T) {
 	}{
 		{"nothing", "", nil, api.ReasonNoneFenced, "no instance is fenced"},
 		{"one", "c1-2", []string{"c1-2"}, api.ReasonFenced, "fenced: c1-2 (to unfence, run kubectl cnmsql fence off)"},
-		{"several, as people write them", " c1-3,c1-1 ,, c1-3", []string{"c1-1", "c1-3"}, api.ReasonFenced, "fenced: c1-1, c1-3 (to unfence, run kubectl cnmsql fence off)"},
+		{"several, with spaces and duplicates", " c1-3,c1-1 ,, c1-3", []string{"c1-1", "c1-3"}, api.ReasonFenced, "fenced: c1-1, c1-3 (to unfence, run kubectl cnmsql fence off)"},
 		{"one that does not exist", "c1-2,c1-9", []string{"c1-2"}, api.ReasonUnknownInstance,
 			"fenced: c1-2 (to unfence, run kubectl cnmsql fence off); the annotation mysql.cnmsql.co/fencing names c1-9, which is not an instance: correct it (the instances are c1-1, c1-2, c1-3)"},
 	} {
@@ -100,7 +100,7 @@ func TestWhatTheAnnotationNamesIsFenced(t *testing.T) {
 			b.told()
 			b.reconcile(t)
 			if writes, told := b.Taken(), b.told(); len(writes)+len(told) > 0 {
-				t.Errorf("a second pass writes %q and tells %q", writes, told)
+				t.Errorf("a second pass writes %q and emits %q", writes, told)
 			}
 		})
 	}
@@ -114,11 +114,11 @@ func TestEachFenceAndEachEndOfOneIsTold(t *testing.T) {
 	want := []string{"Warning InstanceFenced c1-1 is fenced", "Normal InstanceUnfenced c1-3 is no longer fenced", "Warning FencingRefused fenced: c1-1 (to unfence, run kubectl cnmsql fence off); the annotation"}
 	told := b.told()
 	if len(told) != len(want) {
-		t.Fatalf("told %q", told)
+		t.Fatalf("events %q", told)
 	}
 	for n := range want {
 		if !strings.HasPrefix(told[n], want[n]) {
-			t.Errorf("told %q, want %q", told[n], want[n])
+			t.Errorf("events %q, want %q", told[n], want[n])
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestAStatusThatNobodyAskedForIsCorrected(t *testing.T) {
 	}
 	b.reconcile(t)
 	if told := b.told(); len(told) > 0 {
-		t.Errorf("told again: %q", told)
+		t.Errorf("repeated events: %q", told)
 	}
 }
 
@@ -215,6 +215,6 @@ func TestOnlyWhatMattersWakesTheReconciler(t *testing.T) {
 	}
 	after.Annotations[api.AnnotationFencing] = ""
 	if !reworded.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
-		t.Error("the end of a fence does not wake it")
+		t.Error("unfencing does not wake it")
 	}
 }

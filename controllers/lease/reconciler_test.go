@@ -86,7 +86,7 @@ func TestFirstHolder(t *testing.T) {
 		{"a Cluster that never had a primary", func(*api.Cluster) {}, false, ""},
 		{"its primary's Pod exists", func(c *api.Cluster) { c.Status.CurrentPrimary = "c1-2" }, true, "c1-2/uid-of-pod"},
 		{"its primary's Pod is gone", func(c *api.Cluster) { c.Status.CurrentPrimary = "c1-2" }, false, "c1-2/unknown"},
-		{"it had a primary that nobody knows", func(c *api.Cluster) { c.Status.EstablishedAt = &metav1.Time{Time: start} }, false, "unknown/unknown"},
+		{"its former primary is unknown", func(c *api.Cluster) { c.Status.EstablishedAt = &metav1.Time{Time: start} }, false, "unknown/unknown"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := aCluster()
@@ -192,7 +192,7 @@ func TestTheHolderIsToldOnceTheRoleHasMoved(t *testing.T) {
 		return ""
 	}
 	if result := b.reconcile(t); holder() == "c1-2/pod" || result.RequeueAfter != time.Second {
-		t.Errorf("told at once: %q, result %+v", holder(), result)
+		t.Errorf("written at once: %q, result %+v", holder(), result)
 	}
 	b.r.Now = func() time.Time { return start.Add(time.Second) }
 	if result := b.reconcile(t); holder() != "c1-2/pod" || result.RequeueAfter != 0 {
@@ -207,7 +207,7 @@ func TestThatTheLeaseIsFreeIsToldOnceSomebodyHadTheTimeToTakeIt(t *testing.T) {
 	holder := func() string { return get(t, b, "c1", &api.Cluster{}).Status.PrimaryLease.Holder }
 	before := holder()
 	if result := b.reconcile(t); before == "" || holder() != before || result.RequeueAfter != 2*time.Second {
-		t.Errorf("told at once: %q, result %+v", holder(), result)
+		t.Errorf("written at once: %q, result %+v", holder(), result)
 	}
 	b.r.Now = func() time.Time { return start.Add(2 * time.Second) }
 	if result := b.reconcile(t); holder() != "" || result.RequeueAfter != 0 {
@@ -237,7 +237,7 @@ func TestForeignLeaseIsLeftAlone(t *testing.T) {
 	b := newBench(t, aCluster(), foreign)
 	b.Hide("c1-primary")
 	if result := b.reconcile(t); result.RequeueAfter < time.Second {
-		t.Errorf("looks again after %s", result.RequeueAfter)
+		t.Errorf("requeues after %s", result.RequeueAfter)
 	}
 	if b.holder(t) != "somebody" {
 		t.Error("the foreign Lease was changed")
@@ -247,7 +247,7 @@ func TestForeignLeaseIsLeftAlone(t *testing.T) {
 		t.Errorf("condition %+v", c)
 	}
 	if n := len(b.events.Events); n != 1 {
-		t.Fatalf("%d events for one state of things", n)
+		t.Fatalf("%d events for an unchanged state", n)
 	}
 	if e := <-b.events.Events; !strings.Contains(e, "c1-primary") {
 		t.Errorf("event %q", e)
@@ -263,7 +263,7 @@ func TestForeignLeaseWithOurLabelIsNotShownAsOurs(t *testing.T) {
 	foreign.Spec.HolderIdentity = new("somebody")
 	b := newBench(t, aCluster(), foreign)
 	if result := b.reconcile(t); result.RequeueAfter < time.Second {
-		t.Errorf("looks again after %s", result.RequeueAfter)
+		t.Errorf("requeues after %s", result.RequeueAfter)
 	}
 	if c := b.condition(t); c.Reason != api.ReasonForeignObject {
 		t.Errorf("condition %+v", c)
@@ -305,7 +305,7 @@ func TestIdentityOrLeaseThatCannotBeMadeIsNamedInTheCondition(t *testing.T) {
 				t.Errorf("condition %+v", c)
 			}
 			if n := len(b.events.Events); n != 1 {
-				t.Errorf("%d events for one state of things", n)
+				t.Errorf("%d events for an unchanged state", n)
 			}
 			b.Fail(tc.object, nil)
 			if tc.existing != nil {

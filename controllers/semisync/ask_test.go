@@ -57,7 +57,7 @@ func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 		// second; see TestStalledCommitsAreReportedWithinHalfASecond.
 		semi.Stalled, m.silent = true, []string{"c1-3"}
 		if next := again(); next == 0 {
-			t.Error("it is not looked at again")
+			t.Error("no requeue")
 		}
 		if n := effective(); n != 1 || len(m.calls) != 1 || m.calls[0].WaitFor != 1 {
 			t.Fatalf("effective %d, asked for %+v", n, m.calls)
@@ -67,12 +67,12 @@ func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
 			again()
 		}
 		if n := effective(); n != 1 || len(m.calls) != 1 {
-			t.Errorf("while it is silent: effective %d, asked for %+v", n, m.calls)
+			t.Errorf("while it is unreachable: effective %d, requested %+v", n, m.calls)
 		}
 		m.silent = nil
 		again()
 		if len(m.calls) != 2 || m.calls[1].WaitFor != 2 {
-			t.Errorf("it answers again: asked for %+v", m.calls)
+			t.Errorf("it responds again: requested %+v", m.calls)
 		}
 	})
 }
@@ -101,10 +101,10 @@ func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
 		replica.HeartbeatAgeMillis, m.reports["c1-2"].MySQL.Replication.HeartbeatAgeMillis = 5000, 4900
 		pass()
 		if len(m.calls) > 0 {
-			t.Fatalf("it has all that there is: asked for %+v", m.calls)
+			t.Fatalf("it has every transaction: requested %+v", m.calls)
 		}
 		if next := pass(); next != AskTimeout {
-			t.Errorf("commits wait, and it is looked at again after %s", next)
+			t.Errorf("commits are blocked, but the requeue is after %s", next)
 		}
 		replica.Received, m.reports["c1-3"].MySQL.Executed = set(t, "91-95"), set(t, "1-90")
 		pass()
@@ -116,7 +116,7 @@ func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
 			pass()
 		}
 		if len(m.calls) != 1 {
-			t.Errorf("while nothing reaches it: asked for %+v", m.calls)
+			t.Errorf("while it is partitioned: requested %+v", m.calls)
 		}
 		replica.Received, replica.HeartbeatAgeMillis = all, 10
 		pass()
@@ -147,7 +147,7 @@ func TestAnAnswerIsNotWhatWasSaidBefore(t *testing.T) {
 	former.MySQL = &protocol.MySQL{Executed: set(t, "1-200")}
 	f.Answered([]string{"c1-2", "c1-3"}, map[string]*protocol.Report{"c1-1": f.Reports["c1-1"], "c1-2": &former, "c1-3": f.Reports["c1-3"]})
 	if f.absent != nil {
-		t.Errorf("left out: %v", f.absent.instances)
+		t.Errorf("excluded: %v", f.absent.instances)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
 			pass()
 		}
 		if m.asked != 3 || len(m.calls) > 0 {
-			t.Errorf("asked %d times, and the primary for %+v", m.asked, m.calls)
+			t.Errorf("%d queries, requests to the primary %+v", m.asked, m.calls)
 		}
 	})
 }
@@ -169,14 +169,14 @@ func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
 func TestReplicasAreAskedOnlyWhereThatHelps(t *testing.T) {
 	for name, given := range map[string]func(*Facts){
 		"nothing stalls": func(*Facts) {},
-		"durability goes first": func(f *Facts) {
+		"durability is required": func(f *Facts) {
 			f.Reports["c1-1"].MySQL.SemiSync.Stalled = true
 			f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 		},
 	} {
 		_, m, reconcile := newBench(t, func(f *Facts) { two(f, 2, 2); given(f) })
 		if _, err := reconcile(); err != nil || m.asked > 0 || len(m.calls) > 0 {
-			t.Errorf("%s: asked %d times, and the primary for %+v; %v", name, m.asked, m.calls, err)
+			t.Errorf("%s: %d queries, requests to the primary %+v; %v", name, m.asked, m.calls, err)
 		}
 	}
 }

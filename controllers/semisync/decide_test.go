@@ -72,24 +72,24 @@ func TestDecide(t *testing.T) {
 		given func(*Facts)
 		want  expect
 	}{
-		{"all is well", func(*Facts) {}, expect{metav1.ConditionTrue, api.ReasonHealthy, "1 ack", 1, both, true, 0}},
+		{"healthy", func(*Facts) {}, expect{metav1.ConditionTrue, api.ReasonHealthy, "1 ack", 1, both, true, 0}},
 		{
-			"the server has it off", func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.SourceEnabled = false },
+			"semi-sync is off on the server", func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.SourceEnabled = false },
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncOff, "switched off", 1, both, false, 0},
 		},
 		{
-			"nobody could acknowledge yet", func(f *Facts) {
+			"no replica could acknowledge yet", func(f *Facts) {
 				f.Reports["c1-1"].MySQL.SemiSync.SourceEnabled = false
 				f.Cluster.Status.SemiSync = nil
 			},
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncOff, "until enough replicas are ready; replicas that can acknowledge: c1-2, c1-3", 0, both, false, 0},
 		},
 		{
-			"the server went on without acknowledgements", func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.SourceActive = false },
+			"the server fell back to asynchronous replication", func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.SourceActive = false },
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncOff, "without acknowledgements", 1, both, false, 0},
 		},
 		{
-			"nobody acknowledges", func(f *Facts) { delete(f.Reports, "c1-2"); delete(f.Reports, "c1-3") },
+			"no ackers", func(f *Facts) { delete(f.Reports, "c1-2"); delete(f.Reports, "c1-3") },
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "can acknowledge: none", 1, nil, true, 0},
 		},
 		{
@@ -102,7 +102,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 2", 1, []string{"c1-2"}, true, 1},
 		},
 		{
-			"a fence lowers nothing where durability goes first",
+			"a fence lowers nothing with required durability",
 			func(f *Facts) {
 				two(f, 2, 2)
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
@@ -111,7 +111,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "waiting for 2 acknowledgements; replicas that can acknowledge: c1-2", 2, []string{"c1-2"}, true, 0},
 		},
 		{
-			"a replica without room does not count, although it is connected",
+			"a replica without disk space does not count, although it is connected",
 			func(f *Facts) {
 				two(f, 2, 2)
 				f.Reports["c1-3"].Volumes = []protocol.Volume{{Name: "data", Full: true}}
@@ -119,7 +119,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 2", 1, []string{"c1-2"}, true, 1},
 		},
 		{
-			"acknowledgements do not come, whatever the replicas say",
+			"acknowledgements stall although the replicas look healthy",
 			func(f *Facts) {
 				f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 5000}
 				f.Reports["c1-1"].MySQL.SemiSync.Waiting = 1
@@ -127,7 +127,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "none is arriving; replicas that should acknowledge: c1-2, c1-3", 1, both, true, 0},
 		},
 		{
-			"a server outside acknowledges, too",
+			"an external replica also acknowledges",
 			func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"} },
 			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dr@10.0.0.9; if the primary fails, commits that no instance has received are lost", 1, both, true, 0},
 		},
@@ -140,7 +140,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dataDurability required blocks the failover", 1, both, true, 0},
 		},
 		{
-			"it hangs like all others",
+			"the external replica stalls like all others",
 			func(f *Facts) {
 				f.Reports["c1-1"].MySQL.SemiSync.Outsiders, f.Reports["c1-1"].MySQL.SemiSync.Waiting = []string{"dr@10.0.0.9"}, 1
 				f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 10_000}
@@ -165,26 +165,26 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "c1-3", 1, []string{"c1-2"}, true, 0},
 		},
 		{
-			"raised: the primary is told, the status waits", func(f *Facts) { f.Cluster.Spec.MinSyncReplicas = 2 },
+			"raised: the primary changes before the status", func(f *Facts) { f.Cluster.Spec.MinSyncReplicas = 2 },
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 1", 1, both, true, 2},
 		},
 		{
-			"lowered: the status does not wait",
+			"lowered: the status changes at once",
 			func(f *Facts) { f.Cluster.Status.SemiSync.Effective = 2; f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2 },
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 2", 1, both, true, 1},
 		},
 		{
-			"a primary that waits for fewer than the status says lowers it",
+			"a primary with a lower count lowers the status",
 			func(f *Facts) { f.Cluster.Spec.MinSyncReplicas = 2; f.Cluster.Status.SemiSync.Effective = 2 },
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 1", 1, both, true, 2},
 		},
 		{
-			"two are wanted and one can: the status says one, then the primary is asked",
+			"two configured, one acker: the status changes before the primary",
 			func(f *Facts) { two(f, 2, 2); delete(f.Reports, "c1-3") },
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 2", 1, []string{"c1-2"}, true, 1},
 		},
 		{
-			"two are wanted, and one it is",
+			"two configured, one in effect",
 			func(f *Facts) { two(f, 1, 1); delete(f.Reports, "c1-3") },
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "waits for 1 acknowledgement instead of 2, because only c1-2", 1, []string{"c1-2"}, true, 0},
 		},
@@ -194,22 +194,22 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "can acknowledge: none", 1, nil, true, 0},
 		},
 		{
-			"one that is back raises it again: the primary is told, the status waits",
+			"a returning replica raises the count: the primary changes before the status",
 			func(f *Facts) { two(f, 1, 1) },
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 1", 1, both, true, 2},
 		},
 		{
-			"one that is back and has much to receive raises nothing yet",
+			"a returning replica with a receive backlog does not raise the count yet",
 			func(f *Facts) { two(f, 1, 1); f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-95") },
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncLowered, "1 acknowledgement instead of 2 until more of c1-2, c1-3 have caught up", 1, both, true, 0},
 		},
 		{
-			"one that has much to receive lowers nothing",
+			"a receive backlog does not lower the count",
 			func(f *Facts) { two(f, 2, 2); f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-95") },
 			expect{metav1.ConditionTrue, api.ReasonHealthy, "2 ack", 2, both, true, 0},
 		},
 		{
-			"where durability goes first nobody asks how much there is to receive",
+			"required durability ignores the receive backlog",
 			func(f *Facts) {
 				two(f, 1, 1)
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
@@ -218,12 +218,12 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "waits for 1", 1, both, true, 2},
 		},
 		{
-			"one that lags far behind counts still",
+			"a lagging replica still counts",
 			func(f *Facts) { two(f, 2, 2); f.Reports["c1-3"].MySQL.Replication.SecondsBehind = new(int64(9999)) },
 			expect{metav1.ConditionTrue, api.ReasonHealthy, "2 ack", 2, both, true, 0},
 		},
 		{
-			"one that maxReadyLag holds back from readers counts still",
+			"a replica beyond maxReadyLag still counts",
 			func(f *Facts) {
 				two(f, 2, 2)
 				f.Cluster.Spec.Replication.MaxReadyLag = &metav1.Duration{Duration: 15 * time.Second}
@@ -232,7 +232,7 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionTrue, api.ReasonHealthy, "2 ack", 2, both, true, 0},
 		},
 		{
-			"where durability goes first nothing is lowered",
+			"required durability never lowers the count",
 			func(f *Facts) {
 				two(f, 2, 2)
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
@@ -241,16 +241,16 @@ func TestDecide(t *testing.T) {
 			expect{metav1.ConditionFalse, api.ReasonSemiSyncStalled, "waiting for 2 acknowledgements; replicas that can acknowledge: c1-2", 2, []string{"c1-2"}, true, 0},
 		},
 		{
-			"of a silent primary nothing is lowered",
+			"the count of an unreachable primary is not lowered",
 			func(f *Facts) { two(f, 2, 2); delete(f.Reports, "c1-1"); delete(f.Reports, "c1-3") },
 			expect{metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "c1-1", 2, []string{"c1-2"}, true, 0},
 		},
 		{
-			"a silent primary changes nothing", func(f *Facts) { delete(f.Reports, "c1-1") },
+			"an unreachable primary changes nothing", func(f *Facts) { delete(f.Reports, "c1-1") },
 			expect{metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "c1-1", 1, both, true, 0},
 		},
 		{
-			"a former primary's report is not the primary's", func(f *Facts) { f.Reports["c1-1"].Role.Generation = 2; f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 7 },
+			"a former primary's report is ignored", func(f *Facts) { f.Reports["c1-1"].Role.Generation = 2; f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 7 },
 			expect{metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "c1-1", 1, both, true, 0},
 		},
 		{
@@ -327,30 +327,30 @@ func TestWhatWasCommittedWithoutAcknowledgementsIsRememberedUntilTheReplicasHold
 			lapse = set(t, lapse).String()
 		}
 		if got != lapse || d.Waits != waits {
-			t.Fatalf("%s: lapse %q, want %q; looks again: %t", what, got, lapse, d.Waits)
+			t.Fatalf("%s: lapse %q, want %q; polls: %t", what, got, lapse, d.Waits)
 		}
 		f.Memory, f.Cluster.Status.SemiSync = d.Memory, d.Status
 	}
-	step("all is well", "", false)
+	step("healthy", "", false)
 	primary.MySQL.SemiSync.SourceEnabled, primary.MySQL.SemiSync.SourceActive = false, false
 	primary.MySQL.ReadOnly, primary.MySQL.SuperReadOnly = true, true
 	step("switched off while its role changes", "", false)
 	primary.MySQL.ReadOnly, primary.MySQL.SuperReadOnly = false, false
 	primary.MySQL.SemiSync.SourceEnabled = true
-	step("it goes on without", "1-100", true)
+	step("it falls back to asynchronous replication", "1-100", true)
 	primary.Sequence, primary.MySQL.Executed = 11, set(t, "1-150")
 	step("and commits more", "1-150", true)
 	lost := f.Reports["c1-1"]
 	delete(f.Reports, "c1-1")
-	step("it is not heard", "1-150", false)
+	step("it is unreachable", "1-150", false)
 	f.Reports["c1-1"] = lost
 	primary.Sequence, primary.MySQL.SemiSync.SourceActive = 12, true
 	step("it waits again", "1-150", true)
 	primary.Sequence, primary.MySQL.Executed = 13, set(t, "1-160")
 	f.asked = true
-	step("nobody holds everything yet", "1-160", true)
+	step("no replica holds everything yet", "1-160", true)
 	f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91-160")
-	step("one does, as is asked for", "", false)
+	step("one replica does, as configured", "", false)
 }
 
 // A commit that only an external replica acknowledged is lost with the primary. The record survives an operator
@@ -368,12 +368,12 @@ func TestThatOutsidersAcknowledgedIsRememberedUntilTheReplicasHoldWhatTheyHad(t 
 		}
 		f.Memory, f.Cluster.Status.SemiSync, f.asked = d.Memory, d.Status, true
 	}
-	step("all is well", false)
+	step("healthy", false)
 	for range 3 {
-		step("one is there, and the replicas hold everything", true, "dr@10.0.0.9")
+		step("an external replica is connected, and the replicas hold everything", true, "dr@10.0.0.9")
 	}
 	f.Memory = Memory{}
-	step("it has gone, and the operator was started anew", true)
+	step("it is gone, and the operator has restarted", true)
 	step("the replicas hold what the primary had then", false)
 }
 
@@ -384,11 +384,11 @@ func TestWhatIsCommittedBeforeThereIsAReplicaIsRememberedToo(t *testing.T) {
 	primary := f.Reports["c1-1"].MySQL
 	primary.SemiSync.SourceEnabled, primary.SemiSync.SourceActive = false, false
 	if d := Decide(f); d.Status.Lapse == nil || d.Status.Lapse.Executed != primary.Executed.String() || !d.Waits {
-		t.Errorf("lapse %+v, looks again: %t", d.Status.Lapse, d.Waits)
+		t.Errorf("lapse %+v, polls: %t", d.Status.Lapse, d.Waits)
 	}
 	primary.SuperReadOnly, primary.ReadOnly = true, true
 	if d := Decide(f); d.Status.Lapse != nil {
-		t.Errorf("nobody can write, and it has a lapse: %+v", d.Status.Lapse)
+		t.Errorf("a read-only primary has a lapse: %+v", d.Status.Lapse)
 	}
 }
 
@@ -402,7 +402,7 @@ func TestWhatAWritablePrimaryCommitsWithoutWaitingIsRememberedWhateverWasBefore(
 			primary := f.Reports["c1-1"].MySQL
 			primary.SemiSync.SourceEnabled, primary.SemiSync.SourceActive, primary.SemiSync.SourceMissing = false, false, missing
 			if d := Decide(f); d.Status.Lapse == nil || d.Status.Lapse.Executed != primary.Executed.String() || !d.Waits {
-				t.Errorf("%s, no plugin %t: lapse %+v, looks again: %t", durability, missing, d.Status.Lapse, d.Waits)
+				t.Errorf("%s, no plugin %t: lapse %+v, polls: %t", durability, missing, d.Status.Lapse, d.Waits)
 			}
 		}
 	}
@@ -421,7 +421,7 @@ func TestAFenceWakesTheReconciler(t *testing.T) {
 	before := api.ClusterStatus{CurrentPrimary: "c1-1"}
 	after := api.ClusterStatus{CurrentPrimary: "c1-1", FencedInstances: []string{"c1-2"}}
 	if reflect.DeepEqual(lookedAt(&before), lookedAt(&after)) {
-		t.Error("a fence is no change")
+		t.Error("a fence does not trigger a reconcile")
 	}
 }
 
@@ -447,9 +447,9 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 		atLeast, atMost  time.Duration
 		behindWhenRaised int
 	}{
-		{"close behind all along", 30, 0, 0, 2 * closeBehind, 30},
-		{"a minute away, and receives twice as fast as is committed", 6000, 100, 55 * time.Second, 60 * time.Second, 400},
-		{"a minute away, and hardly gains", 6000, 5, 0, 0, 0},
+		{"always nearly caught up", 30, 0, 0, 2 * closeBehind, 30},
+		{"a minute behind, receives at twice the commit rate", 6000, 100, 55 * time.Second, 60 * time.Second, 400},
+		{"a minute behind, barely gains", 6000, 5, 0, 0, 0},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			f := healthy(t)
@@ -507,14 +507,14 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 		t.Errorf("again, a second later: %+v", d.Settings)
 	}
 	for name, given := range map[string]func(*Facts){
-		"nobody is cloned":                   func(f *Facts) { f.Cloning = nil },
+		"no clone is running":                   func(f *Facts) { f.Cloning = nil },
 		"no commit waits":                    func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Waiting = 0 },
 		"they can be acknowledged":           func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Clients = 1 },
-		"the volume has no room":             func(f *Facts) { f.Reports["c1-1"].Volumes = []protocol.Volume{{Name: "data", ReadOnly: true}} },
-		"another count is asked for":         func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2 },
+		"the volume is full":             func(f *Facts) { f.Reports["c1-1"].Volumes = []protocol.Volume{{Name: "data", ReadOnly: true}} },
+		"another count is requested":         func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2 },
 		"they have not waited for long":      func(f *Facts) { f.stuck = begin.Add(-letGoAfter + time.Second) },
-		"semi-sync is not asked for":         func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = false },
-		"the primary is not heard":           func(f *Facts) { delete(f.Reports, "c1-1") },
+		"semi-sync is disabled":         func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = false },
+		"the primary is unreachable":           func(f *Facts) { delete(f.Reports, "c1-1") },
 		"it is another generation's primary": func(f *Facts) { f.Reports["c1-1"].Role.Generation = 2 },
 	} {
 		f := waits()
@@ -536,6 +536,6 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 	f.Reports["c1-1"].MySQL.SemiSync.Clients = 1
 	f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: letGoAfter.Milliseconds()}
 	if d := Decide(f); d.Settings == nil || !d.Settings.LetGo {
-		t.Errorf("a stamp waits: %+v", d.Settings)
+		t.Errorf("a heartbeat write is blocked: %+v", d.Settings)
 	}
 }

@@ -33,8 +33,8 @@ func TestWhatBecomesOfARaiseThatIsAboutToBeShown(t *testing.T) {
 		"nothing happens":                   {func(*Facts) {}, 2, "", 0},
 		"another operator has withdrawn it": {func(f *Facts) { f.Cluster.Status.SemiSync.Raise = nil }, 1, "8", 2},
 		"and announced it again":            {func(f *Facts) { f.Cluster.Status.SemiSync.Raise.ID = "other" }, 1, "other", 2},
-		"the operator starts anew":          {func(f *Facts) { f.Memory = Memory{} }, 1, "7", 2},
-		"and has not asked everybody":       {func(f *Facts) { f.Memory, f.Unasked = Memory{}, true; delete(f.Reports, "c1-3") }, 1, "7", 2},
+		"the operator restarts":          {func(f *Facts) { f.Memory = Memory{} }, 1, "7", 2},
+		"and has not queried every instance":       {func(f *Facts) { f.Memory, f.Unasked = Memory{}, true; delete(f.Reports, "c1-3") }, 1, "7", 2},
 		"a replica is lost":                 {func(f *Facts) { delete(f.Reports, "c1-3") }, 1, "", 1},
 		"the primary is lost":               {func(f *Facts) { delete(f.Reports, "c1-1") }, 1, "", 0},
 		"a busy primary's report is older than the request": {func(f *Facts) {
@@ -74,7 +74,7 @@ func TestARaiseIsStoredThenGrantedThenShown(t *testing.T) {
 		}
 		return &c.Status
 	}
-	m.refuse = errors.New("still at another request")
+	m.refuse = errors.New("busy with another request")
 	if got := passes(); got.Acknowledgements() != 1 || got.AcksRaise().To != 2 || !slices.Equal(m.written, []int{1, 1, 1}) {
 		t.Errorf("not granted: %+v, asked after %v writes", got.SemiSync, m.written)
 	}
@@ -98,12 +98,12 @@ func TestRaisedNumberIsShownOnlyWhenThatManyHoldWhatWasCommittedBefore(t *testin
 	step("first seen", 1, true)
 	step("the same report again", 1, true)
 	primary.Sequence = 11
-	step("it said that unasked, maybe before it was told another number", 1, true)
+	step("the report was not queried, and may predate a request for another count", 1, true)
 	if doubted := f.Doubted(); !slices.Equal(doubted, []string{"c1-1"}) {
 		t.Errorf("asks %v", doubted)
 	}
 	f.asked, primary.MySQL.Executed = true, set(t, "1-120")
-	step("nobody holds it yet", 1, true)
+	step("no replica holds it yet", 1, true)
 	f.Reports["c1-2"].MySQL.Replication.Received = set(t, "91-130")
 	primary.Sequence, primary.MySQL.Executed = 12, set(t, "1-200")
 	step("one holds it", 1, true)
@@ -134,9 +134,9 @@ func TestARaiseIsShownOnlyByWhoHasWatchedItAndAskedOnceMore(t *testing.T) {
 		asked     bool
 		effective int32
 	}{
-		"watched and asked": {protocol.WatchHeartbeat, true, 2},
-		"not answered":      {protocol.WatchHeartbeat, false, 1},
-		"stood still":       {Freshness + time.Second, true, 1},
+		"observed and confirmed": {protocol.WatchHeartbeat, true, 2},
+		"no response":      {protocol.WatchHeartbeat, false, 1},
+		"the operator stalled":       {Freshness + time.Second, true, 1},
 	} {
 		f := granted(t)
 		f.raising = Decide(f).raising

@@ -98,12 +98,12 @@ func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
 		})
 		result, err := reconcile()
 		if writes := s.Taken(); err != nil || result.RequeueAfter == 0 || len(writes) > 0 {
-			t.Fatalf("told at once, or never: writes %v, result %+v, %v", writes, result, err)
+			t.Fatalf("written at once, or never: writes %v, result %+v, %v", writes, result, err)
 		}
 		time.Sleep(result.RequeueAfter)
 		_, err = reconcile()
 		if writes := s.Taken(); err != nil || len(writes) != 1 {
-			t.Errorf("not told when the role has moved: writes %v, %v", writes, err)
+			t.Errorf("not written after the primary change: writes %v, %v", writes, err)
 		}
 		_, m, reconcile := newBench(t, func(f *Facts) {
 			two(f, 2, 2)
@@ -111,7 +111,7 @@ func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
 			f.Reports["c1-3"].MySQL.Replication.Connected = false
 		})
 		if _, err := reconcile(); err != nil || len(m.calls) != 1 || m.written[0] != 1 {
-			t.Errorf("a lower number waits: asked for %+v after %v writes, %v", m.calls, m.written, err)
+			t.Errorf("a lower count was delayed: requested %+v after %v writes, %v", m.calls, m.written, err)
 		}
 	})
 }
@@ -130,12 +130,12 @@ func TestNothingIsToldInTheMomentInWhichThePrimaryEnds(t *testing.T) {
 		}
 		result, err := reconcile()
 		if writes := s.Taken(); err != nil || result.RequeueAfter == 0 || len(writes) > 0 {
-			t.Fatalf("told at once, or never: writes %v, result %+v, %v", writes, result, err)
+			t.Fatalf("written at once, or never: writes %v, result %+v, %v", writes, result, err)
 		}
 		time.Sleep(result.RequeueAfter)
 		result, err = reconcile()
 		if writes := s.Taken(); err != nil || result.RequeueAfter != 0 || len(writes) != 1 {
-			t.Errorf("it stays away, and that is not told: writes %v, result %+v, %v", writes, result, err)
+			t.Errorf("the primary stays down, but the status is not written: writes %v, result %+v, %v", writes, result, err)
 		}
 	})
 }
@@ -276,11 +276,11 @@ func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
 		t.Errorf("calls %v", m.calls)
 	}
 	if told := <-m.events.Events; !strings.Contains(told, api.EventCommitsLetGo) || !strings.Contains(told, "block the clone of c1-3") {
-		t.Errorf("told %q", told)
+		t.Errorf("event %q", told)
 	}
 	m.reports["c1-3"].Provision.Stalled = false
 	if result, err := reconcile(); err != nil || result.RequeueAfter != 0 {
-		t.Errorf("when the clone goes on: %+v, %v", result, err)
+		t.Errorf("when the clone resumes: %+v, %v", result, err)
 	}
 }
 
