@@ -46,15 +46,15 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster) (ctrl.Result, erro
 	if len(result.Foreign) == 0 && result.Err == nil && len(c.Status.InstanceNames) > 0 {
 		issueErr = r.issue(ctx, late)
 	}
-	keepErr := errors.Join(r.hurry(ctx, c, f.behind(trust)), r.keep(ctx, c, wanted))
-	err = r.show(ctx, c, f.expirations(), f.condition(result, trust, late))
+	keepErr := errors.Join(r.refreshMounts(ctx, c, f.behind(trust)), r.collectGarbage(ctx, c, wanted))
+	err = r.writeStatus(ctx, c, f.expirations(), f.condition(result, trust, late))
 	if err := errors.Join(result.Err, issueErr, keepErr, err); err != nil {
 		return ctrl.Result{}, err
 	}
 	if len(result.Foreign) > 0 {
 		return ctrl.Result{RequeueAfter: scope.RecheckForeign}, nil
 	}
-	return ctrl.Result{RequeueAfter: f.nextLook(late)}, nil
+	return ctrl.Result{RequeueAfter: f.requeueAfter(late)}, nil
 }
 
 // retryIssue is the delay before a failed reissue is requested again. It equals cert-manager's own backoff.
@@ -100,10 +100,10 @@ func issuing(c *cmv1.Certificate) bool {
 	})
 }
 
-// keep sets the owners of the issued Secrets, so that none outlives its use. Then it deletes the Certificates of
+// collectGarbage sets the owners of the issued Secrets, so that none outlives its use. Then it deletes the Certificates of
 // removed instances, and those that are no longer wanted and that no Pod mounts. The order matters: nothing adopts the
 // Secret of a Certificate that is gone.
-func (r *Reconciler) keep(ctx context.Context, c *api.Cluster, wanted []*cmv1.Certificate) error {
+func (r *Reconciler) collectGarbage(ctx context.Context, c *api.Cluster, wanted []*cmv1.Certificate) error {
 	if err := r.adopt(ctx, c); err != nil {
 		return err
 	}
@@ -137,16 +137,16 @@ func (r *Reconciler) mounted(ctx context.Context, c *api.Cluster) ([]string, err
 	return names, nil
 }
 
-func needsPerson(reason string) bool {
+func needsUserAction(reason string) bool {
 	return slices.Contains([]string{
 		api.ReasonCertManagerMissing, api.ReasonCertificateExpiring, api.ReasonCertificateSecretMissing, api.ReasonCertificateUnusable,
 	}, reason)
 }
 
-// show writes the status, and emits an event if the user has to act.
-func (r *Reconciler) show(ctx context.Context, c *api.Cluster, certificates *api.CertificatesStatus, now metav1.Condition) error {
+// writeStatus writes the status, and emits an event if the user has to act.
+func (r *Reconciler) writeStatus(ctx context.Context, c *api.Cluster, certificates *api.CertificatesStatus, now metav1.Condition) error {
 	status.Warn(r.Events, c, now)
-	if needsPerson(now.Reason) && status.Changed(c, now) {
+	if needsUserAction(now.Reason) && status.Changed(c, now) {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", status.Note(now.Message))
 	}
 	_, err := status.Apply(ctx, r.Client, Manager, c, status.Owns{Certificates: true},

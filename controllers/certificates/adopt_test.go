@@ -37,7 +37,7 @@ func (b *bench) identify(t *testing.T) {
 	}
 }
 
-func TestIssuedSecretsGoAfterTheirCertificateAndThoseOfTheClusterNotBeforeIt(t *testing.T) {
+func TestIssuedSecretsAreOwnedByCertificateAndCluster(t *testing.T) {
 	ours := map[string]string{api.LabelCluster: "c1"}
 	earlier := secret("c1-client-tls", ours)
 	earlier.OwnerReferences = []metav1.OwnerReference{{APIVersion: "mysql.cnmsql.co/v1alpha1", Kind: "Cluster", Name: "c1", UID: "uid-of-an-earlier-c1"}}
@@ -76,7 +76,7 @@ func TestIssuedSecretsGoAfterTheirCertificateAndThoseOfTheClusterNotBeforeIt(t *
 	}
 }
 
-func TestCertificateOfARemovedInstanceGoesAfterItsSecretWasTied(t *testing.T) {
+func TestRemovedInstancesSecretIsAdoptedBeforeItsCertificateIsDeleted(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-2"}}
 	b := newBench(t, pod)
 	b.reconcile(t)
@@ -116,7 +116,7 @@ func TestCertificateOfARemovedInstanceGoesAfterItsSecretWasTied(t *testing.T) {
 	}
 }
 
-func TestSecretOfACertificateThatIsNotOursIsNotTaken(t *testing.T) {
+func TestSecretOfAForeignCertificateIsNotAdopted(t *testing.T) {
 	foreign := &cmv1.Certificate{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: "mine", UID: "uid-of-mine", Labels: map[string]string{api.LabelCluster: "c1", api.LabelInstance: "c1-1"},
 	}}

@@ -38,7 +38,7 @@ func issued(c *cmv1.Certificate) (bool, string) {
 // expirations returns the expiry times by Secret; nil if nothing was issued.
 func (f *facts) expirations() *api.CertificatesStatus {
 	texts := map[string]string{}
-	for secret, c := range f.givenEnds() {
+	for secret, c := range f.providedExpiries() {
 		texts[secret] = c.NotAfter.UTC().Format(time.RFC3339)
 	}
 	for _, c := range f.seen {
@@ -65,8 +65,8 @@ func overdue(c *cmv1.Certificate) (time.Time, bool) {
 
 // deadline is when the user is warned about an expiring certificate, and when it expires.
 type deadline struct {
-	name      string
-	told, end time.Time
+	name        string
+	warnAt, end time.Time
 }
 
 // deadlines returns the deadlines of all certificates, sorted by name.
@@ -77,15 +77,15 @@ func (f *facts) deadlines() []deadline {
 			list = append(list, deadline{c.Name, at, c.Status.NotAfter.Time})
 		}
 	}
-	for secret, c := range f.givenEnds() {
+	for secret, c := range f.providedExpiries() {
 		list = append(list, deadline{"the user-provided Secret " + secret + ", which you must renew,", c.NotAfter.Add(-warning(c)), c.NotAfter})
 	}
 	slices.SortFunc(list, func(a, b deadline) int { return strings.Compare(a.name, b.name) })
 	return list
 }
 
-// nextLook is the time until the next warning or reissue is due; 0 for never.
-func (f *facts) nextLook(late []reissue) time.Duration {
+// requeueAfter is the time until the next warning or reissue is due; 0 for never.
+func (f *facts) requeueAfter(late []reissue) time.Duration {
 	next := time.Duration(0)
 	at := func(t time.Time) {
 		if d := t.Sub(f.now); d > 0 && (next == 0 || d < next) {
@@ -93,7 +93,7 @@ func (f *facts) nextLook(late []reissue) time.Duration {
 		}
 	}
 	for _, d := range f.deadlines() {
-		at(d.told)
+		at(d.warnAt)
 	}
 	for _, r := range late {
 		at(r.at)
@@ -105,7 +105,7 @@ func (f *facts) nextLook(late []reissue) time.Duration {
 func (f *facts) expiring() []string {
 	var names []string
 	for _, d := range f.deadlines() {
-		if !d.told.After(f.now) {
+		if !d.warnAt.After(f.now) {
 			names = append(names, fmt.Sprintf("%s expires at %s", d.name, d.end.UTC().Format(time.RFC3339)))
 		}
 	}

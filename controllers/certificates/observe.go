@@ -19,7 +19,7 @@ func (r *Reconciler) observe(ctx context.Context, c *api.Cluster, wanted []*cmv1
 		cluster: c, now: r.Now(), wanted: wanted, seen: make([]*cmv1.Certificate, len(wanted)),
 		secrets: map[string]*corev1.Secret{}, used: map[string]*protocol.Certificates{},
 	}
-	names := append(givenNames(c), c.TrustSecretName())
+	names := append(providedNames(c), c.TrustSecretName())
 	for i, w := range wanted {
 		names = append(names, w.Spec.SecretName)
 		now := &cmv1.Certificate{}
@@ -49,10 +49,10 @@ func (r *Reconciler) observe(ctx context.Context, c *api.Cluster, wanted []*cmv1
 	return f, nil
 }
 
-// givenNames returns the names of the user-provided Secrets that a Cluster references.
-func givenNames(c *api.Cluster) []string {
+// providedNames returns the names of the user-provided Secrets that a Cluster references.
+func providedNames(c *api.Cluster) []string {
 	var names []string
-	for _, g := range givens(c, nil) {
+	for _, g := range providedSecrets(c, nil) {
 		names = append(names, g.secret)
 	}
 	return names

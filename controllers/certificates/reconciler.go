@@ -61,7 +61,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Instances: o.Instances, Events: mgr.GetEventRecorder(Manager), Now: time.Now}
 	names := func(o client.Object) []string {
 		if c, ok := o.(*api.Cluster); ok {
-			return givenNames(c)
+			return providedNames(c)
 		}
 		return nil
 	}
@@ -102,7 +102,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	if !installed {
-		return ctrl.Result{RequeueAfter: recheckInstalled}, r.show(ctx, c, c.Status.Certificates, absent())
+		return ctrl.Result{RequeueAfter: recheckInstalled}, r.writeStatus(ctx, c, c.Status.Certificates, absent())
 	}
 	return r.act(ctx, c)
 }

@@ -99,7 +99,7 @@ func (b *bench) issue(t *testing.T) {
 	}
 }
 
-func TestCertificatesAreAskedForBeforeInstancesExist(t *testing.T) {
+func TestCertificatesAreRequestedBeforeInstancesExist(t *testing.T) {
 	b := newBench(t)
 	if result := b.reconcile(t); result.RequeueAfter != 0 {
 		t.Errorf("polls every %s", result.RequeueAfter)
@@ -148,7 +148,7 @@ func (n noting) List(ctx context.Context, list client.ObjectList, opts ...client
 	return n.from.List(ctx, list, opts...)
 }
 
-func TestAtRestCertificatesAreReadFromTheCacheAlone(t *testing.T) {
+func TestSteadyStateReadsCertificatesOnlyFromTheCache(t *testing.T) {
 	b := newBench(t)
 	b.reconcile(t)
 	b.issue(t)
@@ -168,7 +168,7 @@ func TestAtRestCertificatesAreReadFromTheCacheAlone(t *testing.T) {
 	b.reconcile(t)
 }
 
-func TestAddedDNSNameAsksForANewCertificate(t *testing.T) {
+func TestAddedDNSNameRequestsANewCertificate(t *testing.T) {
 	b := newBench(t)
 	b.reconcile(t)
 	b.issue(t)
@@ -187,7 +187,7 @@ func TestAddedDNSNameAsksForANewCertificate(t *testing.T) {
 	}
 }
 
-func TestWithoutCertManagerThePersonIsToldOnceAndItIsTakenUpLater(t *testing.T) {
+func TestMissingCertManagerIsReportedOnceAndDetectedLater(t *testing.T) {
 	b := newBench(t)
 	b.installed = false
 	for range 3 {
@@ -253,7 +253,7 @@ func TestIssued(t *testing.T) {
 }
 
 // A failed renewal goes unnoticed until connections fail. So it is reported once, halfway to the expiry.
-func TestARenewalThatIsOverdueIsTold(t *testing.T) {
+func TestOverdueRenewalIsReported(t *testing.T) {
 	b := newBench(t)
 	b.reconcile(t)
 	b.issue(t)
@@ -270,13 +270,13 @@ func TestARenewalThatIsOverdueIsTold(t *testing.T) {
 	if c.Status != metav1.ConditionFalse || c.Reason != api.ReasonCertificateExpiring || !strings.Contains(c.Message, "c1-2-server-tls expires at 2027-03-01T12:00:00Z") {
 		t.Errorf("15 days before expiry: %+v", c)
 	}
-	told := 0
+	warned := 0
 	for len(b.events.Events) > 0 {
 		if strings.Contains(<-b.events.Events, api.ReasonCertificateExpiring) {
-			told++
+			warned++
 		}
 	}
-	if told != 1 {
-		t.Errorf("%d events", told)
+	if warned != 1 {
+		t.Errorf("%d events", warned)
 	}
 }

@@ -46,10 +46,10 @@ func (t trusted) fingerprints() protocol.TrustedCertificates {
 // however long a Secret takes to reach a Pod. The bundles are independent: an old certificate that an instance presents
 // to clients does not give its CA access to the control API.
 func (f *facts) trust() trusted {
-	control := f.authorities(f.cluster.CASecretName(), corev1.TLSCertKey)
+	control := f.caCertificates(f.cluster.CASecretName(), corev1.TLSCertKey)
 	servers, clients := []*x509.Certificate(nil), []*x509.Certificate(nil)
 	for _, cert := range f.wanted {
-		signedBy := f.authorities(cert.Spec.SecretName, api.SecretKeyCA)
+		signedBy := f.caCertificates(cert.Spec.SecretName, api.SecretKeyCA)
 		switch {
 		case objects.Authority(f.cluster, cert) == f.cluster.CASecretName():
 			control = append(control, signedBy...)
@@ -59,13 +59,13 @@ func (f *facts) trust() trusted {
 			servers = append(servers, signedBy...)
 		}
 	}
-	for _, g := range givens(f.cluster, nil) {
+	for _, g := range providedSecrets(f.cluster, nil) {
 		switch {
 		case g.authority != "":
 		case strings.HasPrefix(g.field, "server"):
-			servers = append(servers, f.given(g)...)
+			servers = append(servers, f.provided(g)...)
 		default:
-			clients = append(clients, f.given(g)...)
+			clients = append(clients, f.provided(g)...)
 		}
 	}
 	t := trusted{}
@@ -74,23 +74,23 @@ func (f *facts) trust() trusted {
 	t.servers, kept[1] = f.bundle(api.TrustServers, f.lagging((*facts).usesServer) || f.problems().servers, control, servers)
 	t.clients, kept[2] = f.bundle(api.TrustClients, f.lagging((*facts).usesReplication) || f.problems().clients, control, clients)
 	if slices.Contains(kept[:], true) {
-		t.former = f.shownStill(kept)
+		t.former = f.presentingOld(kept)
 	}
 	return t
 }
 
-// given returns the CAs in a user-provided Secret. For a CA that issues certificates, that includes its parent CAs.
-func (f *facts) given(g given) []*x509.Certificate {
-	list := f.authorities(g.secret, g.key)
+// provided returns the CAs in a user-provided Secret. For a CA that issues certificates, that includes its parent CAs.
+func (f *facts) provided(g provided) []*x509.Certificate {
+	list := f.caCertificates(g.secret, g.key)
 	if g.private != "" {
-		list = append(list, f.authorities(g.secret, api.SecretKeyCA)...)
+		list = append(list, f.caCertificates(g.secret, api.SecretKeyCA)...)
 	}
 	return list
 }
 
-// authorities returns the valid CA certificates under a key of a Secret. Unparsable content is skipped; problems
+// caCertificates returns the valid CA certificates under a key of a Secret. Unparsable content is skipped; problems
 // reports it for the user's Secrets.
-func (f *facts) authorities(secret, key string) []*x509.Certificate {
+func (f *facts) caCertificates(secret, key string) []*x509.Certificate {
 	s := f.secrets[secret]
 	if s == nil {
 		return nil
@@ -109,7 +109,7 @@ func (f *facts) bundle(key string, needed bool, lists ...[]*x509.Certificate) (t
 	if !needed {
 		return pki.Encode(all), false
 	}
-	former := f.authorities(f.cluster.TrustSecretName(), key)
+	former := f.caCertificates(f.cluster.TrustSecretName(), key)
 	for _, c := range former {
 		kept = kept || !slices.ContainsFunc(all, c.Equal)
 	}
@@ -137,8 +137,8 @@ func (f *facts) usesReplication(instance string) bool {
 	return f.used[instance].Replication == f.fingerprint(f.cluster.ReplicaTLSSecretName())
 }
 
-// shownStill lists the instances that keep a replaced CA trusted.
-func (f *facts) shownStill(kept [3]bool) string {
+// presentingOld lists the instances that keep a replaced CA trusted.
+func (f *facts) presentingOld(kept [3]bool) string {
 	var names []string
 	for _, instance := range f.cluster.Status.InstanceNames {
 		used := f.used[instance]

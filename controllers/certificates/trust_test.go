@@ -167,7 +167,7 @@ func (i *issuer) issuing(t *testing.T) string {
 }
 
 // While the CA's key is replaced, every certificate in use is trusted by every instance at all times.
-func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUsesIt(t *testing.T) {
+func TestCARotationKeepsEveryCertificateTrusted(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
 	if c := i.condition(t); c.Status != metav1.ConditionTrue || i.trusts(t) != [3]int{1, 1, 1} {
@@ -225,7 +225,7 @@ func TestAReplacedAuthorityIsTrustedByAllBeforeItSignsAndTheFormerUntilNobodyUse
 }
 
 // Otherwise a kubelet takes a minute to notice a changed Secret.
-func TestThePodOfAnInstanceThatUsesFormerContentIsTouchedOnceForEachContent(t *testing.T) {
+func TestPodWithStaleSecretsIsAnnotatedOncePerChange(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
 	for _, name := range []string{"c1-1", "c1-2"} {
@@ -262,7 +262,7 @@ func TestThePodOfAnInstanceThatUsesFormerContentIsTouchedOnceForEachContent(t *t
 }
 
 // An old manager that does not report its trust bundle may keep running for a long time.
-func TestAManagerThatDoesNotTellWhatItTrustsIsNotCutOff(t *testing.T) {
+func TestOldManagerWithoutTrustReportStaysConnected(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
 	i.used["c1-2"] = nil
@@ -277,7 +277,7 @@ func TestAManagerThatDoesNotTellWhatItTrustsIsNotCutOff(t *testing.T) {
 	}
 }
 
-func TestAFailureToIssueAnewIsTriedAgainAfterAnHour(t *testing.T) {
+func TestFailedReissueIsRetriedAfterAnHour(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
 	i.own = pkitest.New(t, "c1 certificate authority")
@@ -297,7 +297,7 @@ func TestAFailureToIssueAnewIsTriedAgainAfterAnHour(t *testing.T) {
 	}
 }
 
-func TestTheUsersIssuerSignsForServersAlone(t *testing.T) {
+func TestUserIssuerSignsOnlyServerCertificates(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.IssuerRef = &api.IssuerReference{Name: "company", Kind: cmv1.ClusterIssuerKind}
 	})
@@ -319,7 +319,7 @@ func TestTheUsersIssuerSignsForServersAlone(t *testing.T) {
 	}
 }
 
-func TestAnIssuerThatDoesNotTellItsAuthorityNeedsThatFromTheUser(t *testing.T) {
+func TestIssuerThatOmitsItsCANeedsServerCASecret(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) { s.IssuerRef = &api.IssuerReference{Name: "company"} })
 	i.anonymous = true
 	i.settle(t)
@@ -336,7 +336,7 @@ func TestAnIssuerThatDoesNotTellItsAuthorityNeedsThatFromTheUser(t *testing.T) {
 	}
 }
 
-func TestTheUsersAuthoritiesSignAndAreTrusted(t *testing.T) {
+func TestUserCAsSignAndAreTrusted(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ClientCASecret = &corev1.LocalObjectReference{Name: "mine"}, &corev1.LocalObjectReference{Name: "mine"}
 	})
@@ -365,7 +365,7 @@ func TestTheUsersAuthoritiesSignAndAreTrusted(t *testing.T) {
 }
 
 // An old certificate that a Pod still presents to clients must not give its CA access to the control API.
-func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
+func TestOldCAStaysOnlyInBundlesThatNeedIt(t *testing.T) {
 	i := newIssuer(t)
 	i.settle(t)
 	c := i.cluster(t)
@@ -410,7 +410,7 @@ func TestAFormerAuthorityIsTrustedForWhatIsShownStillAlone(t *testing.T) {
 }
 
 // The Issuer of that name is foreign. A certificate that it signed could impersonate the operator.
-func TestNothingIsAskedOfSomebodyElsesIssuer(t *testing.T) {
+func TestForeignIssuerGetsNoRequests(t *testing.T) {
 	i := newIssuer(t)
 	must(t, i.Create(t.Context(), &cmv1.Issuer{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-ca"}}))
 	i.reconcile(t)
@@ -423,7 +423,7 @@ func TestNothingIsAskedOfSomebodyElsesIssuer(t *testing.T) {
 }
 
 // The issuer publishes the leaf certificate as its CA, so no peer would accept it.
-func TestAnIssuerWhoseAuthorityIsNoneIsSaidToBeUnfit(t *testing.T) {
+func TestIssuerWithoutCAIsRejected(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) { s.IssuerRef = &api.IssuerReference{Name: "self"} })
 	i.settle(t)
 	for _, name := range []string{"c1-1-mysql-tls", "c1-2-mysql-tls"} {
@@ -438,7 +438,7 @@ func TestAnIssuerWhoseAuthorityIsNoneIsSaidToBeUnfit(t *testing.T) {
 }
 
 // A CA is rotated by putting both CAs in one Secret. The old one may have expired.
-func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
+func TestExpiredCABesideTheNewOneIsAccepted(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
 	})
@@ -449,7 +449,7 @@ func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
 	if c := i.condition(t); c.Status != metav1.ConditionTrue || i.trusts(t) != [3]int{1, 3, 1} {
 		t.Errorf("condition %+v, trusted %v", c, i.trusts(t))
 	}
-	leaf := former.Issue(t, pkitest.Leaf{CommonName: "no authority", NotAfter: i.now.Add(-time.Hour)})
+	leaf := former.Issue(t, pkitest.Leaf{CommonName: "not a CA", NotAfter: i.now.Add(-time.Hour)})
 	i.put(t, "ca", map[string][]byte{"ca.crt": append(append([]byte{}, leaf.Certificate...), former.Certificate...)}, nil)
 	i.settle(t)
 	if c := i.condition(t); c.Status != metav1.ConditionTrue {
@@ -458,7 +458,7 @@ func TestAFormerAuthorityBesideTheNewOneIsNoFault(t *testing.T) {
 }
 
 // A certificate that is no longer wanted is not renewed forever. It is deleted once no Pod mounts it.
-func TestACertificateThatIsNotAskedForGoesWhenNoPodMountsIt(t *testing.T) {
+func TestUnwantedCertificateIsDeletedOnceUnmounted(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) { s.IssuerRef = &api.IssuerReference{Name: "company"} })
 	i.settle(t)
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-1", Labels: map[string]string{api.LabelCluster: "c1"}}}
@@ -486,7 +486,7 @@ func TestACertificateThatIsNotAskedForGoesWhenNoPodMountsIt(t *testing.T) {
 }
 
 // Covers the four user-provided Secrets and every way in which they can be invalid.
-func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
+func TestUserCertificatesAreUsedOrRejected(t *testing.T) {
 	ref := func(name string) *corev1.LocalObjectReference { return &corev1.LocalObjectReference{Name: name} }
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret, s.ClientCASecret, s.ReplicationTLSSecret = ref("server-ca"), ref("server"), ref("client-ca"), ref("replica")
@@ -525,7 +525,7 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 	}{
 		"a key is missing": {func(s map[string]map[string][]byte) { delete(s["server"], "tls.key") }, []string{"Secret server,", "serverTLSSecret", "tls.key missing or empty"}},
 		"words":            {func(s map[string]map[string][]byte) { s["replica"]["tls.crt"] = []byte("words") }, []string{"Secret replica,", "holds no certificate"}},
-		"mismatched key":    {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
+		"mismatched key":   {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
 		"not for all instances": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{CommonName: "db", Hosts: []string{"c1-1.shop.svc"}, NotAfter: end}))
 		}, []string{"not valid for c1-2.shop.svc, db.example.com, *.db.example.com"}},
@@ -533,10 +533,10 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 		"wrong subject": {func(s map[string]map[string][]byte) {
 			s["replica"] = data(clients.Issue(t, pkitest.Leaf{CommonName: "app", NotAfter: end}))
 		}, []string{`"CN=app"`, "cnmsql-replication"}},
-		"about to expire": {func(s map[string]map[string][]byte) {
+		"expired": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{Hosts: hosts, NotAfter: i.now.Add(-time.Hour)}))
 		}, []string{"expired at"}},
-		"no authority": {func(s map[string]map[string][]byte) { s["client-ca"]["ca.crt"] = s["replica"]["tls.crt"] }, []string{"Secret client-ca,", "not a CA certificate"}},
+		"not a CA": {func(s map[string]map[string][]byte) { s["client-ca"]["ca.crt"] = s["replica"]["tls.crt"] }, []string{"Secret client-ca,", "not a CA certificate"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wrong := good()
@@ -558,7 +558,7 @@ func TestTheUsersCertificatesAreUsedOrSaidToBeUnfit(t *testing.T) {
 }
 
 // Replacing a CA before its certificates must not disconnect the servers that still present them.
-func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
+func TestUserCAIsTrustedWhileItsCertificateIsInUse(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
 	})
@@ -585,17 +585,17 @@ func TestAUsersAuthorityIsTrustedAsLongAsItsCertificateIsShown(t *testing.T) {
 }
 
 // A certificate that is valid for a few days never has 15 days left, but is renewed in time.
-func TestAShortLivedCertificateOfTheUsersIsNotAlwaysExpiring(t *testing.T) {
+func TestShortLivedUserCertificateIsNotAlwaysExpiring(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
 	})
 	authority := pkitest.New(t, "servers")
 	i.put(t, "ca", map[string][]byte{"ca.crt": authority.Certificate}, nil)
 	i.put(t, "server", data(authority.Issue(t, pkitest.Leaf{Hosts: []string{"*.shop.svc"}, NotBefore: end.Add(-7 * day), NotAfter: end})), nil)
-	for left, told := range map[time.Duration]bool{7 * day: false, 2 * day: false, day: true} {
+	for left, warned := range map[time.Duration]bool{7 * day: false, 2 * day: false, day: true} {
 		i.now = end.Add(-left)
 		i.settle(t)
-		if c := i.condition(t); strings.Contains(c.Message, "Secret server, which you must renew") != told {
+		if c := i.condition(t); strings.Contains(c.Message, "Secret server, which you must renew") != warned {
 			t.Errorf("%s before expiry: %+v", left, c)
 		}
 	}

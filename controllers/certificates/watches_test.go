@@ -40,7 +40,7 @@ func TestWatchesStartOnceAndOnlyWhenTheKindsExist(t *testing.T) {
 
 // Uses the operator's own mapper, which caches discovery. Kinds that are installed later are found without a restart,
 // and an unreachable API server is not mistaken for a missing cert-manager.
-func TestCertManagerIsFoundWhenItComes(t *testing.T) {
+func TestCertManagerIsDetectedOnceInstalled(t *testing.T) {
 	var installed, failing atomic.Bool
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if failing.Load() {
@@ -94,7 +94,7 @@ func TestCertManagerIsFoundWhenItComes(t *testing.T) {
 	}
 }
 
-func TestWatchThatCannotStartIsTriedAgain(t *testing.T) {
+func TestFailedWatchIsRetried(t *testing.T) {
 	mapper := meta.NewDefaultRESTMapper(nil)
 	for _, kind := range []string{cmv1.CertificateKind, cmv1.IssuerKind} {
 		mapper.Add(cmv1.SchemeGroupVersion.WithKind(kind), meta.RESTScopeNamespace)

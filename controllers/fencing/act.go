@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
 
-func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Pod, d decision) error {
+func (r *Reconciler) act(ctx context.Context, c *api.Cluster, requestingPods []corev1.Pod, d decision) error {
 	if d.annotation != nil {
 		// The resourceVersion makes the patch fail if the annotation may have changed meanwhile.
 		there := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}}
@@ -25,11 +25,11 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 		c = c.DeepCopy()
 		c.ResourceVersion = there.ResourceVersion
 	}
-	for i := range asking {
-		there := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: asking[i].Name}}
-		err := r.annotate(ctx, there, map[string]any{"uid": asking[i].UID}, nil)
+	for i := range requestingPods {
+		there := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: requestingPods[i].Name}}
+		err := r.annotate(ctx, there, map[string]any{"uid": requestingPods[i].UID}, nil)
 		if err != nil && !apierrors.IsNotFound(err) {
-			return fmt.Errorf("removing the request from the Pod %s: %w", asking[i].Name, err)
+			return fmt.Errorf("removing the request from the Pod %s: %w", requestingPods[i].Name, err)
 		}
 	}
 	// Replace the whole list, regardless of its field manager. Otherwise entries restored from a backup would never be
@@ -39,7 +39,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, asking []corev1.Po
 	if _, err := status.Patch(ctx, r.Client, Manager, c, changed); err != nil {
 		return err
 	}
-	r.tell(c, d)
+	r.emitEvents(c, d)
 	_, err := status.Apply(ctx, r.Client, Manager, c, status.Owns{}, status.Fields{Conditions: []metav1.Condition{d.condition}})
 	return err
 }
@@ -59,7 +59,7 @@ func (r *Reconciler) annotate(ctx context.Context, o client.Object, only map[str
 	return r.Client.Patch(ctx, o, client.RawPatch(types.MergePatchType, text), client.FieldOwner(Manager))
 }
 
-func (r *Reconciler) tell(c *api.Cluster, d decision) {
+func (r *Reconciler) emitEvents(c *api.Cluster, d decision) {
 	say := func(kind, reason, format string, args ...any) {
 		r.Events.Eventf(c, nil, kind, reason, "Fence", format, args...)
 	}

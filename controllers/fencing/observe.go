@@ -14,20 +14,20 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// asking returns the Cluster's own Pods that have a fencing request.
-func (r *Reconciler) asking(ctx context.Context, c *api.Cluster) ([]corev1.Pod, error) {
+// requestingPods returns the Cluster's own Pods that have a fencing request.
+func (r *Reconciler) requestingPods(ctx context.Context, c *api.Cluster) ([]corev1.Pod, error) {
 	pods := &corev1.PodList{}
 	if err := r.Client.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels(c.Selector())); err != nil {
 		return nil, fmt.Errorf("listing the Pods: %w", err)
 	}
-	return slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return !asks(&p) || !metav1.IsControlledBy(&p, c) }), nil
+	return slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return !requestsFencing(&p) || !metav1.IsControlledBy(&p, c) }), nil
 }
 
 // alias is another name of the annotation. On a Cluster the webhook renames it.
 const alias = "cnmsql.cnmsql.co/fencing"
 
-// asks reports whether a Pod's annotation requests fencing.
-func asks(o client.Object) bool {
+// requestsFencing reports whether a Pod's annotation requests fencing.
+func requestsFencing(o client.Object) bool {
 	text := strings.TrimSpace(cmp.Or(o.GetAnnotations()[api.AnnotationFencing], o.GetAnnotations()[alias]))
 	return text != "" && !strings.EqualFold(text, "false")
 }

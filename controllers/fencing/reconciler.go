@@ -35,18 +35,18 @@ type Reconciler struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Events: mgr.GetEventRecorder(Manager)}
 	return register.Controller(mgr, "fencing", o.MaxConcurrentReconciles).
-		For(&api.Cluster{}, predicate.Or(scope.Changed(lookedAt), reworded)).
-		Owns(&corev1.Pod{}, predicate.NewPredicateFuncs(asks)).
+		For(&api.Cluster{}, predicate.Or(scope.Changed(watchedStatus), annotationChanged)).
+		Owns(&corev1.Pod{}, predicate.NewPredicateFuncs(requestsFencing)).
 		Complete(r)
 }
 
-// lookedAt returns the status fields that trigger a reconcile.
-func lookedAt(s *api.ClusterStatus) any {
+// watchedStatus returns the status fields that trigger a reconcile.
+func watchedStatus(s *api.ClusterStatus) any {
 	return []any{s.InstanceNames, s.CurrentPrimary, s.FencedInstances}
 }
 
-// reworded passes the Cluster updates that change the fencing annotation.
-var reworded = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+// annotationChanged passes the Cluster updates that change the fencing annotation.
+var annotationChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return e.ObjectOld.GetAnnotations()[api.AnnotationFencing] != e.ObjectNew.GetAnnotations()[api.AnnotationFencing]
 }}
 
@@ -56,7 +56,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if c == nil {
 		return ctrl.Result{}, err
 	}
-	pods, err := r.asking(ctx, c)
+	pods, err := r.requestingPods(ctx, c)
 	if err != nil {
 		return ctrl.Result{}, err
 	}

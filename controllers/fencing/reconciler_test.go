@@ -73,7 +73,7 @@ func (b *bench) told() (all []string) {
 	return all
 }
 
-func TestWhatTheAnnotationNamesIsFenced(t *testing.T) {
+func TestAnnotatedInstancesAreFenced(t *testing.T) {
 	for _, tc := range []struct {
 		name, annotation string
 		fenced           []string
@@ -106,7 +106,7 @@ func TestWhatTheAnnotationNamesIsFenced(t *testing.T) {
 	}
 }
 
-func TestEachFenceAndEachEndOfOneIsTold(t *testing.T) {
+func TestFencingAndUnfencingEmitEvents(t *testing.T) {
 	c := aCluster("c1-1,c1-7")
 	c.Status.FencedInstances = []string{"c1-3"}
 	b := newBench(t, c)
@@ -124,7 +124,7 @@ func TestEachFenceAndEachEndOfOneIsTold(t *testing.T) {
 }
 
 // An entry that another field manager wrote is removed too, with one event.
-func TestAStatusThatNobodyAskedForIsCorrected(t *testing.T) {
+func TestUnrequestedFenceIsRemovedFromTheStatus(t *testing.T) {
 	c := aCluster("")
 	c.Status.FencedInstances = []string{"c1-2"}
 	b := newBench(t, c)
@@ -185,7 +185,7 @@ func TestARequestOnAPodIsKeptUntilTheClusterHasIt(t *testing.T) {
 }
 
 // Conflicts are normal and not an error. No event is emitted for a change that was not stored.
-func TestAClusterThatHasChangedMeanwhileIsLookedAtAgain(t *testing.T) {
+func TestConflictRequeuesTheCluster(t *testing.T) {
 	c := aCluster("")
 	b := newBench(t, c, aPod("c1-2", "true", c))
 	b.Fail("c1", apierrors.NewConflict(schema.GroupResource{Resource: "clusters"}, "c1", nil))
@@ -195,7 +195,7 @@ func TestAClusterThatHasChangedMeanwhileIsLookedAtAgain(t *testing.T) {
 	}
 }
 
-func TestPodsThatAskForNothingAreLeftAlone(t *testing.T) {
+func TestPodsWithoutARequestAreIgnored(t *testing.T) {
 	c := aCluster("")
 	other := aCluster("")
 	other.UID = "uid-of-an-earlier-one"
@@ -206,15 +206,15 @@ func TestPodsThatAskForNothingAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatMattersWakesTheReconciler(t *testing.T) {
+func TestOnlyRelevantChangesWakeTheReconciler(t *testing.T) {
 	before, after := aCluster("c1-1"), aCluster("c1-1")
 	after.Annotations["other"] = "x"
 	after.Labels = map[string]string{"a": "b"}
-	if reworded.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+	if annotationChanged.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another annotation wakes it")
 	}
 	after.Annotations[api.AnnotationFencing] = ""
-	if !reworded.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+	if !annotationChanged.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("unfencing does not wake it")
 	}
 }

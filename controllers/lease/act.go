@@ -45,7 +45,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 	now := result.Condition(api.ConditionLeaseReady, ready)
 	status.Warn(r.Events, c, now)
 	before := c.Status.PrimaryLease
-	holder, later := shown(before, lease), time.Duration(0)
+	holder, later := leaseStatus(before, lease), time.Duration(0)
 	if holder != before {
 		if later = status.Moving(c, r.Now(), freedAt(lease)); later > 0 {
 			holder = before

@@ -37,8 +37,8 @@ func freedAt(lease *coordinationv1.Lease) time.Time {
 	return lease.Spec.RenewTime.Time
 }
 
-// shown returns the Lease's status. It changes only with the holder, so that renewals cause no write.
-func shown(before *api.PrimaryLeaseStatus, lease *coordinationv1.Lease) *api.PrimaryLeaseStatus {
+// leaseStatus returns the Lease's status. It changes only with the holder, so that renewals cause no write.
+func leaseStatus(before *api.PrimaryLeaseStatus, lease *coordinationv1.Lease) *api.PrimaryLeaseStatus {
 	if lease == nil {
 		return before
 	}

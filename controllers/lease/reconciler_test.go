@@ -104,7 +104,7 @@ func TestFirstHolder(t *testing.T) {
 	}
 }
 
-func TestLeaseIsMadeFromTheClusterAsItIsNotAsTheCacheHasIt(t *testing.T) {
+func TestLeaseIsCreatedFromTheLiveCluster(t *testing.T) {
 	c := aCluster()
 	c.Status.CurrentPrimary = "c1-2"
 	b := newBench(t, c)
@@ -178,7 +178,7 @@ func handedOn(t *testing.T, change func(*coordinationv1.LeaseSpec)) *bench {
 }
 
 // The holder is written later, so that it does not delay the status writes that clients wait for.
-func TestTheHolderIsToldOnceTheRoleHasMoved(t *testing.T) {
+func TestHolderIsWrittenAfterThePrimaryChange(t *testing.T) {
 	b := handedOn(t, func(l *coordinationv1.LeaseSpec) { l.HolderIdentity = new("c1-2/pod") })
 	moved := get(t, b, "c1", &api.Cluster{})
 	moved.Status.CurrentPrimaryTimestamp = new(metav1.NewMicroTime(start.Add(-time.Second)))
@@ -200,7 +200,7 @@ func TestTheHolderIsToldOnceTheRoleHasMoved(t *testing.T) {
 	}
 }
 
-func TestThatTheLeaseIsFreeIsToldOnceSomebodyHadTheTimeToTakeIt(t *testing.T) {
+func TestFreeLeaseIsWrittenAfterADelay(t *testing.T) {
 	b := handedOn(t, func(l *coordinationv1.LeaseSpec) {
 		l.HolderIdentity, l.RenewTime = nil, new(metav1.NewMicroTime(start))
 	})
@@ -280,7 +280,7 @@ func TestForeignLeaseWithOurLabelIsNotShownAsOurs(t *testing.T) {
 	}
 }
 
-func TestIdentityOrLeaseThatCannotBeMadeIsNamedInTheCondition(t *testing.T) {
+func TestCreationFailureIsNamedInTheCondition(t *testing.T) {
 	foreign := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-1-instance"}}
 	for _, tc := range []struct {
 		name, object, reason string
@@ -321,7 +321,7 @@ func TestIdentityOrLeaseThatCannotBeMadeIsNamedInTheCondition(t *testing.T) {
 	}
 }
 
-func TestInstanceMayDoNoMoreThanItNeeds(t *testing.T) {
+func TestInstanceRoleHasLeastPrivilege(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
 	role := get(t, b, "c1-2-instance", &rbacv1.Role{})
@@ -341,7 +341,7 @@ func TestInstanceMayDoNoMoreThanItNeeds(t *testing.T) {
 	}
 }
 
-func TestIdentityOfARemovedInstanceGoesOnceItsPodIsGone(t *testing.T) {
+func TestRemovedInstancesIdentityIsDeletedAfterItsPod(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-2"}}
 	b := newBench(t, aCluster(), pod)
 	b.reconcile(t)

@@ -26,7 +26,7 @@ const SetTimeout = 3 * time.Second
 // nothing that a stalled operator decided may take effect late.
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.Result, error) {
 	key := client.ObjectKeyFromObject(c)
-	if later := status.Moving(c, time.Now(), d.unheard); later > 0 && d.onlyTells(c.Status.SemiSync) {
+	if later := status.Moving(c, time.Now(), d.unreachableSince); later > 0 && d.onlyInformational(c.Status.SemiSync) {
 		r.remember(key, d.Memory)
 		if pause := d.pause(); pause > 0 {
 			later = min(later, pause)
@@ -48,10 +48,10 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 		call, cancel := context.WithTimeout(ctx, SetTimeout)
 		defer cancel()
 		if err := r.Instances.SetSemiSync(call, key, d.Primary, *d.Settings); err != nil {
-			return ctrl.Result{}, fmt.Errorf("requesting that %s %s: %w", d.Primary, d.wish(), err)
+			return ctrl.Result{}, fmt.Errorf("requesting that %s %s: %w", d.Primary, d.describeRequest(), err)
 		}
 		r.remember(key, d.Granted())
-		r.tell(ctx, c, d)
+		r.reportRequest(ctx, c, d)
 	}
 	return ctrl.Result{RequeueAfter: d.pause()}, nil
 }
@@ -68,22 +68,22 @@ func (d Decision) pause() time.Duration {
 	return 0
 }
 
-// onlyTells reports whether only informational fields change: the ackers, and whether semi-sync is active.
-func (d Decision) onlyTells(before *api.SemiSyncStatus) bool {
+// onlyInformational reports whether only informational fields change: the ackers, and whether semi-sync is active.
+func (d Decision) onlyInformational(before *api.SemiSyncStatus) bool {
 	return d.Settings == nil && d.Status != nil && before != nil && d.Status.Configured == before.Configured &&
 		d.Status.Effective == before.Effective && equality.Semantic.DeepEqual(d.Status.Raise, before.Raise) &&
 		equality.Semantic.DeepEqual(d.Status.Lapse, before.Lapse)
 }
 
-// wish describes the request to the primary.
-func (d Decision) wish() string {
+// describeRequest describes the request to the primary.
+func (d Decision) describeRequest() string {
 	if d.Settings.LetGo {
 		return "release blocked commits"
 	}
 	return "wait for " + api.Acknowledgements(d.Settings.WaitFor)
 }
 
-func (r *Reconciler) tell(ctx context.Context, c *api.Cluster, d Decision) {
+func (r *Reconciler) reportRequest(ctx context.Context, c *api.Cluster, d Decision) {
 	log := ctrl.LoggerFrom(ctx).WithValues("primary", d.Primary, "waitFor", d.Settings.WaitFor)
 	if !d.Settings.LetGo {
 		log.Info("requested a new acknowledgement count on the primary")

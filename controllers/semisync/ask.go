@@ -33,7 +33,7 @@ func (f Facts) Doubted() []string {
 // partitioned replica may be seconds old. Otherwise it returns those that were already excluded. They matter only if
 // the count may be lowered.
 func (f Facts) doubtedReplicas(primary *protocol.Report) []string {
-	if !f.lowers() {
+	if !f.prefersAvailability() {
 		return nil
 	}
 	ackers := f.receiving()
@@ -59,18 +59,18 @@ func (f *Facts) Answered(doubted []string, answers map[string]*protocol.Report) 
 	}
 	others := slices.DeleteFunc(f.receiving(), func(name string) bool { return !answered(name) || answers[name].MySQL.Replication == nil })
 	lost := slices.DeleteFunc(slices.Clone(doubted), func(name string) bool {
-		return name == primary || answered(name) && !cutOff(name, others, answers)
+		return name == primary || answered(name) && !partitioned(name, others, answers)
 	})
 	if len(lost) > 0 {
 		f.absent = &absence{lost}
 	}
 }
 
-// cutOff reports whether a replica has received nothing for AskTimeout while another received more. It is then
+// partitioned reports whether a replica has received nothing for AskTimeout while another received more. It is then
 // partitioned from the primary, although the operator reaches both. Its server notices that only after
 // replica_net_timeout. A replica that holds part of a transaction may be receiving the rest: a slow, large transaction
 // does not count.
-func cutOff(name string, others []string, answers map[string]*protocol.Report) bool {
+func partitioned(name string, others []string, answers map[string]*protocol.Report) bool {
 	m := answers[name].MySQL
 	if r := m.Replication; r == nil || r.Queueing || r.HeartbeatAgeMillis < AskTimeout.Milliseconds() {
 		return false

@@ -30,7 +30,7 @@ func (m *managers) Refresh(ctx context.Context, _ types.NamespacedName) map[stri
 
 // The test measures when the primary is asked to wait for one replica, in a reconcile that starts when the primary
 // reports stalled commits.
-func TestAReplicaThatIsLostWithoutAWordIsLeftOutWithinASecond(t *testing.T) {
+func TestUnresponsiveReplicaIsExcludedWithinASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, m, reconcile := newBench(t, func(f *Facts) { two(f, 2, 2) })
 		semi := &m.reports["c1-1"].MySQL.SemiSync
@@ -93,7 +93,7 @@ func stalling(t *testing.T) (m *managers, pass func() time.Duration) {
 }
 
 // The operator can reach the replica, but the primary cannot.
-func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
+func TestPartitionedReplicaIsExcludedUntilItReceives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
 		semi, replica := &m.reports["c1-1"].MySQL.SemiSync, m.reports["c1-3"].MySQL.Replication
@@ -128,7 +128,7 @@ func TestAReplicaThatNothingReachesIsLeftOutUntilSomethingDoes(t *testing.T) {
 
 // The partition began between its last received event and the acknowledgement. It lacks no transaction, but another
 // replica has received a heartbeat write since.
-func TestAReplicaWhoseAcknowledgementsAreLostIsLeftOut(t *testing.T) {
+func TestReplicaWithLostAcksIsExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
 		m.reports["c1-2"].MySQL.Replication.HeartbeatAgeMillis, m.reports["c1-3"].MySQL.Replication.HeartbeatAgeMillis = 400, 1200
@@ -139,7 +139,7 @@ func TestAReplicaWhoseAcknowledgementsAreLostIsLeftOut(t *testing.T) {
 }
 
 // An instance that was receiving at its last report may no longer be a replica when it responds.
-func TestAnAnswerIsNotWhatWasSaidBefore(t *testing.T) {
+func TestResponseMayDifferFromLastReport(t *testing.T) {
 	f := healthy(t)
 	two(&f, 2, 2)
 	f.Reports["c1-3"].MySQL.Replication.HeartbeatAgeMillis = 5000
@@ -151,7 +151,7 @@ func TestAnAnswerIsNotWhatWasSaidBefore(t *testing.T) {
 	}
 }
 
-func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
+func TestSlowReplicaIsNotExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, pass := stalling(t)
 		replica := m.reports["c1-3"].MySQL.Replication
@@ -166,7 +166,7 @@ func TestNobodyIsLeftOutForMereLoad(t *testing.T) {
 }
 
 // No replica is queried if the count cannot be lowered, or if nothing stalls.
-func TestReplicasAreAskedOnlyWhereThatHelps(t *testing.T) {
+func TestReplicasAreQueriedOnlyIfTheCountCanDrop(t *testing.T) {
 	for name, given := range map[string]func(*Facts){
 		"nothing stalls": func(*Facts) {},
 		"durability is required": func(f *Facts) {

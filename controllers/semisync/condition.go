@@ -13,33 +13,33 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func say(is metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
+func newCondition(is metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
 	return metav1.Condition{Type: api.ConditionSemiSyncReady, Status: is, Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
 // offCondition is the condition of a Cluster without semi-sync.
 func offCondition(primary *protocol.Report) metav1.Condition {
 	if primary != nil && primary.MySQL.SemiSync.SourceEnabled {
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied,
+		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied,
 			"semi-sync is disabled in the spec but still enabled on the primary")
 	}
-	return say(metav1.ConditionTrue, api.ReasonSemiSyncNotConfigured, "semi-synchronous replication is not enabled")
+	return newCondition(metav1.ConditionTrue, api.ReasonSemiSyncNotConfigured, "semi-synchronous replication is not enabled")
 }
 
 // condition compares the spec with what the running servers report, and returns the first difference.
 func (f Facts) condition(primary *protocol.Report, ackers []string, want int) metav1.Condition {
 	c := f.Cluster
 	if c.Status.CurrentPrimary == "" {
-		return say(metav1.ConditionUnknown, api.ReasonNoPrimary, "there is no primary yet")
+		return newCondition(metav1.ConditionUnknown, api.ReasonNoPrimary, "there is no primary yet")
 	}
 	if c.Hibernated() {
-		return say(metav1.ConditionTrue, api.ReasonHibernated, "the Cluster is hibernated; there are no commits to acknowledge")
+		return newCondition(metav1.ConditionTrue, api.ReasonHibernated, "the Cluster is hibernated; there are no commits to acknowledge")
 	}
 	if primary == nil && hibernationReason(&c.Status) == api.ReasonWaking {
-		return say(metav1.ConditionUnknown, api.ReasonWaking, "the Cluster is waking; %s has not started yet", c.Status.CurrentPrimary)
+		return newCondition(metav1.ConditionUnknown, api.ReasonWaking, "the Cluster is waking; %s has not started yet", c.Status.CurrentPrimary)
 	}
 	if primary == nil {
-		return say(metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "the primary %s is unreachable or does not report the primary role", c.Status.CurrentPrimary)
+		return newCondition(metav1.ConditionUnknown, api.ReasonPrimaryUnreachable, "the primary %s is unreachable or does not report the primary role", c.Status.CurrentPrimary)
 	}
 	return f.primaryCondition(primary, ackers, want)
 }
@@ -57,28 +57,28 @@ func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want 
 	c, s := f.Cluster, primary.MySQL.SemiSync
 	switch {
 	case s.SourceMissing:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "the semi-sync plugin is not loaded on %s; to load it, "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "the semi-sync plugin is not loaded on %s; to load it, "+
 			"run kubectl cnmsql restart %s", primary.Instance, c.Name)
 	case !s.SourceEnabled && !c.Status.AcksBegan():
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s commits without acknowledgements until enough "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s commits without acknowledgements until enough "+
 			"replicas are ready; replicas that can acknowledge: %s", primary.Instance, listOrNone(ackers))
 	case !s.SourceEnabled:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "semi-sync is switched off on %s, so commits are not acknowledged", primary.Instance)
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "semi-sync is switched off on %s, so commits are not acknowledged", primary.Instance)
 	case !s.SourceActive:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s fell back to asynchronous replication and commits "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s fell back to asynchronous replication and commits "+
 			"without acknowledgements until enough replicas catch up (%d of %d acknowledge)",
 			primary.Instance, len(ackers), want)
 	case s.WaitFor != want && !primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "%s waits for %s instead of %d", primary.Instance, api.Acknowledgements(s.WaitFor), want)
+		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "%s waits for %s instead of %d", primary.Instance, api.Acknowledgements(s.WaitFor), want)
 	case len(s.Outsiders) > 0 && !primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "external replicas also acknowledge commits: %s; "+
+		return newCondition(metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "external replicas also acknowledge commits: %s; "+
 			"if the primary fails, %s. On those replicas, set rpl_semi_sync_replica_enabled to OFF and restart the "+
 			"receiver (I/O) thread",
-			strings.Join(s.Outsiders, ", "), f.outsidersCost())
+			strings.Join(s.Outsiders, ", "), f.externalAckersEffect())
 	case len(ackers) < s.WaitFor:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s; replicas that can acknowledge: %s", api.Acknowledgements(s.WaitFor), listOrNone(ackers))
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s; replicas that can acknowledge: %s", api.Acknowledgements(s.WaitFor), listOrNone(ackers))
 	case primary.AcksMissing():
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s, and none is "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncStalled, "commits are blocked waiting for %s, and none is "+
 			"arriving; replicas that should acknowledge: %s", api.Acknowledgements(s.WaitFor), listOrNone(ackers))
 	}
 	return f.workingCondition(ackers, want)
@@ -89,19 +89,19 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	c := f.Cluster
 	switch {
 	case want < int(c.SyncReplicas()) && len(ackers) > want:
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d until more of "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d until more of "+
 			"%s have caught up; dataDurability is %s",
 			api.Acknowledgements(want), c.SyncReplicas(), strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
 	case want < int(c.SyncReplicas()):
-		return say(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d, because only "+
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncLowered, "each commit waits for %s instead of %d, because only "+
 			"%s can acknowledge; dataDurability is %s",
 			api.Acknowledgements(want), c.SyncReplicas(), strings.Join(ackers, ", "), c.Spec.MySQL.SemiSync.DataDurability)
 	}
-	if deaf := f.deaf(); len(deaf) > 0 {
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "replica-side semi-sync is off on %s", strings.Join(deaf, ", "))
+	if nonAckers := f.nonAckers(); len(nonAckers) > 0 {
+		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "replica-side semi-sync is off on %s", strings.Join(nonAckers, ", "))
 	}
 	if lost := f.lostRelayLogs(); len(lost) > 0 {
-		return say(metav1.ConditionFalse, api.ReasonRelayLogLost, "%s may have lost acknowledged commits from the relay log; the primary "+
+		return newCondition(metav1.ConditionFalse, api.ReasonRelayLogLost, "%s may have lost acknowledged commits from the relay log; the primary "+
 			"still has them. A failover counts such a replica as unreachable until it has caught up or is re-cloned", strings.Join(lost, ", "))
 	}
 	flush := ""
@@ -109,11 +109,11 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 		flush = "; replicas acknowledge before they flush the relay log to disk"
 	}
 	if old := f.ignoreBackgroundFlush(ackers); len(old) > 0 {
-		return say(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "every commit waits for %s, but relayLogFlush: background "+
+		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "every commit waits for %s, but relayLogFlush: background "+
 			"has no effect on %s, whose instance manager is too old; run kubectl cnmsql restart %s",
 			api.Acknowledgements(want), strings.Join(old, ", "), c.Name)
 	}
-	return say(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), flush)
+	return newCondition(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), flush)
 }
 
 // ignoreBackgroundFlush returns the ackers that flush every event because their managers predate relayLogFlush. The field
@@ -140,9 +140,9 @@ func (f Facts) lostRelayLogs() []string {
 	return names
 }
 
-// outsidersCost describes the effect of external replicas' acknowledgements on a failover.
-func (f Facts) outsidersCost() string {
-	if f.lowers() {
+// externalAckersEffect describes the effect of external replicas' acknowledgements on a failover.
+func (f Facts) externalAckersEffect() string {
+	if f.prefersAvailability() {
 		return "commits that no instance has received are lost"
 	}
 	return "dataDurability required blocks the failover"
@@ -156,8 +156,8 @@ func listOrNone(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// deaf returns the replicas that replicate from the primary without acknowledging.
-func (f Facts) deaf() []string {
+// nonAckers returns the replicas that replicate from the primary without acknowledging.
+func (f Facts) nonAckers() []string {
 	var names []string
 	for name, report := range f.Reports {
 		if f.attached(name) && !report.MySQL.SemiSync.ReplicaEnabled {

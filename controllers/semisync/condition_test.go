@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestHibernationIsNoSemiSyncAlarm(t *testing.T) {
+func TestHibernationRaisesNoSemiSyncAlarm(t *testing.T) {
 	for _, tc := range []struct {
 		hibernated, want   metav1.ConditionStatus
 		reason, wantReason string
@@ -30,7 +30,7 @@ func TestHibernationIsNoSemiSyncAlarm(t *testing.T) {
 	}
 }
 
-func TestAStallIsReportedWithTheNumberThatTheServerWaitsFor(t *testing.T) {
+func TestStallReportsTheServersWaitCount(t *testing.T) {
 	f := healthy(t)
 	two(&f, 2, 2)
 	delete(f.Reports, "c1-3")
@@ -42,7 +42,7 @@ func TestAStallIsReportedWithTheNumberThatTheServerWaitsFor(t *testing.T) {
 }
 
 // The plugin reads the server's count from the announcement, because Effective cannot rise without the second replica.
-func TestANumberThatCannotBeMetStaysAnnounced(t *testing.T) {
+func TestUnmetCountStaysAnnounced(t *testing.T) {
 	f := healthy(t)
 	two(&f, 1, 2)
 	f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired

@@ -11,10 +11,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// closeBehind is roughly the receive lag at which a replica still counts towards a higher wait count. Commits stall no
+// maxReceiveLag is roughly the receive lag at which a replica still counts towards a higher wait count. Commits stall no
 // longer than that, because a replica receives faster than a primary commits. Progress alone does not wake the
 // reconciler, so it polls at this interval, and the sample that it compares with may be up to twice as old.
-const closeBehind = protocol.WatchHeartbeat
+const maxReceiveLag = protocol.WatchHeartbeat
 
 // sample is a primary's executed GTID set at one moment.
 type sample struct {
@@ -51,8 +51,8 @@ func Decide(f Facts) Decision {
 	}
 	ackers := f.ackers()
 	want := f.configured()
-	if f.lowers() {
-		want = min(want, d.within(f, primary, ackers))
+	if f.prefersAvailability() {
+		want = min(want, d.availableAcks(f, primary, ackers))
 	}
 	now := &api.SemiSyncStatus{Configured: c.Spec.MinSyncReplicas, Ackers: ackers}
 	if before := c.Status.SemiSync; before != nil {
@@ -71,12 +71,12 @@ func Decide(f Facts) Decision {
 			d.raise(f, primary, ackers, want)
 		}
 		d.Waits = now.Raise != nil || d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
-		d.Presses = s.Stalled && f.lowers() && len(ackers) > 1
-		d.letGo(f, primary)
+		d.Presses = s.Stalled && f.prefersAvailability() && len(ackers) > 1
+		d.releaseCommits(f, primary)
 	}
 	if primary == nil {
-		if d.unheard = f.unheard; d.unheard.IsZero() {
-			d.unheard = f.Now
+		if d.unreachableSince = f.unreachableSince; d.unreachableSince.IsZero() {
+			d.unreachableSince = f.Now
 		}
 	}
 	d.Condition = f.condition(primary, ackers, int(want))
@@ -104,15 +104,15 @@ func (f Facts) lapse(primary *protocol.Report) *api.SemiSyncLapse {
 	return now
 }
 
-// letGoAfter is how long blocked commits may keep a clone from finishing. An acker may come back meanwhile.
-const letGoAfter = 10 * time.Second
+// releaseAfter is how long blocked commits may keep a clone from finishing. An acker may come back meanwhile.
+const releaseAfter = 10 * time.Second
 
-// letGo asks the primary to release commits that wait for acknowledgements if they deadlock with a replica's clone. The
+// releaseCommits asks the primary to release commits that wait for acknowledgements if they deadlock with a replica's clone. The
 // clone cannot finish while a transaction is in the binary log but uncommitted, and the commits wait for that replica.
-func (d *Decision) letGo(f Facts, primary *protocol.Report) {
+func (d *Decision) releaseCommits(f Facts, primary *protocol.Report) {
 	s := primary.MySQL.SemiSync
 	// A lost replica counts as connected until TCP times out. A blocked heartbeat write reveals the loss earlier.
-	waited := primary.Heartbeat != nil && primary.Heartbeat.WaitingMillis >= letGoAfter.Milliseconds()
+	waited := primary.Heartbeat != nil && primary.Heartbeat.WaitingMillis >= releaseAfter.Milliseconds()
 	if len(f.Cloning) == 0 || s.CanAcknowledge() && !waited {
 		return
 	}
@@ -124,7 +124,7 @@ func (d *Decision) letGo(f Facts, primary *protocol.Report) {
 	if d.stuck.IsZero() {
 		d.stuck = f.Now
 	}
-	if d.Settings == nil && f.Now.Sub(d.stuck) >= letGoAfter {
+	if d.Settings == nil && f.Now.Sub(d.stuck) >= releaseAfter {
 		d.Settings = &protocol.SemiSyncSettings{WaitFor: s.WaitFor, Generation: f.Cluster.Status.CurrentPrimaryGeneration, LetGo: true}
 		d.Cloning, d.stuck = f.Cloning, f.Now
 	}
@@ -137,18 +137,18 @@ func (f Facts) settings(waitFor int32) *protocol.SemiSyncSettings {
 
 func (f Facts) configured() int32 { return f.Cluster.SyncReplicas() }
 
-// lowers reports whether availability takes priority, so that commits wait for no more acknowledgements than the
+// prefersAvailability reports whether availability takes priority, so that commits wait for no more acknowledgements than the
 // replicas can give.
-func (f Facts) lowers() bool {
+func (f Facts) prefersAvailability() bool {
 	return f.Cluster.Spec.MySQL.SemiSync.DataDurability != api.DurabilityRequired
 }
 
-// within returns how many acknowledgements the replicas can give, and at least one. An unreachable primary keeps its
+// availableAcks returns how many acknowledgements the replicas can give, and at least one. An unreachable primary keeps its
 // count.
 //
 // A replica that was down may have minutes of binary log to receive before it acknowledges new commits. It counts
 // towards a higher count only once it has nearly caught up.
-func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) int32 {
+func (d *Decision) availableAcks(f Facts, primary *protocol.Report, ackers []string) int32 {
 	if primary == nil {
 		return f.configured()
 	}
@@ -167,7 +167,7 @@ func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) in
 	close := max(has, f.holding(ackers, s.executed))
 	if close < n {
 		d.compared = s
-		if f.Now.Sub(s.at) >= closeBehind {
+		if f.Now.Sub(s.at) >= maxReceiveLag {
 			d.compared = f.fresh(primary)
 		}
 	}
@@ -178,7 +178,7 @@ func (d *Decision) within(f Facts, primary *protocol.Report, ackers []string) in
 // set.
 func (f Facts) sample(primary *protocol.Report) *sample {
 	s, fresh := f.compared, f.fresh(primary)
-	if s != nil && s.generation == fresh.generation && s.boot == fresh.boot && f.Now.Sub(s.at) < 2*closeBehind {
+	if s != nil && s.generation == fresh.generation && s.boot == fresh.boot && f.Now.Sub(s.at) < 2*maxReceiveLag {
 		return s
 	}
 	return fresh

@@ -287,7 +287,7 @@ func TestDecide(t *testing.T) {
 }
 
 // The count must follow the ackers especially when the Cluster is unhealthy.
-func TestTheNumberDoesNotDependOnHowTheClusterIsOtherwise(t *testing.T) {
+func TestCountIgnoresClusterHealth(t *testing.T) {
 	for _, phase := range []api.Phase{
 		api.PhaseProvisioning, api.PhaseReady, api.PhaseSwitchover, api.PhaseFailingOver, api.PhaseDegraded, api.PhaseBlocked,
 	} {
@@ -313,7 +313,7 @@ func TestTheNumberDoesNotDependOnHowTheClusterIsOtherwise(t *testing.T) {
 
 // Commits that were confirmed to clients without an acknowledgement stay recorded until the replicas hold them. It
 // proves nothing that the server waits again, because a restarted server does so at once.
-func TestWhatWasCommittedWithoutAcknowledgementsIsRememberedUntilTheReplicasHoldIt(t *testing.T) {
+func TestLapseIsKeptUntilReplicasCatchUp(t *testing.T) {
 	f := healthy(t)
 	primary := f.Reports["c1-1"]
 	step := func(what, lapse string, waits bool) {
@@ -355,7 +355,7 @@ func TestWhatWasCommittedWithoutAcknowledgementsIsRememberedUntilTheReplicasHold
 
 // A commit that only an external replica acknowledged is lost with the primary. The record survives an operator
 // restart.
-func TestThatOutsidersAcknowledgedIsRememberedUntilTheReplicasHoldWhatTheyHad(t *testing.T) {
+func TestExternalAcksAreKeptUntilReplicasCatchUp(t *testing.T) {
 	f := healthy(t)
 	primary := f.Reports["c1-1"]
 	step := func(what string, lapsed bool, outsiders ...string) {
@@ -378,7 +378,7 @@ func TestThatOutsidersAcknowledgedIsRememberedUntilTheReplicasHoldWhatTheyHad(t 
 }
 
 // Commits are also at risk if semi-sync was just enabled and there is no replica yet: they are confirmed to clients.
-func TestWhatIsCommittedBeforeThereIsAReplicaIsRememberedToo(t *testing.T) {
+func TestCommitsBeforeTheFirstReplicaAreALapse(t *testing.T) {
 	f := healthy(t)
 	f.Cluster.Status.SemiSync = nil
 	primary := f.Reports["c1-1"].MySQL
@@ -394,7 +394,7 @@ func TestWhatIsCommittedBeforeThereIsAReplicaIsRememberedToo(t *testing.T) {
 
 // Commits used to wait for acknowledgements and no longer do. Either the user switched semi-sync off by hand, or the
 // server restarted while it was disabled in the spec and lacks the plugin.
-func TestWhatAWritablePrimaryCommitsWithoutWaitingIsRememberedWhateverWasBefore(t *testing.T) {
+func TestWritablePrimaryWithoutSemiSyncIsALapse(t *testing.T) {
 	for _, durability := range []api.DataDurability{api.DurabilityRequired, api.DurabilityPreferred} {
 		for _, missing := range []bool{true, false} {
 			f := healthy(t)
@@ -420,7 +420,7 @@ func TestALapseEndsWithItsGeneration(t *testing.T) {
 func TestAFenceWakesTheReconciler(t *testing.T) {
 	before := api.ClusterStatus{CurrentPrimary: "c1-1"}
 	after := api.ClusterStatus{CurrentPrimary: "c1-1", FencedInstances: []string{"c1-2"}}
-	if reflect.DeepEqual(lookedAt(&before), lookedAt(&after)) {
+	if reflect.DeepEqual(watchedStatus(&before), watchedStatus(&after)) {
 		t.Error("a fence does not trigger a reconcile")
 	}
 }
@@ -439,7 +439,7 @@ func TestClusterWithoutSemiSyncIsComparedToo(t *testing.T) {
 
 // Under load, no replica ever holds the primary's latest reported set. One that has nearly caught up soon holds what
 // the primary had a moment ago; one that is far behind does not.
-func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
+func TestCountRisesOnceAReplicaHasNearlyCaughtUp(t *testing.T) {
 	// The primary commits 100 transactions per second. All reports are up to a second old.
 	for _, tc := range []struct {
 		name             string
@@ -447,7 +447,7 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 		atLeast, atMost  time.Duration
 		behindWhenRaised int
 	}{
-		{"always nearly caught up", 30, 0, 0, 2 * closeBehind, 30},
+		{"always nearly caught up", 30, 0, 0, 2 * maxReceiveLag, 30},
 		{"a minute behind, receives at twice the commit rate", 6000, 100, 55 * time.Second, 60 * time.Second, 400},
 		{"a minute behind, barely gains", 6000, 5, 0, 0, 0},
 	} {
@@ -455,7 +455,7 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 			f := healthy(t)
 			two(&f, 1, 1)
 			begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-			for at := time.Duration(0); at < 2*time.Minute; at += closeBehind { // each requeue
+			for at := time.Duration(0); at < 2*time.Minute; at += maxReceiveLag { // each requeue
 				executed := 10_000 + int(at.Seconds()*100)
 				behind := max(tc.behind-int(at.Seconds())*tc.gains, 0)
 				f.Now = begin.Add(at)
@@ -482,7 +482,7 @@ func TestAReplicaThatCatchesUpRaisesTheNumberOnceItIsCloseBehind(t *testing.T) {
 }
 
 // If a clone and commits deadlock, the commits are released after a delay.
-func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
+func TestCommitsThatBlockACloneAreReleased(t *testing.T) {
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	waits := func() Facts {
 		f := healthy(t)
@@ -497,7 +497,7 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 	if d.Settings != nil || !d.stuck.Equal(begin) || !d.Waits {
 		t.Errorf("at once: %+v, stuck since %s, waits %t", d.Settings, d.stuck, d.Waits)
 	}
-	f.Memory, f.Now = d.Memory, begin.Add(letGoAfter)
+	f.Memory, f.Now = d.Memory, begin.Add(releaseAfter)
 	d = Decide(f)
 	if want := (protocol.SemiSyncSettings{WaitFor: 1, Generation: 3, LetGo: true}); d.Settings == nil || *d.Settings != want || !slices.Equal(d.Cloning, f.Cloning) {
 		t.Errorf("after some time: %+v for %v", d.Settings, d.Cloning)
@@ -507,14 +507,14 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 		t.Errorf("again, a second later: %+v", d.Settings)
 	}
 	for name, given := range map[string]func(*Facts){
-		"no clone is running":                   func(f *Facts) { f.Cloning = nil },
+		"no clone is running":                func(f *Facts) { f.Cloning = nil },
 		"no commit waits":                    func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Waiting = 0 },
 		"they can be acknowledged":           func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Clients = 1 },
-		"the volume is full":             func(f *Facts) { f.Reports["c1-1"].Volumes = []protocol.Volume{{Name: "data", ReadOnly: true}} },
+		"the volume is full":                 func(f *Facts) { f.Reports["c1-1"].Volumes = []protocol.Volume{{Name: "data", ReadOnly: true}} },
 		"another count is requested":         func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2 },
-		"they have not waited for long":      func(f *Facts) { f.stuck = begin.Add(-letGoAfter + time.Second) },
-		"semi-sync is disabled":         func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = false },
-		"the primary is unreachable":           func(f *Facts) { delete(f.Reports, "c1-1") },
+		"they have not waited for long":      func(f *Facts) { f.stuck = begin.Add(-releaseAfter + time.Second) },
+		"semi-sync is disabled":              func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = false },
+		"the primary is unreachable":         func(f *Facts) { delete(f.Reports, "c1-1") },
 		"it is another generation's primary": func(f *Facts) { f.Reports["c1-1"].Role.Generation = 2 },
 	} {
 		f := waits()
@@ -534,7 +534,7 @@ func TestCommitsThatKeepAReplicaFromBeingClonedAreLetGo(t *testing.T) {
 	f = waits()
 	f.stuck = begin.Add(-time.Hour)
 	f.Reports["c1-1"].MySQL.SemiSync.Clients = 1
-	f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: letGoAfter.Milliseconds()}
+	f.Reports["c1-1"].Heartbeat = &protocol.Heartbeat{WaitingMillis: releaseAfter.Milliseconds()}
 	if d := Decide(f); d.Settings == nil || !d.Settings.LetGo {
 		t.Errorf("a heartbeat write is blocked: %+v", d.Settings)
 	}

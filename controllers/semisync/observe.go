@@ -46,8 +46,8 @@ type Memory struct {
 	absent *absence
 	// stuck is when a clone and commits began to deadlock; zero if they do not.
 	stuck time.Time
-	// unheard is when the primary's server became unreachable; zero while it is reachable.
-	unheard time.Time
+	// unreachableSince is when the primary's server became unreachable; zero while it is reachable.
+	unreachableSince time.Time
 }
 
 func (r *Reconciler) observe(c *api.Cluster) Facts {

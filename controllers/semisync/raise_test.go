@@ -23,20 +23,20 @@ func granted(t *testing.T) Facts {
 	return f
 }
 
-func TestWhatBecomesOfARaiseThatIsAboutToBeShown(t *testing.T) {
+func TestEventsJustBeforeARaiseIsPublished(t *testing.T) {
 	for name, tc := range map[string]struct {
 		meanwhile func(*Facts)
 		effective int32
 		announced string
 		asked     int
 	}{
-		"nothing happens":                   {func(*Facts) {}, 2, "", 0},
-		"another operator has withdrawn it": {func(f *Facts) { f.Cluster.Status.SemiSync.Raise = nil }, 1, "8", 2},
-		"and announced it again":            {func(f *Facts) { f.Cluster.Status.SemiSync.Raise.ID = "other" }, 1, "other", 2},
-		"the operator restarts":          {func(f *Facts) { f.Memory = Memory{} }, 1, "7", 2},
-		"and has not queried every instance":       {func(f *Facts) { f.Memory, f.Unasked = Memory{}, true; delete(f.Reports, "c1-3") }, 1, "7", 2},
-		"a replica is lost":                 {func(f *Facts) { delete(f.Reports, "c1-3") }, 1, "", 1},
-		"the primary is lost":               {func(f *Facts) { delete(f.Reports, "c1-1") }, 1, "", 0},
+		"nothing happens":                    {func(*Facts) {}, 2, "", 0},
+		"another operator has withdrawn it":  {func(f *Facts) { f.Cluster.Status.SemiSync.Raise = nil }, 1, "8", 2},
+		"and announced it again":             {func(f *Facts) { f.Cluster.Status.SemiSync.Raise.ID = "other" }, 1, "other", 2},
+		"the operator restarts":              {func(f *Facts) { f.Memory = Memory{} }, 1, "7", 2},
+		"and has not queried every instance": {func(f *Facts) { f.Memory, f.Unasked = Memory{}, true; delete(f.Reports, "c1-3") }, 1, "7", 2},
+		"a replica is lost":                  {func(f *Facts) { delete(f.Reports, "c1-3") }, 1, "", 1},
+		"the primary is lost":                {func(f *Facts) { delete(f.Reports, "c1-1") }, 1, "", 0},
 		"a busy primary's report is older than the request": {func(f *Facts) {
 			m := f.Reports["c1-1"].MySQL
 			m.SemiSync.WaitFor, m.Executed = 1, set(t, "1-200")
@@ -58,7 +58,7 @@ func TestWhatBecomesOfARaiseThatIsAboutToBeShown(t *testing.T) {
 }
 
 // It is not enough that the primary already waits for two: it may be about to apply an earlier request for one.
-func TestARaiseIsStoredThenGrantedThenShown(t *testing.T) {
+func TestRaiseIsStoredThenGrantedThenPublished(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) { two(f, 1, 2) })
 	passes := func() *api.ClusterStatus {
 		t.Helper()
@@ -84,7 +84,7 @@ func TestARaiseIsStoredThenGrantedThenShown(t *testing.T) {
 	}
 }
 
-func TestRaisedNumberIsShownOnlyWhenThatManyHoldWhatWasCommittedBefore(t *testing.T) {
+func TestRaiseWaitsUntilReplicasHoldEarlierCommits(t *testing.T) {
 	f := granted(t)
 	primary := f.Reports["c1-1"]
 	step := func(what string, effective int32, waits bool) {
@@ -114,7 +114,7 @@ func TestRaisedNumberIsShownOnlyWhenThatManyHoldWhatWasCommittedBefore(t *testin
 	step("later", 2, false)
 }
 
-func TestWhatThePrimaryAnswersCountsBeforeItsOlderReports(t *testing.T) {
+func TestPrimarysResponseOverridesOlderReports(t *testing.T) {
 	f := granted(t)
 	late := f.Reports["c1-1"]
 	f.raising = Decide(f).raising
@@ -128,15 +128,15 @@ func TestWhatThePrimaryAnswersCountsBeforeItsOlderReports(t *testing.T) {
 }
 
 // The primary may have committed without acknowledgements since the raise began.
-func TestARaiseIsShownOnlyByWhoHasWatchedItAndAskedOnceMore(t *testing.T) {
+func TestRaiseNeedsContinuousObservationAndConfirmation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		away      time.Duration
 		asked     bool
 		effective int32
 	}{
 		"observed and confirmed": {protocol.WatchHeartbeat, true, 2},
-		"no response":      {protocol.WatchHeartbeat, false, 1},
-		"the operator stalled":       {Freshness + time.Second, true, 1},
+		"no response":            {protocol.WatchHeartbeat, false, 1},
+		"the operator stalled":   {Freshness + time.Second, true, 1},
 	} {
 		f := granted(t)
 		f.raising = Decide(f).raising
@@ -148,7 +148,7 @@ func TestARaiseIsShownOnlyByWhoHasWatchedItAndAskedOnceMore(t *testing.T) {
 	}
 }
 
-func TestRaiseBeginsAnewWithAnotherPrimary(t *testing.T) {
+func TestRaiseRestartsWithAnotherPrimary(t *testing.T) {
 	f := granted(t)
 	f.raising = &raise{generation: 2, boot: "b1", waitFor: 2, read: true}
 	if d := Decide(f); d.Status.Effective != 1 || d.raising == nil || d.raising.generation != 3 || d.raising.read {

@@ -59,16 +59,16 @@ type Reconciler struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Instances: o.Instances, Events: mgr.GetEventRecorder(Manager)}
 	b := register.Controller(mgr, "semisync", o.MaxConcurrentReconciles).
-		For(&api.Cluster{}, scope.Changed(lookedAt))
+		For(&api.Cluster{}, scope.Changed(watchedStatus))
 	if o.Events != nil {
 		b.Source(o.Events)
 	}
 	return b.Complete(r)
 }
 
-// lookedAt returns the status fields that trigger a reconcile. They include this reconciler's own counts, because
+// watchedStatus returns the status fields that trigger a reconcile. They include this reconciler's own counts, because
 // another operator may have written them.
-func lookedAt(s *api.ClusterStatus) any {
+func watchedStatus(s *api.ClusterStatus) any {
 	return []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
 		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s),
@@ -85,7 +85,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	doubted := r.observe(c).Doubted()
 	answers := r.ask(ctx, req.NamespacedName, doubted)
 	result, err := r.pass(ctx, c, doubted, answers)
-	for n := 0; n < readAnew && apierrors.IsConflict(err); n++ {
+	for n := 0; n < conflictRetries && apierrors.IsConflict(err); n++ {
 		// Other reconcilers write the status too, especially when the count must be lowered at once.
 		if c, err = scope.Cluster(ctx, r.Live, req.NamespacedName); c == nil {
 			return ctrl.Result{}, err
@@ -98,8 +98,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return result, err
 }
 
-// readAnew is how often the Cluster is read again after a conflict before the reconcile is requeued.
-const readAnew = 5
+// conflictRetries is how often the Cluster is read again after a conflict before the reconcile is requeued.
+const conflictRetries = 5
 
 func (r *Reconciler) pass(ctx context.Context, c *api.Cluster, doubted []string, answers map[string]*protocol.Report) (ctrl.Result, error) {
 	f := r.observe(c)

@@ -69,7 +69,7 @@ func newBench(t *testing.T, given func(*Facts)) (*fakeapi.Server, *managers, fun
 	}
 }
 
-func TestSteadyStateWritesNothingHoweverTransactionsFlow(t *testing.T) {
+func TestSteadyStateWritesNothingUnderLoad(t *testing.T) {
 	s, m, reconcile := newBench(t, func(*Facts) {})
 	for n := range 10 {
 		for _, r := range m.reports {
@@ -89,7 +89,7 @@ func TestSteadyStateWritesNothingHoweverTransactionsFlow(t *testing.T) {
 }
 
 // During a primary change, a count that elections rely on is written at once. The ackers are written later.
-func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
+func TestAckersAreWrittenAfterThePrimaryChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, reconcile := newBench(t, func(f *Facts) {
 			two(f, 2, 2)
@@ -117,7 +117,7 @@ func TestWhoAcknowledgesIsToldOnceTheRoleHasMoved(t *testing.T) {
 }
 
 // A primary that has just died is about to be replaced. The informational status is written only after that.
-func TestNothingIsToldInTheMomentInWhichThePrimaryEnds(t *testing.T) {
+func TestStatusWriteIsDelayedWhenThePrimaryDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, m, reconcile := newBench(t, func(*Facts) {})
 		if _, err := reconcile(); err != nil {
@@ -140,7 +140,7 @@ func TestNothingIsToldInTheMomentInWhichThePrimaryEnds(t *testing.T) {
 	})
 }
 
-func TestLoweredNumberIsStoredBeforeThePrimaryIsTold(t *testing.T) {
+func TestLowerCountIsStoredBeforeItIsSent(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) {
 		f.Cluster.Status.SemiSync.Effective = 2
 		f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2
@@ -157,7 +157,7 @@ func TestLoweredNumberIsStoredBeforeThePrimaryIsTold(t *testing.T) {
 }
 
 // Other reconcilers write the status too, especially when the count must be lowered at once.
-func TestAStaleClusterIsReadAnewAtOnce(t *testing.T) {
+func TestStaleClusterIsRereadAtOnce(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) {
 		f.Cluster.Status.SemiSync.Effective = 2
 		f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2
@@ -177,7 +177,7 @@ func TestAStaleClusterIsReadAnewAtOnce(t *testing.T) {
 	}
 }
 
-func TestRefusalOfThePrimaryIsTriedAgain(t *testing.T) {
+func TestRefusedRequestIsRetried(t *testing.T) {
 	_, m, reconcile := newBench(t, func(f *Facts) { f.Cluster.Spec.MinSyncReplicas = 2 })
 	m.refuse = errors.New("not the primary of generation 3")
 	if _, err := reconcile(); err == nil || !strings.Contains(err.Error(), "c1-1") {
@@ -185,7 +185,7 @@ func TestRefusalOfThePrimaryIsTriedAgain(t *testing.T) {
 	}
 }
 
-func TestOldReportIsNoReport(t *testing.T) { synctest.Test(t, oldReport) }
+func TestStaleReportIsIgnored(t *testing.T) { synctest.Test(t, oldReport) }
 
 func oldReport(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) { f.Cluster.Status.SemiSync = nil })
@@ -214,7 +214,7 @@ func oldReport(t *testing.T) {
 	}
 }
 
-func TestMemoryOfADeletedClusterIsGivenUp(t *testing.T) {
+func TestMemoryOfADeletedClusterIsDropped(t *testing.T) {
 	r := &Reconciler{Client: fakeapi.New(t), Instances: &managers{}}
 	key := types.NamespacedName{Namespace: "shop", Name: "c1"}
 	r.remember(key, Memory{raising: &raise{}})
@@ -223,7 +223,7 @@ func TestMemoryOfADeletedClusterIsGivenUp(t *testing.T) {
 	}
 }
 
-func TestNothingIsLoweredBeforeEverybodyWasAsked(t *testing.T) {
+func TestCountIsNotLoweredBeforeAllWereQueried(t *testing.T) {
 	s, m, reconcile := newBench(t, func(f *Facts) { two(f, 2, 2); delete(f.Reports, "c1-3") })
 	m.unasked = "c1-3"
 	if _, err := reconcile(); err != nil {
@@ -251,7 +251,7 @@ func TestNothingIsLoweredBeforeEverybodyWasAsked(t *testing.T) {
 
 // An instance that is being cloned reports without a server, and no event signals that commits are still blocked. They
 // are eventually released, with an event.
-func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
+func TestCommitsAreReleasedForAStalledClone(t *testing.T) {
 	_, m, reconcile := newBench(t, func(f *Facts) {
 		delete(f.Reports, "c1-2")
 		f.Reports["c1-3"] = &protocol.Report{Instance: "c1-3", Provision: &protocol.Provision{Step: protocol.StepCloning, Stalled: true}}
@@ -268,7 +268,7 @@ func TestCommitsAreLetGoForAReplicaWhoseCloneStandsStill(t *testing.T) {
 		t.Errorf("at once: %v", m.calls)
 	}
 	for key, memory := range m.of.memory.All() {
-		memory.stuck = memory.stuck.Add(-letGoAfter)
+		memory.stuck = memory.stuck.Add(-releaseAfter)
 		m.of.memory.Put(key, memory)
 	}
 	again()

@@ -29,9 +29,9 @@ func (f *facts) behind(t trusted) map[string]string {
 	return list
 }
 
-// hurry makes the kubelets refresh the mounted Secrets, once per content. It annotates the Pod, because a kubelet syncs
+// refreshMounts makes the kubelets refresh the mounted Secrets, once per content. It annotates the Pod, because a kubelet syncs
 // a Pod when it changes. A kubelet that misses this takes the usual minute.
-func (r *Reconciler) hurry(ctx context.Context, c *api.Cluster, behind map[string]string) error {
+func (r *Reconciler) refreshMounts(ctx context.Context, c *api.Cluster, behind map[string]string) error {
 	var failed error
 	for instance, content := range behind {
 		pod := &corev1.Pod{}

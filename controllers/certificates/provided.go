@@ -24,8 +24,8 @@ func warning(c *x509.Certificate) time.Duration {
 	return min(c.NotAfter.Sub(c.NotBefore)/6, longestWarning)
 }
 
-// given is a user-provided Secret and its purpose.
-type given struct {
+// provided is a user-provided Secret and its purpose.
+type provided struct {
 	field, secret string
 	// key and private are the Secret keys to use: those of a certificate and its private key, or that of CA
 	// certificates.
@@ -38,27 +38,27 @@ type given struct {
 	subject string
 }
 
-// givens returns the user-provided Secrets that a Cluster references, in field order.
-func givens(c *api.Cluster, instances []string) []given {
+// providedSecrets returns the user-provided Secrets that a Cluster references, in field order.
+func providedSecrets(c *api.Cluster, instances []string) []provided {
 	s := c.Spec.Certificates
 	if s == nil {
 		return nil
 	}
 	// A CA that issues certificates needs its private key. One that is only trusted does not.
-	authority := func(field string, ref *corev1.LocalObjectReference, signs bool) given {
+	authority := func(field string, ref *corev1.LocalObjectReference, signs bool) provided {
 		if signs {
-			return given{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey}
+			return provided{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey}
 		}
-		return given{field: field, secret: ref.Name, key: api.SecretKeyCA}
+		return provided{field: field, secret: ref.Name, key: api.SecretKeyCA}
 	}
-	certificate := func(field string, ref, signer *corev1.LocalObjectReference, usage x509.ExtKeyUsage) given {
-		g := given{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey, usage: usage}
+	certificate := func(field string, ref, signer *corev1.LocalObjectReference, usage x509.ExtKeyUsage) provided {
+		g := provided{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey, usage: usage}
 		if signer != nil {
 			g.authority = signer.Name
 		}
 		return g
 	}
-	var list []given
+	var list []provided
 	if s.ServerCASecret != nil {
 		list = append(list, authority("serverCASecret", s.ServerCASecret, s.ServerTLSSecret == nil && s.IssuerRef == nil))
 	}
@@ -100,7 +100,7 @@ func (f *facts) problems() *problems {
 		p.servers = p.servers || field == fieldIssuer || strings.HasPrefix(field, "server")
 		p.clients = p.clients || field != fieldIssuer && !strings.HasPrefix(field, "server")
 	}
-	for _, g := range givens(f.cluster, objects.Instances(f.cluster)) {
+	for _, g := range providedSecrets(f.cluster, objects.Instances(f.cluster)) {
 		where := fmt.Sprintf("Secret %s, named in spec.certificates.%s", g.secret, g.field)
 		s := f.secrets[g.secret]
 		if s == nil {
@@ -108,7 +108,7 @@ func (f *facts) problems() *problems {
 			add(g.field, where+", does not exist: create it with "+strings.Join(g.keys(), " and "))
 			continue
 		}
-		if text := g.problem(s, f.authorities, f.now); text != "" {
+		if text := g.problem(s, f.caCertificates, f.now); text != "" {
 			add(g.field, where+": "+text)
 		}
 	}
@@ -136,11 +136,11 @@ func (f *facts) issuerProblem() string {
 		if err != nil {
 			continue // not issued yet
 		}
-		known := f.authorities(cert.Spec.SecretName, api.SecretKeyCA)
+		known := f.caCertificates(cert.Spec.SecretName, api.SecretKeyCA)
 		if s.ServerCASecret != nil {
-			known = append(known, f.authorities(s.ServerCASecret.Name, api.SecretKeyCA)...)
+			known = append(known, f.caCertificates(s.ServerCASecret.Name, api.SecretKeyCA)...)
 		}
-		if why := vouched(chain, known, x509.ExtKeyUsageServerAuth, f.now); why != nil {
+		if why := verifyChain(chain, known, x509.ExtKeyUsageServerAuth, f.now); why != nil {
 			return fmt.Sprintf("the issuer %s, named in spec.certificates.issuerRef: replicas cannot verify its certificates "+
 				"with their ca.crt or with spec.certificates.serverCASecret (%s): set serverCASecret to a Secret with its "+
 				"root CA as ca.crt", s.IssuerRef.Name, why)
@@ -149,11 +149,11 @@ func (f *facts) issuerProblem() string {
 	return ""
 }
 
-// vouched returns why a peer that trusts these CAs rejects a certificate, or nil. Like the servers, it requires the
+// verifyChain returns why a peer that trusts these CAs rejects a certificate, or nil. Like the servers, it requires the
 // whole chain up to a self-signed root.
-func vouched(chain, authorities []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
+func verifyChain(chain, caCertificates []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
 	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}
-	for _, a := range authorities {
+	for _, a := range caCertificates {
 		if a.CheckSignatureFrom(a) == nil {
 			options.Roots.AddCert(a)
 		} else {
@@ -167,7 +167,7 @@ func vouched(chain, authorities []*x509.Certificate, usage x509.ExtKeyUsage, now
 	return err
 }
 
-func (g given) keys() []string {
+func (g provided) keys() []string {
 	if g.private == "" {
 		return []string{g.key}
 	}
@@ -175,7 +175,7 @@ func (g given) keys() []string {
 }
 
 // problem returns what is wrong with the Secret's content; empty if nothing is.
-func (g given) problem(s *corev1.Secret, authorities func(secret, key string) []*x509.Certificate, now time.Time) string {
+func (g provided) problem(s *corev1.Secret, caCertificates func(secret, key string) []*x509.Certificate, now time.Time) string {
 	if lacking := slices.DeleteFunc(g.keys(), func(key string) bool { return len(s.Data[key]) > 0 }); len(lacking) > 0 {
 		return strings.Join(lacking, " and ") + " missing or empty: set it"
 	}
@@ -192,17 +192,17 @@ func (g given) problem(s *corev1.Secret, authorities func(secret, key string) []
 		return fmt.Sprintf("%s expired at %s: replace it", g.key, end.UTC().Format(time.RFC3339))
 	}
 	if g.authority == "" {
-		if len(authorities(g.secret, g.key)) == 0 || g.private != "" && !list[0].IsCA {
+		if len(caCertificates(g.secret, g.key)) == 0 || g.private != "" && !list[0].IsCA {
 			return g.key + " is not a CA certificate (CA:TRUE): name the Secret with the CA"
 		}
 		return ""
 	}
-	return g.unfit(list, authorities(g.authority, api.SecretKeyCA), now)
+	return g.rejection(list, caCertificates(g.authority, api.SecretKeyCA), now)
 }
 
 // last returns the certificate that determines the Secret's expiry. In a chain, that is the leaf. Among several CAs it
 // is the one that expires last, since the others may have been replaced.
-func (g given) last(list []*x509.Certificate) *x509.Certificate {
+func (g provided) last(list []*x509.Certificate) *x509.Certificate {
 	last := list[0]
 	for _, c := range list[1:] {
 		if g.private == "" && c.NotAfter.After(last.NotAfter) {
@@ -212,8 +212,8 @@ func (g given) last(list []*x509.Certificate) *x509.Certificate {
 	return last
 }
 
-// unfit returns why peers would reject a certificate; empty if they would not.
-func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) string {
+// rejection returns why peers would reject a certificate; empty if they would not.
+func (g provided) rejection(chain, caCertificates []*x509.Certificate, now time.Time) string {
 	if g.subject != "" && chain[0].Subject.String() != "CN="+g.subject {
 		return fmt.Sprintf("the subject is %q, but the replication account requires exactly CN=%s: replace it", chain[0].Subject, g.subject)
 	}
@@ -227,10 +227,10 @@ func (g given) unfit(chain, authorities []*x509.Certificate, now time.Time) stri
 		return fmt.Sprintf("the certificate is not valid for %s: replace it with one that has these subject alternative "+
 			"names; a wildcard such as *.NAMESPACE.svc covers the instances", strings.Join(lacking, ", "))
 	}
-	if len(authorities) == 0 {
+	if len(caCertificates) == 0 {
 		return "" // the CA's own problem is reported separately
 	}
-	if err := vouched(chain, authorities, g.usage, now); err != nil {
+	if err := verifyChain(chain, caCertificates, g.usage, now); err != nil {
 		return fmt.Sprintf("it cannot be verified with the CA in Secret %s (%s): replace the certificate or the CA; ca.crt "+
 			"must contain the chain up to a self-signed root", g.authority, err)
 	}
@@ -245,11 +245,11 @@ func covers(c *x509.Certificate, host string) bool {
 	return c.VerifyHostname(host) == nil
 }
 
-// givenEnds returns the user's certificates by Secret. For a Secret with several uses, it returns the one that expires
+// providedExpiries returns the user's certificates by Secret. For a Secret with several uses, it returns the one that expires
 // first.
-func (f *facts) givenEnds() map[string]*x509.Certificate {
+func (f *facts) providedExpiries() map[string]*x509.Certificate {
 	ends := map[string]*x509.Certificate{}
-	for _, g := range givens(f.cluster, nil) {
+	for _, g := range providedSecrets(f.cluster, nil) {
 		s := f.secrets[g.secret]
 		if s == nil {
 			continue
