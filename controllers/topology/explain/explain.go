@@ -130,7 +130,7 @@ func advance(s *snapshot.Snapshot, d time.Duration) {
 	s.Now = s.Now.Add(d)
 	s.Instances = slices.Clone(s.Instances)
 	for n := range s.Instances {
-		s.Instances[n] = withoutVouch(lagging(s.Instances[n], d))
+		s.Instances[n] = withoutConfirmation(lagging(s.Instances[n], d))
 	}
 }
 
@@ -161,7 +161,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 		s.Instances[n] = withoutSource(s.Instances[n], st.CurrentPrimary)
 	}
 	if i := s.Instance(st.CurrentPrimary); i != nil {
-		silence(i)
+		markDead(i)
 	}
 	return s, fmt.Sprintf("%s fails now, its lease has expired and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
 }
@@ -177,8 +177,8 @@ func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
 	return i
 }
 
-// waysOn are the remedies for a blocked failover, by the condition's reason.
-var waysOn = map[string]string{
+// remedies are the remedies for a blocked failover, by the condition's reason.
+var remedies = map[string]string{
 	api.ReasonNoSafeCandidate:   "bring back the primary or the named instances, and the operator continues automatically; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that limit blocks the failover; or accept a loss with kubectl cnmsql accept-loss",
 	api.ReasonWitnessesMissing:  "bring back the primary, or bring back (or unfence) enough of the named instances, and the operator continues automatically; or set mysql.semiSync.dataDurability to preferred, and lose the transactions that only they have; or accept a loss with kubectl cnmsql accept-loss",
 	api.ReasonWitnessesAwaited:  "the failover continues automatically, with or without the named instances",
@@ -198,7 +198,7 @@ func WaysOn(st *api.ClusterStatus) string {
 	case ready == nil:
 		return ""
 	case st.GroupReplication != nil:
-		return groupWaysOn(st, ready.Reason)
+		return groupRemedy(st, ready.Reason)
 	case st.PendingTransition() != nil:
 		return ""
 	case ready.Reason == api.ReasonFenced && !slices.Contains(st.FencedInstances, st.CurrentPrimary):
@@ -206,7 +206,7 @@ func WaysOn(st *api.ClusterStatus) string {
 	case ready.Reason == api.ReasonPrimaryFailed && st.Phase == api.PhaseFailingOver:
 		return "" // there are others, and one is promoted after failoverDelay
 	}
-	return waysOn[ready.Reason]
+	return remedies[ready.Reason]
 }
 
 // lagging returns the instance after a period without heartbeat writes.
@@ -221,8 +221,8 @@ func lagging(i snapshot.Instance, d time.Duration) snapshot.Instance {
 	return i
 }
 
-// withoutVouch returns the instance after it has stopped confirming the primary's lease.
-func withoutVouch(i snapshot.Instance) snapshot.Instance {
+// withoutConfirmation returns the instance after it has stopped confirming the primary's lease.
+func withoutConfirmation(i snapshot.Instance) snapshot.Instance {
 	if i.Report != nil && i.Report.Lease.Vouching {
 		report := *i.Report
 		report.Lease.Vouching, i.Report = false, &report

@@ -53,7 +53,7 @@ func groupFailover(p *plan.Plan, v health.Verdict) []Step {
 	}
 	for n := range s.Instances {
 		if i := &s.Instances[n]; i.Name == lost {
-			silence(i)
+			markDead(i)
 		} else if i.Report.Group().Joined() {
 			afterElection(i, lost, winner)
 		}
@@ -70,8 +70,8 @@ func groupFailover(p *plan.Plan, v health.Verdict) []Step {
 	return []Step{{assuming + ", and the group elects the member with the lowest version and server UUID", o}}
 }
 
-// silence modifies an instance so that it appears dead.
-func silence(i *snapshot.Instance) {
+// markDead modifies an instance so that it appears dead.
+func markDead(i *snapshot.Instance) {
 	i.Report, i.Age, i.Asked = nil, 0, true
 	if i.Pod != nil {
 		pod := *i.Pod
@@ -107,10 +107,10 @@ var groupRemedies = map[string]string{
 	api.ReasonNoAgreedView:      "the group elects a primary by itself while a majority is left; if this lasts, bring back the missing instances, and check the network between them and from the operator",
 	api.ReasonNoSafeCandidate:   "no instance holds the transactions of all others; choose one with kubectl cnmsql accept-loss",
 	api.ReasonBootstrapRefused:  "bring back the named instances or volumes; only if no volume is left, delete the Cluster and recreate it from a backup",
-	api.ReasonVolumeNotWritable: waysOn[api.ReasonVolumeNotWritable],
+	api.ReasonVolumeNotWritable: remedies[api.ReasonVolumeNotWritable],
 }
 
-func groupWaysOn(st *api.ClusterStatus, reason string) string {
+func groupRemedy(st *api.ClusterStatus, reason string) string {
 	if t := st.PendingTransition(); t != nil && t.To != "" && reason != api.ReasonQuorumLost {
 		return ""
 	}

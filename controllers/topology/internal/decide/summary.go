@@ -34,10 +34,10 @@ func summarize(p *plan.Plan) {
 	if p.Outcome.Keep {
 		return
 	}
-	lacking, making := shortfalls(p)
+	lacking, scalingOnly := shortfalls(p)
 	complete := st.ReadyInstances == p.Cluster.Spec.Instances && st.Instances == p.Cluster.Spec.Instances && len(lacking) == 0
 	if p.Outcome.Phase == api.PhaseReady && !complete {
-		reportIncomplete(p, lacking, making)
+		reportIncomplete(p, lacking, scalingOnly)
 	}
 	explainWithheld(p)
 	explainBlockedWrites(p)
@@ -63,16 +63,16 @@ func summarize(p *plan.Plan) {
 }
 
 // reportIncomplete sets the outcome of a Cluster whose primary is healthy and whose instances are not all ready.
-func reportIncomplete(p *plan.Plan, lacking []string, making bool) {
+func reportIncomplete(p *plan.Plan, lacking []string, scalingOnly bool) {
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s", strings.Join(lacking, "; "))
 	problem := firstProblem(p)
 	// Scaling a healthy Cluster is progress, and a new replica has to catch up. Replacing a lost one is a repair.
-	scaling := making && (problem == "" || problem == api.ReasonBehindMaxReadyLag || problem == api.ReasonMemberNotOnline) &&
+	scaling := scalingOnly && (problem == "" || problem == api.ReasonBehindMaxReadyLag || problem == api.ReasonMemberNotOnline) &&
 		slices.Contains([]api.Phase{api.PhaseReady, api.PhaseProvisioning, api.PhaseSwitchover, api.PhaseUpgrading, api.PhaseWaitingForUser}, p.Cluster.Status.Phase)
-	if making {
+	if scalingOnly {
 		p.Outcome.Reason, p.Outcome.Creating = api.ReasonProvisioning, true
 	}
-	if scaling || making && p.Status.EstablishedAt == nil {
+	if scaling || scalingOnly && p.Status.EstablishedAt == nil {
 		p.Outcome.Phase = api.PhaseProvisioning
 	}
 	if problem != "" && !scaling {
@@ -125,14 +125,14 @@ func nextWaits(p *plan.Plan) string {
 
 // shortfalls lists what keeps the Cluster from being complete. making is set if all of it is instances being added or
 // removed.
-func shortfalls(p *plan.Plan) (why []string, making bool) {
-	making = true
+func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
+	scalingOnly = true
 	for n, name := range p.Status.InstanceNames {
 		i := p.Instance(name)
 		_, seen := p.Status.GTIDExecutedByInstance[name]
 		if text := shortfall(p, name, i, !seen); text != "" {
 			why = append(why, text)
-			making = making && (!seen || name == p.Status.LeavingInstance || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
+			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
 		}
 	}
 	if missing := int(p.Cluster.Spec.Instances) - len(p.Status.InstanceNames); missing > 0 {
@@ -141,7 +141,7 @@ func shortfalls(p *plan.Plan) (why []string, making bool) {
 	if extra := len(p.Status.InstanceNames) - int(p.Cluster.Spec.Instances); extra > 0 && len(why) == 0 {
 		why = append(why, fmt.Sprintf("%d to be removed", extra))
 	}
-	return why, making
+	return why, scalingOnly
 }
 
 // neverReady reports whether the last instance has yet to be Ready for the first time. Otherwise the Cluster would

@@ -16,13 +16,13 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// award makes the best candidate the winner, unless a holdback applies: an acknowledged commit may exist only on
+// pickWinner makes the best candidate the winner, unless a holdback applies: an acknowledged commit may exist only on
 // instances that were not read, and either they are expected back or the spec forbids losing it.
-func award(view *plan.View, e *Result, best int) {
+func pickWinner(view *plan.View, e *Result, best int) {
 	c := &e.candidates[best]
 	for _, q := range Holdbacks {
 		if h := q.found(view, e, c); h != nil {
-			e.Reason, e.Verdict, e.Waits, c.unfit = h.reason, h.verdict, h.left > 0, "waits for "+h.whom
+			e.Reason, e.Verdict, e.Waits, c.ineligible = h.reason, h.verdict, h.left > 0, "waits for "+h.awaiting
 			if e.Waits {
 				e.bound = cmp.Or(h.bound, snapshot.ReturnTimeout)
 				e.Recheck = h.left
@@ -30,8 +30,8 @@ func award(view *plan.View, e *Result, best int) {
 			return
 		}
 	}
-	e.Risk = plan.Risk{UnreadAckers: unwitnessed(view, e, c), Unacknowledged: health.Lapsed(view) && !isAuthor(view, c)}
-	e.Winner, e.Verdict, e.Reason = c.name, merits(view, e, c), ""
+	e.Risk = plan.Risk{UnreadAckers: mayLoseAcknowledged(view, e, c), Unacknowledged: health.Lapsed(view) && !isIntactPrimary(view, c)}
+	e.Winner, e.Verdict, e.Reason = c.name, explainWinner(view, e, c), ""
 }
 
 // HoldbackRule is one check that can delay or block the promotion of the best candidate, although it is eligible.
@@ -47,9 +47,9 @@ type HoldbackRule struct {
 // holdback is why the best candidate is not promoted.
 type holdback struct {
 	reason, verdict string
-	// whom is the instances that it waits for. left is the longest remaining wait; zero means no limit.
-	whom string
-	left time.Duration
+	// awaiting is the instances that it waits for. left is the longest remaining wait; zero means no limit.
+	awaiting string
+	left     time.Duration
 	// bound is the total wait; zero means ReturnTimeout.
 	bound time.Duration
 }
@@ -71,7 +71,7 @@ var Holdbacks = []HoldbackRule{
 	},
 	{
 		"With `required`: are enough potential semi-sync ackers reachable that one of them has every acknowledged commit?",
-		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many instances as the message says; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", witnessesRequired,
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many instances as the message says; set `preferred`; or [accept a loss](failover.md#accept-a-loss)", ackersRequired,
 	},
 	{
 		"Does it have all of the primary's transactions, or is every commit confirmed to a client certain to be on a reachable instance?",
@@ -80,12 +80,12 @@ var Holdbacks = []HoldbackRule{
 	},
 	{
 		"With `preferred`: are enough potential semi-sync ackers reachable?",
-		"waits 45 s for those that are expected back, and for the primary if a replica [may have lost its relay log](failover.md#a-replica-that-may-have-lost-commits); then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", witnessesReturn,
+		"waits 45 s for those that are expected back, and for the primary if a replica [may have lost its relay log](failover.md#a-replica-that-may-have-lost-commits); then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", ackersReturn,
 	},
 }
 
 // explainWinner explains why the winner may be promoted, and what that may lose.
-func merits(view *plan.View, e *Result, c *candidate) string {
+func explainWinner(view *plan.View, e *Result, c *candidate) string {
 	text := "it holds all known transactions of the primary"
 	if c.missing > 0 {
 		text = fmt.Sprintf("it is missing %d of the primary's last known transactions", c.missing)
@@ -101,11 +101,11 @@ func merits(view *plan.View, e *Result, c *candidate) string {
 		text += fmt.Sprintf("; %s, so the commits of its last seconds may be lost", describeLapse(view))
 	}
 	switch {
-	case !witnessesMissing(view, e):
+	case !ackersMissing(view, e):
 		return text
-	case isAuthor(view, c):
+	case isIntactPrimary(view, c):
 		return text + ", but it committed every acknowledged transaction of this generation itself"
-	case authorRead(view, e, c):
+	case intactPrimaryRead(view, e, c):
 		return text + ", but it holds all transactions of " + view.Status.CurrentPrimary + ", which committed every acknowledged transaction of this generation"
 	case len(lost) > 0:
 		return text + ", so an acknowledged commit may exist only on " + strings.Join(append(unreachable, view.Status.CurrentPrimary), ", ") + " and may be lost"
@@ -113,9 +113,9 @@ func merits(view *plan.View, e *Result, c *candidate) string {
 	return text + ", so an acknowledged commit may exist only there"
 }
 
-// unwitnessed reports whether an acknowledged commit may exist only on instances that were not read.
-func unwitnessed(view *plan.View, e *Result, c *candidate) bool {
-	return witnessesMissing(view, e) && !isAuthor(view, c) && !authorRead(view, e, c)
+// mayLoseAcknowledged reports whether an acknowledged commit may exist only on instances that were not read.
+func mayLoseAcknowledged(view *plan.View, e *Result, c *candidate) bool {
+	return ackersMissing(view, e) && !isIntactPrimary(view, c) && !intactPrimaryRead(view, e, c)
 }
 
 // durabilityRequired reports whether the spec forbids promoting an instance that may lack an acknowledged commit.
@@ -127,11 +127,11 @@ func durabilityRequired(view *plan.View) bool {
 // externalAckers blocks a candidate that may lack the primary's last commits because external replicas acknowledged
 // them. No record of the primary is recent enough to rule that out.
 func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
-	if !durabilityRequired(view) || !health.Lapsed(view) || !view.Status.SemiSync.Lapse.Outsiders || isAuthor(view, c) || authorRead(view, e, c) {
+	if !durabilityRequired(view) || !health.Lapsed(view) || !view.Status.SemiSync.Lapse.Outsiders || isIntactPrimary(view, c) || intactPrimaryRead(view, e, c) {
 		return nil
 	}
 	old := view.Status.CurrentPrimary
-	return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
+	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
 		"%s, and %s may be missing its last commits; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
 		describeLapse(view), c.name, old, c.name, view.AcceptLossCommand(c.name))}
 }
@@ -142,31 +142,31 @@ func lapseLost(view *plan.View, _ *Result, c *candidate) *holdback {
 		return nil
 	}
 	old := view.Status.CurrentPrimary
-	return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
+	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
 		"%s committed without acknowledgements, and %s is missing %d of its transactions; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
 		old, c.name, c.missing, old, c.name)}
 }
 
-// witnessesRequired waits until enough potential semi-sync ackers are reachable to cover every acknowledged commit.
-func witnessesRequired(view *plan.View, e *Result, c *candidate) *holdback {
-	if !durabilityRequired(view) || !unwitnessed(view, e, c) {
+// ackersRequired waits until enough potential semi-sync ackers are reachable to cover every acknowledged commit.
+func ackersRequired(view *plan.View, e *Result, c *candidate) *holdback {
+	if !durabilityRequired(view) || !mayLoseAcknowledged(view, e, c) {
 		return nil
 	}
 	unread := unreadAckers(view, e)
 	if lost, _ := splitAckers(view, e); len(lost) > 0 {
 		old := view.Status.CurrentPrimary
-		return &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf(
+		return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
 			"an acknowledged commit may exist only on %s, because %s; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
 			old, describeAckers(view, e), old, c.name, view.AcceptLossCommand(c.name))}
 	}
-	return &holdback{reason: api.ReasonWitnessesMissing, whom: listNames(view, unread), verdict: fmt.Sprintf(
+	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: listNames(view, unread), verdict: fmt.Sprintf(
 		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
 		listNames(view, unread), atLeast(len(unread)-health.AckCount(view)+1), c.name)}
 }
 
-// witnessesReturn waits for potential semi-sync ackers that are expected back.
-func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
-	if !unwitnessed(view, e, c) {
+// ackersReturn waits for potential semi-sync ackers that are expected back.
+func ackersReturn(view *plan.View, e *Result, c *candidate) *holdback {
+	if !mayLoseAcknowledged(view, e, c) {
 		return nil
 	}
 	bound, since := timeoutFor(view, c), "went down a moment ago or are starting"
@@ -178,10 +178,10 @@ func witnessesReturn(view *plan.View, e *Result, c *candidate) *holdback {
 		return nil
 	}
 	if lost, _ := splitAckers(view, e); len(lost) > 0 {
-		return &holdback{reason: api.ReasonWitnessesAwaited, whom: who, left: left, bound: bound, verdict: fmt.Sprintf(
+		return &holdback{reason: api.ReasonWitnessesAwaited, awaiting: who, left: left, bound: bound, verdict: fmt.Sprintf(
 			"%s; waiting up to %d s for %s, which may have the only copy", describeLost(lost), int(bound.Seconds()), who)}
 	}
-	return &holdback{reason: api.ReasonWitnessesAwaited, whom: who, left: left, bound: bound, verdict: fmt.Sprintf(
+	return &holdback{reason: api.ReasonWitnessesAwaited, awaiting: who, left: left, bound: bound, verdict: fmt.Sprintf(
 		"an acknowledged commit may exist only on instances that are not reachable yet (%s); they %s; waiting up to %d s for them",
 		who, since, int(bound.Seconds()))}
 }
@@ -210,8 +210,8 @@ func describeLapse(view *plan.View) string {
 	return view.Status.CurrentPrimary + " committed without acknowledgements"
 }
 
-// witnessesMissing reports whether the unread replicas are enough to have acknowledged a commit on their own.
-func witnessesMissing(view *plan.View, e *Result) bool {
+// ackersMissing reports whether the unread replicas are enough to have acknowledged a commit on their own.
+func ackersMissing(view *plan.View, e *Result) bool {
 	need := health.AckCount(view)
 	return need > 0 && len(unreadAckers(view, e)) >= need
 }
@@ -248,11 +248,11 @@ func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left 
 func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	// If no acknowledgement was required, possibly no replica has the commit.
 	alone := health.AckCount(view) == 0 || health.Lapsed(view)
-	if c.missing == 0 || !alone && !unwitnessed(view, e, c) {
+	if c.missing == 0 || !alone && !mayLoseAcknowledged(view, e, c) {
 		return nil
 	}
 	unread, old := unreadAckers(view, e), view.Status.CurrentPrimary
-	h := &holdback{reason: api.ReasonWitnessesMissing, whom: old, verdict: fmt.Sprintf("%s is missing %d transactions that %s had, and ", c.name, c.missing, old)}
+	h := &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf("%s is missing %d transactions that %s had, and ", c.name, c.missing, old)}
 	way := "unfence " + old
 	switch lost, _ := splitAckers(view, e); {
 	case alone:
@@ -260,12 +260,12 @@ func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	case len(lost) > 0:
 		h.verdict += describeAckers(view, e) + "; "
 	default:
-		h.whom = listNames(view, unread)
-		h.verdict += fmt.Sprintf("an acknowledged commit among them may exist only on unreachable instances (%s); ", h.whom)
+		h.awaiting = listNames(view, unread)
+		h.verdict += fmt.Sprintf("an acknowledged commit among them may exist only on unreachable instances (%s); ", h.awaiting)
 		way += fmt.Sprintf(", or bring back %s of them", atLeast(len(unread)-health.AckCount(view)+1))
 	}
 	h.bound = snapshot.ReturnTimeout
-	if unwitnessed(view, e, c) {
+	if mayLoseAcknowledged(view, e, c) {
 		// The longer wait for potential ackers runs concurrently.
 		h.bound = timeoutFor(view, c)
 	}
@@ -291,16 +291,16 @@ func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 	if since := view.Status.PrimaryFailingSince; since != nil {
 		left -= view.Snapshot.Now.Sub(since.Time)
 	}
-	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !revived(view, old) {
+	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !containerRestarting(view, old) {
 		return nil
 	}
-	return &holdback{reason: api.ReasonPrimaryFailed, whom: old.Name, left: left, verdict: fmt.Sprintf(
+	return &holdback{reason: api.ReasonPrimaryFailed, awaiting: old.Name, left: left, verdict: fmt.Sprintf(
 		"it is restarting; waiting up to %d s for it, because %s needs longer to apply its relay log", int(snapshot.ReturnTimeout.Seconds()), c.name)}
 }
 
-// revived reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just
+// containerRestarting reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just
 // has: its manager is not reachable yet, or has not started the server yet.
-func revived(view *plan.View, i *snapshot.Instance) bool {
+func containerRestarting(view *plan.View, i *snapshot.Instance) bool {
 	if i == nil || i.Pod == nil || i.Stopping() || i.Pod.Ended != "" || i.Pod.Stuck || !slices.Contains(i.Pod.EndedBoots, view.Snapshot.Lease.Boot) {
 		return false
 	}
@@ -325,18 +325,18 @@ func waitLeft(view *plan.View, bound time.Duration) time.Duration {
 	return bound - view.Snapshot.Now.Sub(waitingSince(view, bound).Time)
 }
 
-// isAuthor reports whether a candidate is the current primary and has lost none of its known transactions. It held
+// isIntactPrimary reports whether a candidate is the current primary and has lost none of its known transactions. It held
 // every commit of this generation before any replica acknowledged it.
-func isAuthor(view *plan.View, c *candidate) bool {
+func isIntactPrimary(view *plan.View, c *candidate) bool {
 	return c.name == view.Status.CurrentPrimary && c.missing == 0
 }
 
-// authorRead reports whether the current primary was read after it stopped writing, and is not known to have lost
+// intactPrimaryRead reports whether the current primary was read after it stopped writing, and is not known to have lost
 // anything. The winner holds everything that it holds, so no other acker is needed.
-func authorRead(view *plan.View, e *Result, best *candidate) bool {
+func intactPrimaryRead(view *plan.View, e *Result, best *candidate) bool {
 	theirs := view.Snapshot.Timeline.BySource(best.held, view.Status.CurrentPrimaryServerUUID)
 	return view.Snapshot.Lease.Free() && slices.ContainsFunc(e.candidates, func(c candidate) bool {
-		return !c.unread && isAuthor(view, &c) && c.held.Contains(theirs)
+		return !c.unread && isIntactPrimary(view, &c) && c.held.Contains(theirs)
 	})
 }
 

@@ -40,8 +40,8 @@ type candidate struct {
 	otherSeries bool
 	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
 	unarchived bool
-	// unfit is why it cannot be promoted; empty when it can.
-	unfit string
+	// ineligible is why it cannot be promoted; empty when it can.
+	ineligible string
 	// passed is why another, equally eligible candidate wins.
 	passed string
 	// unread reports whether it was unreachable, so that its transactions are unknown.
@@ -86,9 +86,9 @@ func Elect(view *plan.View) Result {
 			continue
 		}
 		c := consider(view, i, known)
-		if i.Name == view.Status.CurrentPrimary && c.unfit == "" && !cameBack(view, i) {
+		if i.Name == view.Status.CurrentPrimary && c.ineligible == "" && !cameBack(view, i) {
 			// While it is readable its replicas can catch up, and no replica that holds less is promoted.
-			c.unfit = "has failed"
+			c.ineligible = "has failed"
 		}
 		e.candidates = append(e.candidates, c)
 	}
@@ -104,10 +104,10 @@ func Elect(view *plan.View) Result {
 		if n == best || c.unread {
 			continue
 		}
-		if c.unfit != "" {
+		if c.ineligible != "" {
 			if !more.IsEmpty() {
 				// What it holds may have been acknowledged, and the winner would refuse.
-				e.Verdict = fmt.Sprintf("%s holds transactions that %s does not (%s) and cannot be promoted: it %s; %s", c.name, e.candidates[best].name, more, c.unfit, remedy(view, c))
+				e.Verdict = fmt.Sprintf("%s holds transactions that %s does not (%s) and cannot be promoted: it %s; %s", c.name, e.candidates[best].name, more, c.ineligible, remedy(view, c))
 				return e
 			}
 			continue
@@ -118,7 +118,7 @@ func Elect(view *plan.View) Result {
 		}
 		c.passOver(&e.candidates[best])
 	}
-	award(view, &e, best)
+	pickWinner(view, &e, best)
 	return e
 }
 
@@ -145,7 +145,7 @@ func bestCandidate(view *plan.View, e *Result) int {
 	best, author := -1, -1
 	for n := range e.candidates {
 		c := &e.candidates[n]
-		if c.unfit != "" {
+		if c.ineligible != "" {
 			continue
 		}
 		if best < 0 {
@@ -153,11 +153,11 @@ func bestCandidate(view *plan.View, e *Result) int {
 		} else if before, _ := c.precedes(&e.candidates[best]); before {
 			best = n
 		}
-		if isAuthor(view, c) {
+		if isIntactPrimary(view, c) {
 			author = n
 		}
 	}
-	if author >= 0 && witnessesMissing(view, e) && e.candidates[author].held.Contains(e.candidates[best].held) {
+	if author >= 0 && ackersMissing(view, e) && e.candidates[author].held.Contains(e.candidates[best].held) {
 		// It needs no other acker.
 		return author
 	}
@@ -174,7 +174,7 @@ func cameBack(view *plan.View, i *snapshot.Instance) bool {
 // passOver records why the winner is promoted instead of this eligible candidate.
 func (c *candidate) passOver(winner *candidate) {
 	if less := winner.held.Minus(c.held); !less.IsEmpty() {
-		c.unfit = fmt.Sprintf("is missing %d of the transactions of %s", less.Count(), winner.name)
+		c.ineligible = fmt.Sprintf("is missing %d of the transactions of %s", less.Count(), winner.name)
 		return
 	}
 	before, why := winner.precedes(c)
@@ -188,7 +188,7 @@ func (c *candidate) passOver(winner *candidate) {
 // not count against it.
 func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 	c := candidate{name: i.Name, ordinal: i.Ordinal, preference: Rank(view, i.Name), refused: refusedRole(view, i)}
-	if c.unfit = firstBar(view, i, nil, unreadBars); c.unfit != "" {
+	if c.ineligible = firstFailure(view, i, nil, unreadChecks); c.ineligible != "" {
 		c.unread = true
 		return c
 	}
@@ -199,8 +199,8 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 	if lag, known := health.LagAtFailure(view, i); known {
 		c.lag, c.late = new(health.RoundLag(view, lag)), lag > snapshot.ReturnTimeout && applies(m.Replication, snapshot.ReturnTimeout)
 	}
-	if c.unfit = firstBar(view, i, nil, holdsMoreBars, roleBars, aloneBars); c.unfit == "" {
-		c.unfit, c.behind = firstBar(view, i, &c, lossBars), tooFarBehind(view, c.missing) != ""
+	if c.ineligible = firstFailure(view, i, nil, errantChecks, roleChecks, noHandoffChecks); c.ineligible == "" {
+		c.ineligible, c.behind = firstFailure(view, i, &c, lossChecks), tooFarBehind(view, c.missing) != ""
 	}
 	return c
 }
@@ -226,7 +226,7 @@ func (e Result) refusals() string {
 	var closest *candidate
 	for n := range e.candidates {
 		c := &e.candidates[n]
-		all = append(all, c.name+" "+c.unfit)
+		all = append(all, c.name+" "+c.ineligible)
 		if c.behind && (closest == nil || c.missing < closest.missing) {
 			closest = c
 		}
@@ -245,7 +245,7 @@ func (e Result) record(now time.Time) *api.Election {
 	for _, c := range e.candidates {
 		next := api.Candidate{
 			Refused:  c.refused && !again,
-			Instance: c.name, Eligible: e.Winner != "" && c.unfit == "", Reason: cmp.Or(c.unfit, c.passed),
+			Instance: c.name, Eligible: e.Winner != "" && c.ineligible == "", Reason: cmp.Or(c.ineligible, c.passed),
 		}
 		if !c.unread {
 			next.Missing = new(int64(min(max(c.missing, c.lacks), math.MaxInt64))) // #nosec G115 -- bounded

@@ -15,15 +15,17 @@ import (
 type Bar struct {
 	// For the documentation: Verdict is how the reason begins, and Ends is what clears it.
 	Verdict, Ends string
-	// why returns the reason for an instance, or "" if it passes. The candidate is nil for all but lossBars.
+	// why returns the reason for an instance, or "" if it passes. The candidate is nil for all but lossChecks.
 	why func(*plan.View, *snapshot.Instance, *candidate) string
 }
 
 // Bars are checked in order; the first that fails gives the verdict.
-func Bars() []Bar { return slices.Concat(unreadBars, holdsMoreBars, roleBars, aloneBars, lossBars) }
+func Bars() []Bar {
+	return slices.Concat(unreadChecks, errantChecks, roleChecks, noHandoffChecks, lossChecks)
+}
 
-// unreadBars match an instance that was not read. Its transactions are unknown, so it may be a missing semi-sync acker.
-var unreadBars = []Bar{
+// unreadChecks match an instance that was not read. Its transactions are unknown, so it may be a missing semi-sync acker.
+var unreadChecks = []Bar{
 	{"is unreachable", "the operator reaches its instance manager", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.Report == nil, "is unreachable")
 	}},
@@ -41,7 +43,7 @@ var unreadBars = []Bar{
 	}},
 }
 
-var holdsMoreBars = []Bar{
+var errantChecks = []Bar{
 	{"holds transactions that the primary did not have", "[accept a loss](failover.md#accept-a-loss) naming this instance, which keeps these transactions, or [re-clone it](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		if !view.Diverged(i.Name) {
 			return ""
@@ -50,8 +52,8 @@ var holdsMoreBars = []Bar{
 	}},
 }
 
-// roleBars apply to every kind of promotion, whatever the instance holds.
-var roleBars = []Bar{
+// roleChecks apply to every kind of promotion, whatever the instance holds.
+var roleChecks = []Bar{
 	{"is fenced", "[it is unfenced](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(view.Fenced(i.Name), "is fenced")
 	}},
@@ -66,8 +68,8 @@ var roleBars = []Bar{
 	}},
 }
 
-// aloneBars apply when there is no handoff: after a failure, an accepted loss, or the loss of the status.
-var aloneBars = []Bar{
+// noHandoffChecks apply when there is no handoff: after a failure, an accepted loss, or the loss of the status.
+var noHandoffChecks = []Bar{
 	{"is unreachable", "its server runs and has its data", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(!i.Running() || !i.Joined(), "is unreachable")
 	}},
@@ -86,7 +88,7 @@ var aloneBars = []Bar{
 }
 
 // lossChecks enforce the limits on what a failover may lose.
-var lossBars = []Bar{
+var lossChecks = []Bar{
 	{"is missing … transactions, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
 		return tooFarBehind(view, c.missing)
 	}},
@@ -105,10 +107,10 @@ func when(so bool, why string) string {
 	return ""
 }
 
-// firstBar returns the reason of the first check in these lists that fails, or "".
-func firstBar(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Bar) string {
-	for _, bars := range lists {
-		for _, b := range bars {
+// firstFailure returns the reason of the first check in these lists that fails, or "".
+func firstFailure(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Bar) string {
+	for _, checks := range lists {
+		for _, b := range checks {
 			if why := b.why(view, i, c); why != "" {
 				return why
 			}
@@ -119,12 +121,12 @@ func firstBar(view *plan.View, i *snapshot.Instance, c *candidate, lists ...[]Ba
 
 // Ineligible returns why an instance is ineligible for every kind of promotion, whatever it holds, or "".
 func Ineligible(view *plan.View, i *snapshot.Instance) string {
-	return firstBar(view, i, nil, roleBars)
+	return firstFailure(view, i, nil, roleChecks)
 }
 
 // IneligibleWithoutHandoff adds the checks for a promotion without a handoff.
 func IneligibleWithoutHandoff(view *plan.View, i *snapshot.Instance) string {
-	return firstBar(view, i, nil, roleBars, aloneBars)
+	return firstFailure(view, i, nil, roleChecks, noHandoffChecks)
 }
 
 // Preference is one criterion for ranking candidates.

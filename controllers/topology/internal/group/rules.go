@@ -56,7 +56,7 @@ var Rules = []primary.Rule{
 		"Refuses the target, or starts the switchover once the target has caught up.",
 		api.PhaseSwitchover, api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser),
 	// The group makes a new primary writable once it has applied its backlog.
-	primary.NewRule("PrimaryOpening", "the primary is not writable yet", primaryOpening,
+	primary.NewRule("PrimaryOpening", "the primary is not writable yet", primaryNotWritable,
 		"Waits until the primary is writable.",
 		api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning, api.PhaseDegraded),
 	// The primary's Pod is not Ready, as when its node is partitioned from the API server. The group does not notice

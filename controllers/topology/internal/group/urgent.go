@@ -60,7 +60,7 @@ func primaryUnroutable(p *plan.Plan) bool {
 		return false
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "-rw does not route to the primary %s because its Pod is not Ready", p.Status.CurrentPrimary)
-	if !coolsDown(p) {
+	if !blockedByCooldown(p) {
 		startSwitchover(p, api.CauseUnreachable, to, "-rw does not route to the primary")
 	}
 	return true
@@ -78,7 +78,7 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonVolumeNotWritable, "the primary %s cannot write: %s; if the volume is full, free disk space or expand it; if it is read-only, failing or hung, check the disk", i.Name, v.Why)
 	since := p.Status.PrimaryFailingSince
-	if since == nil || !elapsed(p, since.Time, failureTimeout) || len(targets(p.View, anySecondary)) == 0 || coolsDown(p) {
+	if since == nil || !elapsed(p, since.Time, failureTimeout) || len(targets(p.View, anySecondary)) == 0 || blockedByCooldown(p) {
 		return true
 	}
 	f := p.Status.Failback
@@ -91,8 +91,8 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	return true
 }
 
-// coolsDown reports whether the failover cooldown blocks replacing the primary, and adds that to the status.
-func coolsDown(p *plan.Plan) bool {
+// blockedByCooldown reports whether the failover cooldown blocks replacing the primary, and adds that to the status.
+func blockedByCooldown(p *plan.Plan) bool {
 	c := primary.FailoverCooldown(p)
 	if c.Active() {
 		p.AddNote("replacing it is " + c.String())

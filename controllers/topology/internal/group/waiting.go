@@ -62,8 +62,8 @@ func reportsDue(view *plan.View) bool {
 	return 2*count > len(g.Members)
 }
 
-// primaryOpening waits for the primary to accept writes.
-func primaryOpening(p *plan.Plan) bool {
+// primaryNotWritable waits for the primary to accept writes.
+func primaryNotWritable(p *plan.Plan) bool {
 	name, v := p.Status.CurrentPrimary, Evidence(p.View)
 	if v.State != health.Opening {
 		return false

@@ -64,9 +64,9 @@ var PrimarySigns = []Sign{
 	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop. It has failed once the shutdown starts, or after 15 s plus `failoverDelay`.", true, reportsFenced},
 	{"its manager", "Its server is down, starting or stopping.", "`report.server.state`", "It has failed.", true, reportsDown},
 	{"its manager", "It refuses to become writable, or has stepped down because its Pod is stopping.", "`report.role.resumeRefused`; `pod.terminating`, `report.stopping`", "It has failed.", true, reportsRefusal},
-	{"its manager", "Its server is running but read-only, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is not writable yet. It has failed once that lasts 15 s plus `failoverDelay`. Each server start resets the timer.", true, reportsOpening},
+	{"its manager", "Its server is running but read-only, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is not writable yet. It has failed once that lasts 15 s plus `failoverDelay`. Each server start resets the timer.", true, reportsReadOnly},
 	{"the operator", "Its manager has not been queried, because the operator or the Pod has just started.", "no `report`, and `asked` is false", "It has failed if its Pod is not running. Otherwise the operator queries it.", false, notQueried},
-	{"a replica", "Its manager is unreachable, but the replica is connected and has received from it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive but unreachable.", false, heardByReplica},
+	{"a replica", "Its manager is unreachable, but the replica is connected and has received from it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive but unreachable.", false, reachedByReplica},
 	{"the operator", "Neither the operator nor a replica can reach it, and its Pod is not Ready.", "`pod.ready` is false", "It has failed.", false, unreachableNotReady},
 	{"the operator", "Neither the operator nor a replica can reach it, and its Pod is Ready.", "`pod.ready` is true; `lease.holder`, `lease.unchanged`", "It has failed once its lease has expired or been released. Until then it is unreachable.", false, unreachableReady},
 }
@@ -149,7 +149,7 @@ func reportsRefusal(_ *plan.View, i *snapshot.Instance) Verdict {
 	return Verdict{}
 }
 
-func reportsOpening(view *plan.View, i *snapshot.Instance) Verdict {
+func reportsReadOnly(view *plan.View, i *snapshot.Instance) Verdict {
 	doing, left := i.Report.Role.Doing, TimeLeft(view)
 	if i.Report.Lease.Fenced {
 		doing = plan.WithCause("it made itself read-only because it could not renew its lease", doing)
@@ -170,7 +170,7 @@ func notQueried(_ *plan.View, i *snapshot.Instance) Verdict {
 	return Verdict{}
 }
 
-func heardByReplica(view *plan.View, i *snapshot.Instance) Verdict {
+func reachedByReplica(view *plan.View, i *snapshot.Instance) Verdict {
 	if name := HeardBy(view, i.Name); name != "" {
 		return Verdict{Unreachable, fmt.Sprintf("the operator cannot reach it, but %s still replicates from it", name), time.Second}
 	}

@@ -41,7 +41,7 @@ var ReinitRules = []ReinitRule{
 	{"CannotRecreate", "it could not be recreated", "Continues once the spec, credentials and certificates are valid, the API server and the quotas would accept its Pod and PVCs, and a node fits the Pod.", false, cannotRecreate},
 	{"OtherDisruption", "another Pod or PVC is being deleted", "Continues automatically: one instance is disrupted at a time.", false, oneAtATime},
 	{"ReplicaCatchingUp", "another replica is catching up", "Continues once that replica has caught up. Until then this may be the only replica with recent commits.", false, anotherCatchesUp},
-	{"ReplicaAway", "it is replicating, and another replica is not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsAway},
+	{"ReplicaAway", "it is replicating, and another replica is not yet", "Continues once that replica is back, so that the replicas are not all down at once. Diverged, broken, fenced or failing replicas are not waited for. An instance that is not replicating does not wait.", false, anotherIsDown},
 	{"NeededForAcks", "commits need its acknowledgements", "Commits would block until it is back. First raise `spec.instances`, lower a `spec.minSyncReplicas` above 1, or disable `spec.mysql.semiSync`.", true, indispensable},
 	{"NeededForMajority", "the group needs it for a majority", "Group Replication only. Continues once all other members are ONLINE and make up a majority of the instances. An instance outside the group does not wait.", false, neededForMajority},
 }
@@ -191,7 +191,7 @@ func anotherCatchesUp(p *plan.Plan, name string) string {
 	return ""
 }
 
-func anotherIsAway(p *plan.Plan, name string) string {
+func anotherIsDown(p *plan.Plan, name string) string {
 	this := p.Standing(name).Replica()
 	if !this.Receiving {
 		return ""

@@ -26,7 +26,7 @@ func lossAccepted(p *plan.Plan) bool {
 	to, accepted, problem := ReadAcceptance(p, text)
 	v := Evidence(p, p.Primary())
 	if problem == "" {
-		problem = needless(p, v)
+		problem = noLossReason(p, v)
 	}
 	switch {
 	case problem != "":
@@ -43,7 +43,7 @@ func lossAccepted(p *plan.Plan) bool {
 		return true
 	default:
 		if problem = acceptable(p, to, accepted); problem == "" && PeersConfirmLease(p) {
-			recall(p, api.CauseAcceptedLoss, v.Why)
+			stopBeforeElection(p, api.CauseAcceptedLoss, v.Why)
 			return true
 		}
 	}
@@ -60,9 +60,9 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 	to, accepted, problem := ReadAcceptance(p, text)
 	switch {
 	case problem != "":
-	case p.Snapshot.Lease.Free() && whoMayWrite(p) != "" && PeersConfirmLease(p):
+	case p.Snapshot.Lease.Free() && possibleWriter(p) != "" && PeersConfirmLease(p):
 		// Peer lease confirmations can keep it writable for as long as the partition lasts.
-		problem = whoMayWrite(p)
+		problem = possibleWriter(p)
 	case !p.Snapshot.Lease.Free() || PeersConfirmLease(p):
 		p.Block(api.ReasonLeaseHeld, "the status names no primary; %s will be promoted with an accepted loss; waiting until the lease is released, or has expired and no peer confirms it", to)
 		p.Recheck(max(p.Snapshot.Lease.Remaining(), time.Second))
@@ -71,15 +71,15 @@ func lossAcceptedWithoutStatus(p *plan.Plan) bool {
 		p.Decision.Refresh = true
 		return true
 	default:
-		if problem = whoMayWrite(p); problem == "" {
+		if problem = possibleWriter(p); problem == "" {
 			problem = acceptable(p, to, accepted)
 		}
 	}
 	return answer(p, text, to, accepted, problem)
 }
 
-// needless returns why the primary's state leaves no loss to accept, or "" if there may be one.
-func needless(p *plan.Plan, v health.Verdict) string {
+// noLossReason returns why the primary's state leaves no loss to accept, or "" if there may be one.
+func noLossReason(p *plan.Plan, v health.Verdict) string {
 	switch {
 	case p.Hibernated():
 		return "the Cluster is hibernated"
@@ -102,8 +102,8 @@ func unsettled(p *plan.Plan, v health.Verdict) string {
 	return ""
 }
 
-// whoMayWrite names an instance that is not known to be read-only or stopped, or returns "".
-func whoMayWrite(p *plan.Plan) string {
+// possibleWriter names an instance that is not known to be read-only or stopped, or returns "".
+func possibleWriter(p *plan.Plan) string {
 	for _, name := range p.Status.InstanceNames {
 		switch i := p.Instance(name); {
 		case i.Running() && i.Report.MySQL.Writable():
@@ -189,7 +189,7 @@ func unrestorable(p *plan.Plan) string {
 	case !Inherit(p):
 		return nothingInherited
 	}
-	return whoMayWrite(p)
+	return possibleWriter(p)
 }
 
 // LossOf returns what promoting an instance would lose, or why accept-loss would be refused now. It does not check the
@@ -199,7 +199,7 @@ func LossOf(p *plan.Plan, to string) (l election.Loss, problem string) {
 		problem = unrestorable(p)
 	} else {
 		v := Evidence(p, p.Primary())
-		problem = cmp.Or(needless(p, v), unsettled(p, v))
+		problem = cmp.Or(noLossReason(p, v), unsettled(p, v))
 	}
 	if problem = cmp.Or(problem, election.NoInstance(p.View, to)); problem != "" {
 		return l, problem

@@ -119,7 +119,7 @@ func soleInstanceFailed(p *plan.Plan, why string) {
 
 // failOver holds an election on a fresh snapshot and writes the transition, or reports why it cannot.
 func failOver(p *plan.Plan, why string) {
-	if recalled(p) && PeersConfirmLease(p) {
+	if stopRequested(p) && PeersConfirmLease(p) {
 		awaitStop(p, why)
 		return
 	}
@@ -135,7 +135,7 @@ func failOver(p *plan.Plan, why string) {
 	if e.Winner != "" && PeersConfirmLease(p) {
 		// The primary may still commit, so this result may soon be stale. Having a winner is enough to stop the
 		// primary.
-		recall(p, failoverCause(p), why)
+		stopBeforeElection(p, failoverCause(p), why)
 		return
 	}
 	p.Status.LastElection = election.Record(p.View, e)

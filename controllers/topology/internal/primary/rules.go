@@ -135,7 +135,7 @@ var Rules = []Rule{
 	},
 	// Waits until the promoted instance is writable. A requested switchover waits too.
 	{
-		Code: "PrimaryOpening", Name: "the primary is not writable yet", apply: primaryOpening,
+		Code: "PrimaryOpening", Name: "the primary is not writable yet", apply: primaryNotWritable,
 		Does:   "Waits until the primary is writable.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning},
 	},

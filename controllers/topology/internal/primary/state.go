@@ -123,8 +123,8 @@ func primaryUnreachable(p *plan.Plan) bool {
 // status write, at a time when status writes delay clients.
 const OpeningQuietPeriod = 3 * time.Second
 
-// primaryOpening waits for a newly promoted or resuming primary to become writable.
-func primaryOpening(p *plan.Plan) bool {
+// primaryNotWritable waits for a newly promoted or resuming primary to become writable.
+func primaryNotWritable(p *plan.Plan) bool {
 	v := Evidence(p, p.Primary())
 	if v.State != health.Opening {
 		return false

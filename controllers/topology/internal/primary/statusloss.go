@@ -23,7 +23,7 @@ func recoverStatus(p *plan.Plan) bool {
 	to, problem := formerPrimary(p)
 	switch {
 	case problem != "":
-		if whoMayWrite(p) == "" && !slices.ContainsFunc(election.NotRead(p.View), func(name string) bool { return !WithoutData(p.Instance(name)) }) {
+		if possibleWriter(p) == "" && !slices.ContainsFunc(election.NotRead(p.View), func(name string) bool { return !WithoutData(p.Instance(name)) }) {
 			problem += "; " + p.AcceptLossCommand("INSTANCE") + " shows what promoting an instance would lose, and promotes it"
 		}
 		RefuseBootstrap(p, "the status names no primary although the Cluster once had one, and the instances' data does not identify it: %s", problem)

@@ -76,7 +76,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	}
 	if !held {
 		// It cannot see a request to hand over.
-		recall(p, api.CauseUnreachable, "-rw does not route to it")
+		stopBeforeElection(p, api.CauseUnreachable, "-rw does not route to it")
 		return true
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseUnreachable, to, "-rw does not route to the primary")
@@ -88,7 +88,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 // PeersConfirmLease reports whether peer confirmations may still keep the holder of an expired lease writable. The
 // holder needs one from every instance that it knows, so a single such instance that does not confirm rules that out.
 func PeersConfirmLease(p *plan.Plan) bool {
-	vouching := false
+	confirming := false
 	for n := range p.Snapshot.Instances {
 		i := &p.Snapshot.Instances[n]
 		// The report of an instance whose server was not read may predate this pass.
@@ -98,24 +98,24 @@ func PeersConfirmLease(p *plan.Plan) bool {
 		if !i.Report.Lease.Vouching {
 			return false
 		}
-		vouching = true
+		confirming = true
 	}
-	return vouching && p.Snapshot.Lease.Expired()
+	return confirming && p.Snapshot.Lease.Expired()
 }
 
-// recall stops the primary before its successor is elected, with a transition that has no target yet. No peer confirms
+// stopBeforeElection stops the primary before its successor is elected, with a transition that has no target yet. No peer confirms
 // the lease of a primary that is being replaced, so it is read-only within seconds. One that can read the Cluster hands
 // over.
-func recall(p *plan.Plan, cause api.TransitionCause, why string) {
-	if !recalled(p) {
+func stopBeforeElection(p *plan.Plan, cause api.TransitionCause, why string) {
+	if !stopRequested(p) {
 		p.StartTransition(api.TransitionFailover, cause, "", why)
 		p.Warn(api.EventPrimaryFailing, "the primary %s must stop before a replica can be elected: %s", p.Status.CurrentPrimary, why)
 	}
 	awaitStop(p, why)
 }
 
-// recalled reports whether a pending transition stops peers from confirming the holder's lease.
-func recalled(p *plan.Plan) bool {
+// stopRequested reports whether a pending transition stops peers from confirming the holder's lease.
+func stopRequested(p *plan.Plan) bool {
 	t := p.Pending()
 	return t != nil && t.To != api.HolderInstance(p.Snapshot.Lease.Holder)
 }

@@ -97,7 +97,7 @@ func canAnswer(p *plan.Plan, name string) bool {
 
 // retry starts a new attempt. The former target must answer it too: its group may have committed transactions.
 func retry(p *plan.Plan, t *api.PrimaryTransition, why string) {
-	phase, _ := patience(p)
+	phase, _ := restartTimeLeft(p)
 	p.SetOutcome(phase, api.ReasonGroupBootstrapping, "%s; retrying", why)
 	if at := p.Status.TargetPrimaryTimestamp; at != nil {
 		if age := p.Snapshot.Now.Sub(at.Time); age >= 0 && age < RetryPause {
@@ -176,7 +176,7 @@ func setTarget(p *plan.Plan, to string, base gtid.Set, why string) {
 }
 
 func reportTarget(p *plan.Plan, to string) {
-	phase, _ := patience(p)
+	phase, _ := restartTimeLeft(p)
 	text := to + " is starting the group"
 	if without := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return !excluded(p.View, name) }); len(without) > 0 {
 		text += " without " + strings.Join(without, ", ")

@@ -82,9 +82,9 @@ func reportNoView(p *plan.Plan) {
 		p.SetOutcome(api.PhaseProvisioning, api.ReasonProvisioning, "waiting for %s", p.Snapshot.NotReadyYet)
 	case unasked(p.View):
 		keepOutcome(p)
-	case unordered(p) != "":
+	case unexpectedPrimary(p) != "":
 		p.Block(api.ReasonNoAgreedView, "%[1]s runs a group that the operator did not start, and other instances may hold transactions that it lacks; "+
-			"bring them back, or stop that group with kubectl delete pod %[1]s", unordered(p))
+			"bring them back, or stop that group with kubectl delete pod %[1]s", unexpectedPrimary(p))
 	case at == "" && onlyUnreachable(p.View):
 		p.SetOutcome(api.PhaseDegraded, api.ReasonNoAgreedView, "the operator cannot reach any server; a Pod is Ready, so the group may still be serving")
 	case at == "":
@@ -105,10 +105,10 @@ func keepOutcome(p *plan.Plan) {
 	p.Recheck(time.Second)
 }
 
-// unordered names the primary of a group that is neither the recorded one nor started by the operator; empty for none.
-func unordered(p *plan.Plan) string {
+// unexpectedPrimary names the primary of a group that is neither the recorded one nor started by the operator; empty for none.
+func unexpectedPrimary(p *plan.Plan) string {
 	for n := range p.Snapshot.Instances {
-		if v, ok := ledBy(p.View, &p.Snapshot.Instances[n]); ok && !sameGroup(v.ID, recordedView(p.View)) {
+		if v, ok := viewWithPrimary(p.View, &p.Snapshot.Instances[n]); ok && !sameGroup(v.ID, recordedView(p.View)) {
 			return v.Primary
 		}
 	}
@@ -130,7 +130,7 @@ func waitFor(p *plan.Plan, awaited []string, remedy string) {
 	if len(awaited) > 0 {
 		text = "the group restarts once these instances answer: " + describe(p, awaited)
 	}
-	phase, left := patience(p)
+	phase, left := restartTimeLeft(p)
 	if t := pendingBootstrap(p.View); t != nil && t.To == "" && !slices.ContainsFunc(awaited, func(name string) bool { return !canAnswer(p, name) }) {
 		left = max(left, StartTimeout-p.Snapshot.Now.Sub(t.StartedAt.Time))
 	}
@@ -153,8 +153,8 @@ func waitFor(p *plan.Plan, awaited []string, remedy string) {
 	p.Block(api.ReasonQuorumLost, "%s", text)
 }
 
-// patience returns the phase of a restart, and how much longer its instances are expected back.
-func patience(p *plan.Plan) (phase api.Phase, left time.Duration) {
+// restartTimeLeft returns the phase of a restart, and how much longer its instances are expected back.
+func restartTimeLeft(p *plan.Plan) (phase api.Phase, left time.Duration) {
 	cause, waited := outageCause(p), failingFor(p)
 	if t := pendingBootstrap(p.View); t != nil {
 		cause, waited = t.Cause, max(waited, p.Snapshot.Now.Sub(t.StartedAt.Time))

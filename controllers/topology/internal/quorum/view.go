@@ -24,7 +24,7 @@ func Agreed(view *plan.View) (View, bool) {
 	var best View
 	recorded := recordedView(view)
 	for n := range view.Snapshot.Instances {
-		v, ok := ledBy(view, &view.Snapshot.Instances[n])
+		v, ok := viewWithPrimary(view, &view.Snapshot.Instances[n])
 		if !ok || !credible(view, v) {
 			continue
 		}
@@ -35,8 +35,8 @@ func Agreed(view *plan.View) (View, bool) {
 	return best, best.Group != nil
 }
 
-// ledBy returns the view in which an instance is the primary, if a majority of that view confirms it.
-func ledBy(view *plan.View, i *snapshot.Instance) (View, bool) {
+// viewWithPrimary returns the view in which an instance is the primary, if a majority of that view confirms it.
+func viewWithPrimary(view *plan.View, i *snapshot.Instance) (View, bool) {
 	g := groupOf(view, i)
 	if !g.Serves() || g.Primary() != i.Name || g.View == "" {
 		return View{}, false
