@@ -41,7 +41,7 @@ var pure = []string{
 	"webhooks/validate/accountspec",
 	"instance/queryfile",
 	"controllers/internal/rollout",
-	"internal/recoverable", "api/schedule", "instance/internal/backup/format", "instance/internal/binlog",
+	"internal/recoverable", "internal/podlayout", "api/schedule", "instance/internal/backup/format", "instance/internal/binlog",
 }
 
 // forbiddenInPure are packages through which time, chance or the world outside would come in.
@@ -56,7 +56,7 @@ var borders = []struct{ from, never []string }{
 	{[]string{"instance/gtid", "instance/flavor"}, []string{"api", "controllers", "plugin", "webhooks", "cmd"}},
 	{[]string{"instance"}, []string{"controllers", "plugin", "webhooks", "cmd"}},
 	{[]string{"controllers"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
-	{[]string{"webhooks"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
+	{[]string{"webhooks"}, []string{"controllers", "instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
 	{[]string{"plugin"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "cmd"}},
 }
 

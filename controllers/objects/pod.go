@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
 // Options are the builders' inputs other than the Cluster.
@@ -22,22 +23,22 @@ type Options struct {
 
 // Names of the containers of a Pod.
 const (
-	ContainerMySQL     = "mysql"
-	ContainerBootstrap = "bootstrap-controller"
+	ContainerMySQL     = podlayout.ContainerMySQL
+	ContainerBootstrap = podlayout.ContainerBootstrap
 )
 
 // Paths in the server's container.
 const (
-	PathController     = "/controller"
-	PathData           = "/var/lib/mysql"
-	PathBinlog         = "/var/lib/mysql-binlog"
-	PathRun            = "/run/cnmsql"
-	PathTmp            = "/tmp"
-	PathServerTLS      = "/etc/cnmsql/server-tls"
-	PathMySQLTLS       = "/etc/cnmsql/mysql-tls"
-	PathReplicationTLS = "/etc/cnmsql/replication-tls"
-	PathTrust          = "/etc/cnmsql/trust"
-	PathCredentials    = "/etc/cnmsql/credentials"
+	PathController     = podlayout.PathController
+	PathData           = podlayout.PathData
+	PathBinlog         = podlayout.PathBinlog
+	PathRun            = podlayout.PathRun
+	PathTmp            = podlayout.PathTmp
+	PathServerTLS      = podlayout.PathSecrets + "/server-tls"
+	PathMySQLTLS       = podlayout.PathSecrets + "/mysql-tls"
+	PathReplicationTLS = podlayout.PathSecrets + "/replication-tls"
+	PathTrust          = podlayout.PathSecrets + "/trust"
+	PathCredentials    = podlayout.PathSecrets + "/credentials"
 )
 
 // serverID is the user and group of the server in the published images.
@@ -144,7 +145,7 @@ func InstallContainer(c *api.Cluster, o Options) corev1.Container {
 		Resources:                resources(c),
 		SecurityContext:          SecurityContext(c),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
-		VolumeMounts:             []corev1.VolumeMount{{Name: volumeController, MountPath: PathController}},
+		VolumeMounts:             []corev1.VolumeMount{{Name: podlayout.VolumeController, MountPath: PathController}},
 	}
 }
 

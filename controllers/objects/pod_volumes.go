@@ -5,33 +5,19 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
-)
-
-// Names of the volumes of a Pod.
-const (
-	volumeController     = "controller"
-	volumeData           = "data"
-	volumeBinlog         = "binlog"
-	volumeRun            = "run"
-	volumeTmp            = "tmp"
-	volumeServerTLS      = "server-tls"
-	volumeMySQLTLS       = "mysql-tls"
-	volumeReplicationTLS = "replication-tls"
-	volumeTrust          = "trust"
-	volumeCredentials    = "credentials"
-	volumeStore          = "store"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
 func volumes(c *api.Cluster, instance string) []corev1.Volume {
-	list := []corev1.Volume{claim(volumeData, instance)}
+	list := []corev1.Volume{claim(podlayout.VolumeData, instance)}
 	if c.Spec.BinlogStorage != nil {
-		list = append(list, claim(volumeBinlog, api.BinlogPVCName(instance)))
+		list = append(list, claim(podlayout.VolumeBinlog, api.BinlogPVCName(instance)))
 	}
 	return append(list,
-		scratch(volumeController), scratch(volumeRun), scratch(volumeTmp),
-		certificate(c, volumeServerTLS, api.ServerTLSSecretName(instance), api.SecretKeyCA),
-		certificate(c, volumeMySQLTLS, c.MySQLTLSSecretName(instance)),
-		certificate(c, volumeReplicationTLS, c.ReplicaTLSSecretName()),
+		scratch(podlayout.VolumeController), scratch(podlayout.VolumeRun), scratch(podlayout.VolumeTmp),
+		certificate(c, podlayout.VolumeServerTLS, api.ServerTLSSecretName(instance), api.SecretKeyCA),
+		certificate(c, podlayout.VolumeMySQLTLS, c.MySQLTLSSecretName(instance)),
+		certificate(c, podlayout.VolumeReplicationTLS, c.ReplicaTLSSecretName()),
 		trust(c),
 		credentials(c),
 		store(c),
@@ -39,20 +25,20 @@ func volumes(c *api.Cluster, instance string) []corev1.Volume {
 }
 
 func mounts(c *api.Cluster) []corev1.VolumeMount {
-	list := []corev1.VolumeMount{{Name: volumeData, MountPath: PathData}}
+	list := []corev1.VolumeMount{{Name: podlayout.VolumeData, MountPath: PathData}}
 	if c.Spec.BinlogStorage != nil {
-		list = append(list, corev1.VolumeMount{Name: volumeBinlog, MountPath: PathBinlog})
+		list = append(list, corev1.VolumeMount{Name: podlayout.VolumeBinlog, MountPath: PathBinlog})
 	}
 	return append(list,
-		corev1.VolumeMount{Name: volumeController, MountPath: PathController, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeRun, MountPath: PathRun},
-		corev1.VolumeMount{Name: volumeTmp, MountPath: PathTmp},
-		corev1.VolumeMount{Name: volumeServerTLS, MountPath: PathServerTLS, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeMySQLTLS, MountPath: PathMySQLTLS, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeReplicationTLS, MountPath: PathReplicationTLS, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeTrust, MountPath: PathTrust, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeCredentials, MountPath: PathCredentials, ReadOnly: true},
-		corev1.VolumeMount{Name: volumeStore, MountPath: protocol.StoreDir, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeController, MountPath: PathController, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeRun, MountPath: PathRun},
+		corev1.VolumeMount{Name: podlayout.VolumeTmp, MountPath: PathTmp},
+		corev1.VolumeMount{Name: podlayout.VolumeServerTLS, MountPath: PathServerTLS, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeMySQLTLS, MountPath: PathMySQLTLS, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeReplicationTLS, MountPath: PathReplicationTLS, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeTrust, MountPath: PathTrust, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeCredentials, MountPath: PathCredentials, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeStore, MountPath: protocol.StoreDir, ReadOnly: true},
 	)
 }
 
@@ -77,14 +63,14 @@ func certificate(c *api.Cluster, name, secret string, further ...string) corev1.
 
 // trust mounts the trusted CAs. The volume is optional, because the Cluster's CA comes with the instance's certificate.
 func trust(c *api.Cluster) corev1.Volume {
-	return corev1.Volume{Name: volumeTrust, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
+	return corev1.Volume{Name: podlayout.VolumeTrust, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
 		SecretName: c.TrustSecretName(), DefaultMode: secretMode(c), Optional: new(true),
 	}}}
 }
 
 // store mounts the settings of the backup stores. Every Pod has it, so that enabling backups needs no restart.
 func store(c *api.Cluster) corev1.Volume {
-	return corev1.Volume{Name: volumeStore, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
+	return corev1.Volume{Name: podlayout.VolumeStore, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
 		SecretName: c.StoreSecretName(), DefaultMode: secretMode(c), Optional: new(true),
 	}}}
 }
@@ -95,7 +81,7 @@ func credentials(c *api.Cluster) corev1.Volume {
 	root := account("root", c.RootSecretName(), api.SecretKeyUsername, api.SecretKeyPassword)
 	app := account("app", c.AppSecretName(), api.SecretKeyUsername, api.SecretKeyPassword)
 	root.Secret.Optional, app.Secret.Optional = new(true), new(true)
-	return corev1.Volume{Name: volumeCredentials, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{
+	return corev1.Volume{Name: podlayout.VolumeCredentials, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{
 		DefaultMode: secretMode(c),
 		Sources: []corev1.VolumeProjection{
 			root, app,

@@ -6,20 +6,18 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
-const (
-	// annotationDefaultContainer selects the container of kubectl logs and kubectl exec.
-	annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
-	// pathSupervisor is where a sidecar finds the instance program.
-	pathSupervisor = "/.cnmsql"
-	// pathToken is where Kubernetes mounts the ServiceAccount's token, unless a container has another mount there.
-	pathToken = "/var/run/secrets/kubernetes.io/serviceaccount" // #nosec G101 -- a path
-	// volumeNoToken is an empty volume that takes the token's place in sidecars. The token can write the primary Lease.
-	volumeNoToken = "no-token"
-)
+// annotationDefaultContainer selects the container of kubectl logs and kubectl exec.
+const annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
+
+// CheckExtras returns what is wrong with spec.sidecars, spec.volumes and spec.volumeMounts: conflicts with the
+// operator's parts of the Pod, and common mistakes. The API server checks the rest when it gets the Pod.
+func CheckExtras(c *api.Cluster) field.ErrorList { return podlayout.CheckExtras(c) }
 
 // addExtras adds the user's sidecars, volumes and mounts to a Pod whose first container is the server's. If an invalid
 // spec was stored, the Pod gets none of them, so that the instance still starts.
@@ -29,7 +27,7 @@ func addExtras(pod *corev1.PodSpec, c *api.Cluster) {
 	}
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, c.Spec.VolumeMounts...)
 	if len(c.Spec.Sidecars) > 0 {
-		pod.Volumes = append(pod.Volumes, scratch(volumeNoToken))
+		pod.Volumes = append(pod.Volumes, scratch(podlayout.VolumeNoToken))
 	}
 	pod.Volumes = append(pod.Volumes, c.Spec.Volumes...)
 	for i := range c.Spec.Sidecars {
@@ -47,11 +45,11 @@ func sidecar(given *corev1.Container) corev1.Container {
 	s := given.DeepCopy()
 	s.SecurityContext = restricted(s.SecurityContext)
 	if len(s.Command) > 0 {
-		s.Command = append([]string{pathSupervisor + "/instance", "sidecar"}, s.Command...)
-		s.VolumeMounts = append(s.VolumeMounts, corev1.VolumeMount{Name: volumeController, MountPath: pathSupervisor, ReadOnly: true})
+		s.Command = append([]string{podlayout.PathSupervisor + "/instance", "sidecar"}, s.Command...)
+		s.VolumeMounts = append(s.VolumeMounts, corev1.VolumeMount{Name: podlayout.VolumeController, MountPath: podlayout.PathSupervisor, ReadOnly: true})
 	}
-	if !slices.ContainsFunc(s.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == pathToken }) {
-		s.VolumeMounts = append(s.VolumeMounts, corev1.VolumeMount{Name: volumeNoToken, MountPath: pathToken, ReadOnly: true})
+	if !slices.ContainsFunc(s.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == podlayout.PathToken }) {
+		s.VolumeMounts = append(s.VolumeMounts, corev1.VolumeMount{Name: podlayout.VolumeNoToken, MountPath: podlayout.PathToken, ReadOnly: true})
 	}
 	return *s
 }

@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
 // StoreServer is a server through which a Cluster's instances reach a volume store.
@@ -80,7 +81,7 @@ func (s StoreServer) podSpec(c *api.Cluster, claimName string, o Options) corev1
 		SecurityContext:              PodSecurityContext(c),
 		ImagePullSecrets:             c.Spec.ImagePullSecrets,
 		// The claim itself is not read-only: a node attaches a volume in one mode, and other Pods may write to it.
-		Volumes: []corev1.Volume{claim(volumeStore, claimName), certificate(c, volumeTLS, s.TLSSecretName(c), api.SecretKeyCA)},
+		Volumes: []corev1.Volume{claim(podlayout.VolumeStore, claimName), certificate(c, volumeTLS, s.TLSSecretName(c), api.SecretKeyCA)},
 		Containers: []corev1.Container{{
 			Name:                     "store",
 			Image:                    o.OperatorImage,
@@ -95,7 +96,7 @@ func (s StoreServer) podSpec(c *api.Cluster, claimName string, o Options) corev1
 				PeriodSeconds: 1, FailureThreshold: 120,
 			},
 			VolumeMounts: []corev1.VolumeMount{
-				{Name: volumeStore, MountPath: protocol.StoreVolumeDir, ReadOnly: readOnly},
+				{Name: podlayout.VolumeStore, MountPath: protocol.StoreVolumeDir, ReadOnly: readOnly},
 				{Name: volumeTLS, MountPath: protocol.StoreTLSDir, ReadOnly: true},
 			},
 		}},

@@ -10,11 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
 func sidecars(c *api.Cluster) field.ErrorList {
-	errs := objects.CheckExtras(c)
+	errs := podlayout.CheckExtras(c)
 	for i := range c.Spec.Sidecars {
 		s, path := &c.Spec.Sidecars[i], spec.Child("sidecars").Index(i)
 		if s.Image != "" && !imageName.MatchString(s.Image) {

@@ -1,4 +1,4 @@
-package objects
+package podlayout
 
 import (
 	"fmt"
@@ -16,12 +16,15 @@ import (
 
 var (
 	ownVolumes = []string{
-		volumeController, volumeData, volumeBinlog, volumeRun, volumeTmp, volumeServerTLS, volumeMySQLTLS, volumeReplicationTLS,
-		volumeTrust, volumeCredentials, volumeStore, volumeNoToken,
+		VolumeController, VolumeData, VolumeBinlog, VolumeRun, VolumeTmp, VolumeServerTLS, VolumeMySQLTLS, VolumeReplicationTLS,
+		VolumeTrust, VolumeCredentials, VolumeStore, VolumeNoToken,
 	}
-	ownPaths = []string{PathController, PathData, PathBinlog, PathRun, PathTmp, "/etc/cnmsql", pathToken}
+	ownPaths = []string{PathController, PathData, PathBinlog, PathRun, PathTmp, PathSecrets, PathToken}
 	ownPorts = []corev1.ContainerPort{
-		port("mysql", api.PortMySQL), port("control", api.PortControl), port("probes", api.PortProbes), port("metrics", api.PortMetrics),
+		{Name: "mysql", ContainerPort: api.PortMySQL},
+		{Name: "control", ContainerPort: api.PortControl},
+		{Name: "probes", ContainerPort: api.PortProbes},
+		{Name: "metrics", ContainerPort: api.PortMetrics},
 	}
 )
 
@@ -81,11 +84,11 @@ func checkSidecar(at *field.Path, c *api.Cluster, s *corev1.Container) field.Err
 			errs = append(errs, field.Invalid(at.Child("volumeDevices").Index(i).Child("name"), d.Name, "must name an item of spec.volumes"))
 		}
 	}
-	readable := []string{volumeData}
+	readable := []string{VolumeData}
 	if c.Spec.BinlogStorage != nil {
-		readable = append(readable, volumeBinlog)
+		readable = append(readable, VolumeBinlog)
 	}
-	return append(errs, checkMounts(at.Child("volumeMounts"), c, s.VolumeMounts, readable, []string{pathSupervisor})...)
+	return append(errs, checkMounts(at.Child("volumeMounts"), c, s.VolumeMounts, readable, []string{PathSupervisor})...)
 }
 
 // checkPort also refuses the names, by which Services and PodMonitors find the server's ports.
