@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// objections are what an API server, or the kubelet behind it, has against an object: of its rules those that concern what a
-// Cluster's specification hands through, in a spelling of our own. What else it refuses is told of the instance (see
-// controllers/topology, remedies).
+// objections returns why the API server or the kubelet would reject an object. It reimplements only the rules that
+// concern fields which a Cluster's spec passes through. Other rejections are reported on the instance (see
+// controllers/topology).
 func objections(o client.Object) []string {
 	switch o := o.(type) {
 	case *corev1.Pod:
@@ -78,7 +78,7 @@ func podObjections(p *corev1.PodSpec) (a against) {
 	return a
 }
 
-// sourced tells that a variable's value comes from one place, which there can be.
+// sourced reports whether a variable's value has exactly one source, and a valid one.
 func sourced(from *corev1.EnvVarSource) bool {
 	switch {
 	case from.SecretKeyRef != nil:

@@ -37,7 +37,7 @@ func TestInstancesMayWriteNothingElse(t *testing.T) {
 			if why := refused(t, policies, requested(w)); w.Refused == "" || !strings.Contains(why, w.Refused) {
 				t.Errorf("%q, want %q", why, w.Refused)
 			}
-			// The rules of the CRD, which are for everybody, speak first.
+			// The CRD's rules apply to every user and run first.
 			if why := crd.refusal(t, w); (why != "") != (w.Rule != "") || !strings.Contains(why, w.Rule) {
 				t.Errorf("by the CRD: %q, want %q", why, w.Rule)
 			}
@@ -45,7 +45,7 @@ func TestInstancesMayWriteNothingElse(t *testing.T) {
 	}
 }
 
-// A rule that no write meets first could be wrong, or missing, and nobody would see it.
+// A rule that is never the first to refuse a write could be wrong or missing unnoticed.
 func TestEveryValidationRefusesSomething(t *testing.T) {
 	for _, p := range loadPolicies(t) {
 		spoken := map[int]bool{}
@@ -61,7 +61,7 @@ func TestEveryValidationRefusesSomething(t *testing.T) {
 	}
 }
 
-// Later API servers look at Leases and Pods in another way, and come to the same.
+// Later API servers present Leases and Pods to policies differently, with the same results.
 func TestLaterAPIServersJudgeAlike(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, w := range slices.Concat(admissiontest.Taken(), admissiontest.Refused()) {
@@ -73,7 +73,7 @@ func TestLaterAPIServersJudgeAlike(t *testing.T) {
 	}
 }
 
-// refusal is what the CRD says against a write of the status.
+// refusal is why the CRD refuses a status write.
 func (c crd) refusal(t *testing.T, w admissiontest.Write) string {
 	t.Helper()
 	if w.To != admissiontest.ClusterStatus && w.To != admissiontest.GroupStatus {
@@ -92,7 +92,7 @@ func (c crd) refusal(t *testing.T, w admissiontest.Write) string {
 	return ""
 }
 
-// The operator's writes and a person's depend on no policy, whatever they are.
+// No policy applies to any write by the operator or the user.
 func TestThePoliciesHaveNothingToSayToAnybodyElse(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, by := range []admissiontest.Identity{
@@ -109,7 +109,7 @@ func TestThePoliciesHaveNothingToSayToAnybodyElse(t *testing.T) {
 	}
 }
 
-// What is made anew has nothing that it could be compared with.
+// A newly created object has no old version to compare with.
 func TestInstancesMayMakeNothing(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, to := range []admissiontest.Target{admissiontest.Cluster, admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
@@ -140,7 +140,7 @@ func TestTheFirstPrimaryIsPromoted(t *testing.T) {
 	}
 }
 
-// A field that is new in the status is either part of a promotion or not an instance's.
+// A new status field must be either part of a promotion or forbidden to instances.
 func TestTheTableKnowsEveryFieldOfTheStatus(t *testing.T) {
 	of := []string{"currentPrimary", "currentPrimaryGeneration", "currentPrimaryServerUUID", "currentPrimaryTimestamp", "promotionGTIDExecuted"}
 	want := slices.Sorted(maps.Keys(loadCRD(t).schema.Properties["status"].Properties))
@@ -164,7 +164,7 @@ func TestTheTablesAreLargeAndNameEachWriteOnce(t *testing.T) {
 	}
 }
 
-// A promotion that costs more to judge than the API server allows would be refused.
+// The API server would refuse a promotion whose evaluation exceeds the cost budget.
 func TestAPromotionIntoALargeStatusIsWithinTheBudget(t *testing.T) {
 	var all []string
 	for n := range 9 {
@@ -197,7 +197,7 @@ func TestEachPolicyIsBoundAndFailsClosed(t *testing.T) {
 		if f := p.Spec.FailurePolicy; f == nil || *f != admissionregistrationv1.Fail {
 			t.Errorf("%s fails open", p.Name)
 		}
-		// All mean the same identities.
+		// All policies match the same identities.
 		if len(p.Spec.MatchConditions) != 1 || condition != "" && p.Spec.MatchConditions[0].Expression != condition {
 			t.Fatalf("%s concerns %+v", p.Name, p.Spec.MatchConditions)
 		}
@@ -205,7 +205,7 @@ func TestEachPolicyIsBoundAndFailsClosed(t *testing.T) {
 	}
 }
 
-// The expressions name what the code gives its names to.
+// The expressions must use the same names as the code.
 func TestThePoliciesNameThingsAsTheCodeDoes(t *testing.T) {
 	lease := string(read(t, "admission/instance_lease.yaml"))
 	for _, want := range []string{

@@ -25,8 +25,8 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// Whatever somebody writes gets a verdict, and what is admitted can be carried out: every object is made, under a name that
-// the API server takes, the servers' configuration is rendered, and the rules decide.
+// Every input gets a verdict, and an admitted Cluster works: every object is built with a valid name, the server
+// configuration is rendered, and the rules reach a decision.
 func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
 	var table refusals
 	if err := yaml.UnmarshalStrict(read(t, "testdata/refused.yaml"), &table); err != nil {
@@ -37,7 +37,7 @@ func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	spec := crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"]
-	spec.Required = nil // these it has
+	spec.Required = nil // the test supplies these
 	door := loadCRD(t)
 	ctx, admitted, refused := t.Context(), 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -71,14 +71,14 @@ func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
 	}
 }
 
-// failer is a test of either kind.
+// failer is either kind of test.
 type failer interface {
 	Helper()
 	Errorf(format string, args ...any)
 	Fatalf(format string, args ...any)
 }
 
-// carryOut makes everything that the reconcilers would.
+// carryOut builds everything that the reconcilers would.
 func carryOut(t failer, c *api.Cluster) {
 	t.Helper()
 	core.Decide(snapshot.Snapshot{Cluster: c.DeepCopy(), Now: time.Now()})
@@ -87,7 +87,7 @@ func carryOut(t failer, c *api.Cluster) {
 	for n := range min(c.Spec.Instances, 3) {
 		c.Status.InstanceNames = append(c.Status.InstanceNames, c.InstanceName(n+1))
 	}
-	// The last that there may be has the longest name.
+	// The highest possible ordinal has the longest name.
 	c.Status.InstanceNames = append(c.Status.InstanceNames, c.InstanceName(99_999))
 	made := []client.Object{objects.Lease(c, "", time.Now())}
 	for _, service := range objects.RoleServices(c) {
@@ -117,7 +117,7 @@ func carryOut(t failer, c *api.Cluster) {
 	}
 }
 
-// acceptable tells whether the API server takes an object, as far as a Cluster's specification has a say in it.
+// acceptable checks that the API server would accept an object, as far as that depends on a Cluster's spec.
 func acceptable(t failer, o client.Object) {
 	t.Helper()
 	problems := validation.IsDNS1123Subdomain(o.GetName())
@@ -125,7 +125,7 @@ func acceptable(t failer, o client.Object) {
 		problems = validation.IsDNS1035Label(o.GetName())
 	}
 	if strings.HasSuffix(typeOf(o), "Pod") {
-		problems = append(problems, validation.IsDNS1123Label(o.GetName())...) // it is the host's name, too
+		problems = append(problems, validation.IsDNS1123Label(o.GetName())...) // it is also the hostname
 	}
 	for _, key := range slices.Sorted(maps.Keys(o.GetLabels())) {
 		problems = append(problems, validation.IsQualifiedName(key)...)
@@ -165,7 +165,7 @@ var clusterNames = rapid.OneOf(
 	rapid.StringMatching(`[a-z]([-a-z0-9]{0,44}[a-z0-9])?`),
 )
 
-// texts are what has been wrong before, or means something somewhere.
+// texts are strings that caused failures before, or have a special meaning somewhere.
 var texts = rapid.OneOf(
 	rapid.SampledFrom([]string{
 		"", " ", "a", "shop-1", "rw", "ro", "0", "-1", "1", "10Gi", "1e3", "1h", "1m30s", "500ms", "true", "OFF", "max_connections", "Server-ID", "[mysqld]", "a.cnf", "x\ny", "\x00",
@@ -175,13 +175,13 @@ var texts = rapid.OneOf(
 	rapid.String(),
 )
 
-// chance is so many times of a hundred. Small numbers are drawn more often than others.
+// chance is true with the given percentage. Small numbers are drawn more often than others.
 func chance(t *rapid.T, label string, percent int) bool {
 	return rapid.IntRange(0, 99).Draw(t, label) >= 100-percent
 }
 
-// some draws a value that a schema has room for; each optional part is there so many times of a hundred. Now and then it is of
-// another kind.
+// some draws a value for a schema. Each optional part is present with the given percentage. Occasionally the value has
+// the wrong type.
 func some(t *rapid.T, s apiextensionsv1.JSONSchemaProps, often int) any {
 	if chance(t, "strange", 1) {
 		return rapid.SampledFrom([]any{"", 7, -1, true, []any{}, map[string]any{}, nil}).Draw(t, "value")

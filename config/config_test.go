@@ -36,7 +36,8 @@ func TestSamplesAreValidClusters(t *testing.T) {
 	}
 }
 
-// kubectl apply keeps the whole manifest in an annotation, and those of an object have 256 KiB together.
+// kubectl apply stores the whole manifest in an annotation, and an object's annotations are limited to 256 KiB in
+// total.
 func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
 	const limit = 256 << 10
 	files, err := filepath.Glob("crd/bases/*.yaml")
@@ -54,7 +55,7 @@ func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
 	}
 }
 
-// It deletes single volume claims, each named by a person's order (see TestNoClaimIsDeletedThatTheStatusDoesNotName), and never many at once.
+// The operator deletes PVCs one by one, each at the user's request and listed in the status, and never as a collection.
 func TestTheOperatorCannotDeleteSecretsNorManyObjectsAtOnce(t *testing.T) {
 	for _, rule := range role(t).Rules {
 		for _, resource := range []string{"secrets", "*"} {
@@ -70,12 +71,11 @@ func TestTheOperatorCannotDeleteSecretsNorManyObjectsAtOnce(t *testing.T) {
 	}
 }
 
-// Each verb has its call; what is not here is not given. get is for what is read from the API server itself, past
-// the caches.
+// Each verb matches a call in the code, and no other is granted. get is for reads that bypass the cache.
 func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 	want := map[string]string{
 		"mysql.cnmsql.co/clusters":                                 "get list patch watch", // patch for the annotations about failovers
-		"mysql.cnmsql.co/clusters/status":                          "patch update",         // both are given on to instances
+		"mysql.cnmsql.co/clusters/status":                          "patch update",         // both are granted to instances too
 		"mysql.cnmsql.co/clusters/finalizers":                      "update",
 		"mysql.cnmsql.co/backups":                                  "create delete get list patch watch", // patch for the finalizer
 		"mysql.cnmsql.co/backups/status":                           "patch",
@@ -102,13 +102,13 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 		"policy/poddisruptionbudgets":                              "create delete list patch watch",
 		"rbac.authorization.k8s.io/roles":                          "create delete list patch watch",
 		"rbac.authorization.k8s.io/rolebindings":                   "create delete list patch watch",
-		"coordination.k8s.io/leases":                               "create get list update watch", // update is given on to instances, and gives back the Lease of one that has ended
+		"coordination.k8s.io/leases":                               "create get list update watch", // update is granted to instances too, and releases the Lease of one that has exited
 		"events.k8s.io/events":                                     "create patch",
 		"storage.k8s.io/storageclasses":                            "list",
 		"admissionregistration.k8s.io/validatingadmissionpolicies": "list",
 		"admissionregistration.k8s.io/validatingadmissionpolicybindings": "list",
 		"cert-manager.io/certificates":                                   "create delete list patch watch",
-		"cert-manager.io/certificates/status":                            "patch", // to issue anew
+		"cert-manager.io/certificates/status":                            "patch", // to request a reissue
 		"cert-manager.io/issuers":                                        "create list patch watch",
 	}
 	got := map[string]string{}
@@ -124,8 +124,8 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 	}
 }
 
-// Nobody can give away a right that he does not have: a missing one would show only when the first instance
-// is made.
+// RBAC lets the operator grant only permissions that it has. A missing one would show only when the first instance is
+// created.
 func TestTheOperatorHasEveryRightThatItGivesToInstances(t *testing.T) {
 	c := &api.Cluster{}
 	c.Name, c.Namespace = "c1", "default"
@@ -145,8 +145,8 @@ func TestTheOperatorHasEveryRightThatItGivesToInstances(t *testing.T) {
 	}
 }
 
-// The image stands in one place of the manifests and in one of the chart, which a test there holds together; everything else
-// is filled in from there.
+// The image is named once in the manifests and once in the chart, whose test compares the two. Every other use is
+// derived from there.
 func TestTheImageIsNamedOnce(t *testing.T) {
 	var named []string
 	err := filepath.WalkDir(".", func(path string, d os.DirEntry, err error) error {

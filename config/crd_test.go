@@ -63,7 +63,7 @@ func loadCRDOf(t *testing.T, plural string) crd {
 	return crd{schema: schema, values: values, rules: cel.NewValidator(schema, true, celconfig.PerCallLimit)}
 }
 
-// update is what an API server that has only the CRD answers to a Cluster, or to a change of it; before may be nil.
+// update is the response of an API server with only the CRD to a new or changed Cluster; before may be nil.
 func (c crd) update(ctx context.Context, before, after map[string]any) field.ErrorList {
 	var old any
 	defaulting.Default(after, c.schema)
@@ -76,7 +76,7 @@ func (c crd) update(ctx context.Context, before, after map[string]any) field.Err
 	return append(errs, found...)
 }
 
-// manifest is a Cluster as a person writes it, with more of its specification, status or metadata.
+// manifest is a Cluster as a user writes it, with additional spec, status or metadata.
 func manifest(t *testing.T, more ...string) map[string]any {
 	t.Helper()
 	out := object(t, `{apiVersion: mysql.cnmsql.co/v1alpha1, kind: Cluster, metadata: {name: c1, namespace: shop}, spec: {instances: 3, storage: {size: 1Gi}}}`)
@@ -86,7 +86,7 @@ func manifest(t *testing.T, more ...string) map[string]any {
 	return out
 }
 
-// object has numbers as an API server has them: integers as such.
+// object parses an object, keeping integers as integers, as an API server does.
 func object(t *testing.T, text string) map[string]any {
 	t.Helper()
 	raw, err := yaml.YAMLToJSON([]byte(text))
@@ -127,10 +127,10 @@ const (
 	binlog      = `{spec: {binlogStorage: {size: 1Gi}}}`
 )
 
-// raised asks for larger volumes than the Cluster has.
+// raised requests larger volumes than the Cluster has.
 const raised = `{spec: {storage: {size: 200Gi}, binlogStorage: {size: 50Gi}}, status: {reachedStorage: {size: 20Gi, binlogSize: 5Gi}}}`
 
-// Without a webhook: what would lose data, or make a server something else than its data says.
+// Without a webhook, the CRD still refuses changes that would lose data or run the wrong server on it.
 func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
 	c := loadCRD(t)
 	for _, tc := range []struct {
@@ -203,7 +203,7 @@ func TestTheCRDTakesChangesThatAreGood(t *testing.T) {
 	}
 }
 
-// A status that is not there has had no promotion, whether it is the one before or the one after.
+// A missing status counts as having no promotion, both before and after the write.
 func TestTheGenerationGrowsByOneWithAPromotionAndNeverOtherwise(t *testing.T) {
 	c := loadCRD(t)
 	second := `{status: {currentPrimary: c1-2, currentPrimaryGeneration: 2}}`
@@ -243,8 +243,8 @@ func TestTheGenerationGrowsByOneWithAPromotionAndNeverOtherwise(t *testing.T) {
 	}
 }
 
-// A person asks for a switchover by targetPrimary. What the operator writes is taken in every case: an instance of the status, the
-// primary, or whom the transition names.
+// The user requests a switchover with targetPrimary. Every value that the operator writes is accepted: an instance in
+// the status, the primary, or the transition's target.
 func TestNobodyAsksForAPrimaryThatIsNoInstance(t *testing.T) {
 	c := loadCRD(t)
 	now := []string{established, `{status: {targetPrimary: c1-1, instanceNames: [c1-1, c1-2]}}`}
@@ -255,7 +255,7 @@ func TestNobodyAsksForAPrimaryThatIsNoInstance(t *testing.T) {
 		`{targetPrimary: ""}`:                                true,
 		`{targetPrimary: c1-3, instanceNames: [c1-1, c1-3]}`: true,
 		`{targetPrimary: c1-7, primaryTransition: {attempt: a, kind: failover, from: c1-1, to: c1-7, generation: 2, startedAt: "2026-01-02T03:04:05.000000Z"}}`: true,
-		`{instanceNames: [c1-2]}`:                  true, // what was asked for before has gone since
+		`{instanceNames: [c1-2]}`:                  true, // the earlier target has been removed since
 		`{instanceNames: [], targetPrimary: c1-1}`: true,
 	} {
 		errs := c.update(t.Context(), manifest(t, now...), manifest(t, append(slices.Clone(now), `{status: `+status+`}`)...))
@@ -265,8 +265,7 @@ func TestNobodyAsksForAPrimaryThatIsNoInstance(t *testing.T) {
 	}
 }
 
-// What a specification must fulfil by itself, and the field or the words by which an API server refuses it; empty for one
-// that is good.
+// Each case is a spec and the field or message with which the API server refuses it; empty for a valid one.
 func TestTheCRDRefusesWhatCannotBeCarriedOut(t *testing.T) {
 	c := loadCRD(t)
 	for manifested, want := range map[string]string{
@@ -315,7 +314,7 @@ func TestTheCRDRefusesWhatCannotBeCarriedOut(t *testing.T) {
 	}
 }
 
-// A writer leaves zeros out; kubectl get has to show them all the same.
+// Writers omit zeros, but kubectl get must still show them.
 func TestNoInstancesAndNoneReadyAreShownAsZero(t *testing.T) {
 	c := loadCRD(t)
 	stored := manifest(t, `{status: {phase: Provisioning}}`)

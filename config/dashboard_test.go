@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// dashboard is what of a Grafana dashboard matters here.
+// dashboard holds the relevant parts of a Grafana dashboard.
 type dashboard struct {
 	UID, Title string
 	Panels     []struct {

@@ -1,3 +1,2 @@
-// Package config has no code: its tests hold the manifests in this folder to
-// what they promise.
+// Package config has no code. Its tests check the manifests in this folder.
 package config

@@ -17,15 +17,15 @@ import (
 // metricSet is every metric that an expression may name, each with its own labels.
 type metricSet map[string][]string
 
-// target are the labels of whatever is scraped, after the relabelling of the two monitors.
+// target are the labels of every scrape target, after the relabelling of the two monitors.
 var target = []string{"namespace", "cluster", "instance", "job", "pod"}
 
-// elsewhere are metrics that others make: Prometheus itself. Those of Kubernetes would stand here, too.
+// elsewhere are metrics from other sources: Prometheus itself. Kubernetes metrics would be listed here too.
 var elsewhere = []string{"up"}
 
 var description = regexp.MustCompile(`fqName: "([^"]+)".*variableLabels: \{([^}]*)\}`)
 
-// knownMetrics are those that the code describes, and mysqld's own as a real server gave them.
+// knownMetrics are those that the code describes, and mysqld's own as recorded from a real server.
 func knownMetrics(t *testing.T) metricSet {
 	t.Helper()
 	operator, ok := metrics.Registry.(prometheus.Collector)
@@ -57,8 +57,7 @@ func knownMetrics(t *testing.T) metricSet {
 	return all
 }
 
-// functions are those that may be used; with true, of those that look back in time, which Prometheus does not take without a
-// window.
+// functions are the allowed functions. true marks those for which Prometheus requires a range vector.
 var functions = map[string]bool{
 	"sum": false, "max": false, "min": false, "absent": false, "vector": false, "time": false,
 	"rate": true, "increase": true, "changes": true, "predict_linear": true, "max_over_time": true,
@@ -73,7 +72,7 @@ func parse(t *testing.T, expression string) metricsql.Expr {
 	return e
 }
 
-// check finds names that nobody has, and what only MetricsQL understands.
+// check finds unknown names, and syntax that only MetricsQL understands.
 func (m metricSet) check(t *testing.T, e metricsql.Expr) {
 	t.Helper()
 	windows, lookingBack, named := 0, 0, 0
@@ -134,7 +133,7 @@ func metric(e *metricsql.MetricExpr) string {
 	return ""
 }
 
-// labels are those of what an expression results in.
+// labels returns the labels of an expression's result.
 func (m metricSet) labels(e metricsql.Expr) []string {
 	switch p := e.(type) {
 	case *metricsql.MetricExpr:
@@ -142,7 +141,7 @@ func (m metricSet) labels(e metricsql.Expr) []string {
 	case *metricsql.RollupExpr:
 		return m.labels(p.Expr)
 	case *metricsql.AggrFuncExpr:
-		return p.Modifier.Args // of by; none is allowed to be without it
+		return p.Modifier.Args // the labels of by, which every aggregation must have
 	case *metricsql.FuncExpr:
 		if p.Name == "absent" {
 			return nil
@@ -157,7 +156,7 @@ func (m metricSet) labels(e metricsql.Expr) []string {
 	return nil
 }
 
-// A test that finds nothing wrong must be able to.
+// Checks that find nothing must be able to fail.
 func TestTheChecksFindWhatIsWrong(t *testing.T) {
 	known := knownMetrics(t)
 	if got, want := known.labels(parse(t, `sum by (namespace) (rate(cnmsql_promotions_total[5m])) > 0`)), []string{"namespace"}; !slices.Equal(got, want) {

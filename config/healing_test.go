@@ -17,11 +17,11 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// dangerous are the only faults for which an instance that has data does without its Pod.
+// dangerous are the only spec errors for which an instance with data gets no Pod.
 var dangerous = []string{"a kind of server that there is not", "another spelling of a flavor", "another replication", "a group of MariaDB", "no lease among three"}
 
-// What this version refuses an earlier one may have taken, and what is refused here may run there. Whatever it is, an instance
-// that has data gets its Pod again, and a my.cnf, unless that would endanger the data.
+// An earlier version may have accepted and run a spec that this version refuses. An instance with data still gets its
+// Pod and a my.cnf, unless that would endanger the data.
 func TestNoFaultKeepsAnInstanceWithDataDownUnlessItIsDangerous(t *testing.T) {
 	var table refusals
 	if err := yaml.UnmarshalStrict(read(t, "testdata/refused.yaml"), &table); err != nil {
@@ -32,7 +32,7 @@ func TestNoFaultKeepsAnInstanceWithDataDownUnlessItIsDangerous(t *testing.T) {
 	for _, fault := range slices.Concat(table.Changes, table.Later) {
 		c := &api.Cluster{}
 		if json.Unmarshal(merged(t, established, fault.Change), c) != nil {
-			continue // it is none, and was never stored
+			continue // not a Cluster, so it was never stored
 		}
 		looked++
 		if !healed(c) {
@@ -49,7 +49,7 @@ func TestNoFaultKeepsAnInstanceWithDataDownUnlessItIsDangerous(t *testing.T) {
 	}
 }
 
-// healed tells that a replica gets a Pod when all Pods of the Cluster are gone.
+// healed reports whether a replica gets a Pod when all Pods of the Cluster are gone.
 func healed(c *api.Cluster) bool {
 	first, second := c.InstanceName(1), c.InstanceName(2)
 	c.Status.InstanceNames, c.Status.CurrentPrimary, c.Status.TargetPrimary = []string{first, second}, first, first

@@ -26,7 +26,7 @@ type monitored struct {
 	operator  monitoring.ServiceMonitor
 	alerts    monitoring.PrometheusRule
 	dashboard corev1.ConfigMap
-	// crds are the resources of the Prometheus operator that are in it.
+	// crds are the Prometheus operator resources in it.
 	crds []string
 }
 
@@ -113,7 +113,7 @@ func TestThePodMonitorFindsInstancesByWhatTheyHave(t *testing.T) {
 	}
 }
 
-// The names are in other overlays: one is changed, and the other forgotten.
+// The names are defined in other overlays, so it is easy to change only one side.
 func TestTheServiceMonitorFindsAndTrustsTheOperator(t *testing.T) {
 	m := loadMonitoring(t).operator
 	o := build(t, "operator")

@@ -22,7 +22,7 @@ type pod struct {
 	ports     []corev1.ContainerPort
 }
 
-// takes tells whether a policy lets a connection in; the policy concerns no other Pods than to.
+// takes reports whether a policy admits a connection. The policy must select only the Pod to.
 func takes(t *testing.T, p *networkingv1.NetworkPolicy, from, to pod, port int32) bool {
 	t.Helper()
 	if !selects(t, &p.Spec.PodSelector, to.labels) || p.Namespace != to.namespace || !slices.Equal(p.Spec.PolicyTypes, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}) {
@@ -56,14 +56,14 @@ func selects(t *testing.T, s *metav1.LabelSelector, set labels.Set) bool {
 	return selector.Matches(set)
 }
 
-// operatorPod is one that an overlay's Deployment makes.
+// operatorPod is a Pod of an overlay's Deployment.
 func operatorPod(t *testing.T, o overlay) pod {
 	t.Helper()
 	d := named[*appsv1.Deployment](t, o, "operator")
 	return pod{d.Namespace, d.Spec.Template.Labels, d.Spec.Template.Spec.Containers[0].Ports}
 }
 
-// The numbers are what the operator is told to listen on.
+// The port numbers are those that the operator is configured to listen on.
 func TestTheOperatorLetsInWhoeverHasToAskIt(t *testing.T) {
 	const webhook, metrics, probes = 10250, 8443, 8081
 	for _, name := range []string{"default high-availability network-policy", "namespaced high-availability network-policy"} {
@@ -152,7 +152,8 @@ func TestThePoliciesAllowBackupTrafficAndNoMore(t *testing.T) {
 	}
 }
 
-// Whatever the Deployment says of its ports is what the operator listens on; policies, Services and probes name them.
+// The operator must listen on the ports that the Deployment declares. Policies, Services and probes refer to them by
+// name.
 func TestTheOperatorListensOnThePortsThatItNames(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		container := named[*appsv1.Deployment](t, o, "operator").Spec.Template.Spec.Containers[0]

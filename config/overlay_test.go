@@ -25,13 +25,13 @@ import (
 	"cnmsql.co/operator/controllers/policies"
 )
 
-// overlays are the kustomizations that install an operator; some of them are made here of an overlay and components.
+// overlays are the kustomizations that install an operator. Some are assembled here from an overlay and components.
 var overlays = []string{"operator", "default", "namespaced", "development", "default high-availability network-policy", "namespaced high-availability network-policy"}
 
 // overlay is what kubectl apply -k sends, without the CRD.
 type overlay []client.Object
 
-// of are the objects of a type, at least one.
+// of returns the objects of a type, and requires at least one.
 func of[T client.Object](t *testing.T, o overlay) []T {
 	t.Helper()
 	var list []T
@@ -46,10 +46,10 @@ func of[T client.Object](t *testing.T, o overlay) []T {
 	return list
 }
 
-// builds are what build has made.
+// builds caches the results of build.
 var builds = map[string]overlay{}
 
-// build makes an overlay, with components if more than one name is given, once. It fails the test where a field has a wrong name.
+// build renders an overlay once, with components if more than one name is given. An unknown field fails the test.
 func build(t *testing.T, names string) overlay {
 	t.Helper()
 	if o := builds[names]; o != nil {
@@ -114,7 +114,7 @@ func inEach(t *testing.T, test func(*testing.T, overlay)) {
 	}
 }
 
-// named is the object of a type with a name that ends like this.
+// named returns the object of a type whose name has this suffix.
 func named[T client.Object](t *testing.T, o overlay, end string) T {
 	t.Helper()
 	list := of[T](t, o)
@@ -125,7 +125,7 @@ func named[T client.Object](t *testing.T, o overlay, end string) T {
 	return list[i]
 }
 
-// kustomize changes the names of objects, and not those that another object only mentions.
+// kustomize renames objects, but not every reference to them.
 func TestWhatIsMentionedIsThere(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		operator := named[*appsv1.Deployment](t, o, "operator")
@@ -195,7 +195,7 @@ func webhooksOf(t *testing.T, o overlay) []webhook {
 	return all
 }
 
-// grant is a binding of either kind; in is its namespace, empty for all.
+// grant is a RoleBinding or ClusterRoleBinding; in is its namespace, empty for all.
 type grant struct {
 	name, in string
 	role     rbacv1.RoleRef
@@ -216,7 +216,7 @@ func given(t *testing.T, o overlay) []grant {
 
 func kindOf(o client.Object) string { return o.GetObjectKind().GroupVersionKind().Kind }
 
-// Where an operator works, what it may read and change, who asks it and whom the policies bind, are the same namespaces.
+// An operator's watched namespaces, its RBAC, its webhooks and its policy bindings all cover the same namespaces.
 func TestAnOperatorForSomeNamespacesHasNothingInOthers(t *testing.T) {
 	o := build(t, "namespaced")
 	operator := named[*appsv1.Deployment](t, o, "operator")
@@ -270,7 +270,7 @@ func TestAnOperatorForSomeNamespacesHasNothingInOthers(t *testing.T) {
 	}
 }
 
-// What is in no namespace has another name for each operator, or the second would change or take away the first one's.
+// Cluster-scoped objects need a different name for each operator, or the second would change or delete the first one's.
 func TestTwoOperatorsShareNoObject(t *testing.T) {
 	here := map[string]bool{}
 	for _, object := range build(t, "operator") {
@@ -283,7 +283,7 @@ func TestTwoOperatorsShareNoObject(t *testing.T) {
 	}
 }
 
-// With one operator a restart keeps specifications from being changed; of two, one always answers.
+// With one replica, a restart blocks spec changes. With two, one always serves the webhooks.
 func TestOfTwoOperatorsOneStaysUp(t *testing.T) {
 	for _, name := range overlays {
 		o := build(t, name)
@@ -292,7 +292,8 @@ func TestOfTwoOperatorsOneStaysUp(t *testing.T) {
 		if hook := pod.Containers[0].Lifecycle; hook == nil || hook.PreStop == nil || hook.PreStop.Sleep == nil || hook.PreStop.Sleep.Seconds+5 > *pod.TerminationGracePeriodSeconds {
 			t.Errorf("%s: it ends while it is still asked: %+v, within %d s", name, hook, *pod.TerminationGracePeriodSeconds)
 		}
-		// Kubernetes leaves Pods on a lost node for five minutes, and a primary that is lost with it would wait for that.
+		// Kubernetes leaves Pods on a lost node for five minutes, which would delay the failover of a primary on the
+		// same node.
 		for _, taint := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
 			if !slices.ContainsFunc(pod.Tolerations, func(l corev1.Toleration) bool {
 				return l.Key == taint && l.Effect == corev1.TaintEffectNoExecute && l.TolerationSeconds != nil && *l.TolerationSeconds <= 30

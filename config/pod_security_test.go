@@ -15,8 +15,8 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// restricted is why a namespace with pod-security.kubernetes.io/enforce: restricted does not take a Pod, as an API server
-// tells it; empty when it does.
+// restricted returns the API server's reason for refusing a Pod in a namespace with pod-security.kubernetes.io/enforce:
+// restricted; empty if it is accepted.
 func restricted(t *testing.T, pod *corev1.PodTemplateSpec) string {
 	t.Helper()
 	evaluator, err := checks.NewEvaluator(checks.DefaultChecks(), nil)
@@ -84,7 +84,7 @@ func TestARestrictedNamespaceTakesInstances(t *testing.T) {
 	}
 }
 
-// A securityContext of a Cluster replaces ours as a whole, and then has to say itself what a restricted namespace wants.
+// A Cluster's securityContext replaces ours entirely, and must then meet the restricted level by itself.
 func TestARestrictedNamespaceRefusesWhatIsNotRestricted(t *testing.T) {
 	c := &api.Cluster{}
 	c.Spec.SecurityContext = &corev1.SecurityContext{ReadOnlyRootFilesystem: new(false)}

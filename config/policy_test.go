@@ -35,7 +35,7 @@ type policy struct {
 	conditions, validations, messages plugincel.ConditionEvaluator
 }
 
-// expression is one that a policy consists of.
+// expression is one CEL expression of a policy.
 type expression struct {
 	name, text string
 	kind       *cel.Type
@@ -71,8 +71,8 @@ func loadPolicies(t *testing.T) []policy {
 	return list
 }
 
-// compile does what the oldest API server does that the operator is for: one of Kubernetes 1.33, which takes into a new
-// policy what the version before it knew.
+// compile compiles like the oldest supported API server, Kubernetes 1.33. In a new policy, that accepts only the
+// features of the previous version.
 func (p *policy) compile(t *testing.T) {
 	t.Helper()
 	if s := p.Spec.MatchConstraints.ObjectSelector; s != nil {
@@ -103,7 +103,7 @@ func (p *policy) compile(t *testing.T) {
 		validations = append(validations, expression{text: v.Expression, kind: cel.BoolType})
 		message := v.MessageExpression
 		if message == "" {
-			message = "r'''" + v.Message + "'''" // as it stands
+			message = "r'''" + v.Message + "'''" // a raw string
 		}
 		messages = append(messages, expression{text: message, kind: cel.StringType})
 	}
@@ -117,17 +117,17 @@ func (p *policy) compile(t *testing.T) {
 	p.conditions, p.validations, p.messages = compiled(conditions), compiled(validations), compiled(messages)
 }
 
-// request is a write as an API server hands it to its policies; after is nil for a deletion.
+// request is a write as an API server passes it to its policies; after is nil for a deletion.
 type request struct {
 	to            admissiontest.Target
 	by            admissiontest.Identity
 	operation     admission.Operation
 	before, after map[string]any
-	// lazily is how an API server of Kubernetes 1.37 or later looks at objects of kinds of its own.
+	// lazily presents objects of built-in kinds as an API server of Kubernetes 1.37 or later does.
 	lazily bool
 }
 
-// requested is the request that comes of a write.
+// requested converts a write to a request.
 func requested(w admissiontest.Write) request {
 	r := request{to: w.To, by: w.By, operation: admission.Update, before: w.Stored()}
 	if w.Verb == admissiontest.Delete {
@@ -138,7 +138,7 @@ func requested(w admissiontest.Write) request {
 	return r
 }
 
-// typed is an object as an API server has it: of the Go type of its kind, when the kind is one of its own.
+// typed converts an object of a built-in kind to its Go type, as an API server does.
 func typed(t *testing.T, content map[string]any) runtime.Object {
 	t.Helper()
 	var out runtime.Object
@@ -183,7 +183,7 @@ func (r request) attributes(t *testing.T) *admission.VersionedAttributes {
 	return a
 }
 
-// concerns tells whether the policy has a say.
+// concerns reports whether the policy matches the request.
 func (p policy) concerns(t *testing.T, a *admission.VersionedAttributes) bool {
 	t.Helper()
 	resource := a.GetResource().Resource
@@ -213,7 +213,7 @@ func (p policy) concerns(t *testing.T, a *admission.VersionedAttributes) bool {
 	return true
 }
 
-// refusal is what the policy says against the request, and by which of its validations; empty when it takes it.
+// refusal returns why the policy refuses the request, and by which validation; empty if it accepts it.
 func (p policy) refusal(t *testing.T, r request) (why string, by int) {
 	t.Helper()
 	a := r.attributes(t)
@@ -231,7 +231,8 @@ func (p policy) refusal(t *testing.T, r request) (why string, by int) {
 	return "", -1
 }
 
-// evaluate also tells what it cost. An expression that fails fails the test: to a person it would say nothing.
+// evaluate also returns the cost. An evaluation error fails the test, because its message would mean nothing to the
+// user.
 func evaluate(t *testing.T, e plugincel.ConditionEvaluator, a *admission.VersionedAttributes) (results []plugincel.EvaluationResult, cost int64) {
 	t.Helper()
 	kind := metav1.GroupVersionKind(a.GetKind())
@@ -248,7 +249,7 @@ func evaluate(t *testing.T, e plugincel.ConditionEvaluator, a *admission.Version
 	return results, celconfig.RuntimeCELCostBudget - left
 }
 
-// refused is what the policies say, in the words of the first that speaks.
+// refused returns the message of the first policy that refuses the request.
 func refused(t *testing.T, policies []policy, r request) string {
 	t.Helper()
 	for _, p := range policies {

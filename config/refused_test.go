@@ -18,12 +18,12 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-// refusals are what is in testdata/refused.yaml.
+// refusals is the content of testdata/refused.yaml.
 type refusals struct {
 	Works   json.RawMessage `json:"works"`
 	Changes []refusal       `json:"changes"`
-	// Established is what a Cluster has once it has a primary, Later are changes to that one that are refused, Allowed those that
-	// are not.
+	// Established is what a Cluster has once it has a primary. Later lists the refused changes to that Cluster, and
+	// Allowed the accepted ones.
 	Established json.RawMessage `json:"established"`
 	Later       []refusal       `json:"later"`
 	Allowed     []refusal       `json:"allowed"`
@@ -84,8 +84,8 @@ func merged(t *testing.T, raw, patch []byte) []byte {
 	return out
 }
 
-// admit is why an object is refused, by the CRD and then by the webhook; nothing when it is admitted. before is what it
-// replaces, nil for a new one.
+// admit returns why the CRD, and then the webhook, refuses an object; nothing if it is admitted. before is the stored
+// object, or nil for a new one.
 func (c crd) admit(ctx context.Context, before, after []byte) (refused []string) {
 	var old, object map[string]any
 	var was *api.Cluster

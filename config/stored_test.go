@@ -11,8 +11,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// What earlier builds stored is still what they meant: no field is unknown, no value is refused, a change of something else
-// is admitted, no default is written into it, and it can be carried out. A file is added when a field changes its form.
+// Clusters stored by earlier builds keep their meaning: no field is unknown, no value is refused, an unrelated change
+// is admitted, no default is added, and all objects can be built. Add a file when a field changes its form.
 func TestWhatEarlierBuildsStoredIsStillGood(t *testing.T) {
 	files, err := filepath.Glob("testdata/stored/*.yaml")
 	if err != nil || len(files) < 3 {

@@ -13,7 +13,7 @@ import (
 	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
 )
 
-// mountedAt is the Secret that the operator finds in a directory.
+// mountedAt is the Secret that the operator mounts at a directory.
 func mountedAt(t *testing.T, d *appsv1.Deployment, path string) string {
 	t.Helper()
 	pod := d.Spec.Template.Spec
@@ -64,7 +64,7 @@ func TestTheWebhooksLeadToTheOperator(t *testing.T) {
 	}
 }
 
-// An operator that does not run keeps nobody from changing labels, annotations or the status, or from deleting a Cluster.
+// While the operator is down, the user can still change labels, annotations and the status, and delete a Cluster.
 func TestOnlyWhatIsSpecifiedDependsOnTheOperator(t *testing.T) {
 	parts := bytes.Split(read(t, "webhook/webhooks.yaml"), []byte("\n---\n"))
 	var mutating admissionv1.MutatingWebhookConfiguration

@@ -3,7 +3,7 @@ kind: Service
 metadata:
   name: operator-metrics
   namespace: system
-  labels: # by which a monitoring system finds it
+  labels: # for discovery by a monitoring system
     app.kubernetes.io/name: cnmsql
     app.kubernetes.io/component: operator
 spec:

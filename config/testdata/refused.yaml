@@ -1,5 +1,5 @@
-# A Cluster that works, and changes to it after each of which it is to be refused: with the field in the message, and what to do.
-# The unit tests hold schema and webhook to it, controllers/internal/testing/admission an API server.
+# A valid Cluster, and changes to it that must each be refused, with the field and the remedy in the message.
+# The unit tests check the schema and the webhook against it, and controllers/internal/testing/admission an API server.
 works:
   apiVersion: mysql.cnmsql.co/v1alpha1
   kind: Cluster
@@ -250,7 +250,7 @@ changes:
 - {name: a name in capitals, change: {metadata: {name: Shop}}, says: [metadata.name]}
 - {name: a name that ends with a dash, change: {metadata: {name: shop-}}, says: [metadata.name]}
 
-# The same for a Cluster that has a primary: what was used once, or what volumes cannot follow.
+# The same for a Cluster that has a primary: fields that are used only once, or that volumes cannot apply.
 established:
   status: {establishedAt: "2026-01-02T03:04:05Z", currentPrimary: shop-1, targetPrimary: shop-1, currentPrimaryGeneration: 1, serverVersion: 9.7.4}
 later:
@@ -271,7 +271,7 @@ later:
 - {name: an image whose server does not take the data, change: {spec: {imageName: "mysql:8.4"}}, says: [spec.imageName, cannot downgrade data from, or newer]}
 - {name: an issuer and a certificate later, change: {spec: {certificates: {serverTLSSecret: {name: a}, serverCASecret: {name: b}, issuerRef: {name: c}}}}, says: [mutually exclusive]}
 
-# Changes to that one which have to be taken: Pods can be made anew for them.
+# Changes to that Cluster which must be accepted, because recreating the Pods applies them.
 allowed:
 - {name: another image, change: {spec: {imageName: "mysql:9.8"}}}
 - {name: another priority, change: {spec: {priorityClassName: important}}}

@@ -50,7 +50,7 @@ func acceptLossCommand(o Options) *cobra.Command {
 // acceptance is a request to promote an instance with a loss.
 type acceptance struct {
 	promotion
-	// shown is the Cluster of which the loss was shown, text the annotation that accepts it.
+	// shown is the Cluster for which the loss was shown. text is the annotation that accepts it.
 	shown *api.Cluster
 	text  string
 	// incomplete is true if a replication group also waits for instances, so that nothing follows without group recover.
@@ -68,7 +68,8 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 	}
 	a.started, a.text = a.o.Now(), a.instance+"="+l.Lost.String()
 	err = a.annotate(ctx, api.AnnotationAcceptLoss, func(c *api.Cluster, before string) (string, error) {
-		// The operator compares the sets again. It cannot know that they were shown of another failure, or what else was asked for since.
+		// The operator compares the sets again. But it cannot know that they were shown for another failure, or that
+		// another request was made since.
 		was, is := &a.shown.Status, &c.Status
 		if c.UID != a.shown.UID || is.CurrentPrimary != was.CurrentPrimary || is.CurrentPrimaryGeneration != was.CurrentPrimaryGeneration {
 			return "", fmt.Errorf("the primary of %s changed after the loss was shown: nothing was changed; see kubectl cnmsql status %s", c.Name, c.Name)
@@ -88,7 +89,7 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 	return nil
 }
 
-// show asks the instances and says what would be lost; what the operator would not follow is an error.
+// show queries the instances and prints what would be lost. A request that the operator would refuse is an error.
 func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	c, err := a.read(ctx)
 	if err != nil {
@@ -113,7 +114,7 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 		return l, fmt.Errorf("cannot accept a loss for %s: %s; nothing was changed, see kubectl cnmsql status %s", a.instance, problem, c.Name)
 	}
 	e := unaided(s)
-	// One that is Blocked sees something else than what is seen from here.
+	// A Blocked operator sees a different state than the plugin does.
 	if winner := e.Decision.Winner; winner != "" && a.shown.Status.Phase != api.PhaseBlocked {
 		return l, fmt.Errorf("accept-loss is not needed: the operator is promoting %s; nothing was changed, see kubectl cnmsql status %s", winner, c.Name)
 	}
@@ -124,14 +125,14 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	return l, nil
 }
 
-// unaided is what the operator does while no loss is accepted.
+// unaided explains what the operator does without an accepted loss.
 func unaided(s snapshot.Snapshot) explain.Explanation {
 	s.Cluster = s.Cluster.DeepCopy()
 	delete(s.Cluster.Annotations, api.AnnotationAcceptLoss)
 	return explain.Explain(s)
 }
 
-// tell says what is lost, and what may be.
+// tell prints the certain and the possible loss.
 func (a *acceptance) tell(l core.Loss) {
 	if l.Lost.IsEmpty() {
 		a.say("%s is not known to lack any transaction.", a.instance)
@@ -165,7 +166,7 @@ func (a *acceptance) tell(l core.Loss) {
 	}
 }
 
-// counted is a set with how many it holds, for the end of a sentence.
+// counted formats a set with its size, for the end of a sentence.
 func counted(s gtid.Set) string {
 	if s.Count() == 1 {
 		return "1 transaction: " + s.String()
@@ -173,8 +174,8 @@ func counted(s gtid.Set) string {
 	return fmt.Sprintf("%d transactions: %s", s.Count(), s)
 }
 
-// look tells whether the instance is the primary, and how it stands. The operator writes the transition before it removes the
-// annotation: where neither is, it was not followed.
+// look reports whether the instance is the primary, and the progress. The operator writes the transition before it
+// removes the annotation, so if neither exists, the request was refused.
 func (a *acceptance) look(ctx context.Context) (done bool, how string, err error) {
 	c, err := a.read(ctx)
 	if err != nil {

@@ -22,7 +22,8 @@ const (
 	sourceC = "cccccccc-0000-4000-8000-000000000003"
 )
 
-// torn is a Cluster whose primary is silent, and whose replicas lack some of what it had and each hold what the other does not.
+// torn is a Cluster whose primary is unreachable. Its replicas lack some of its transactions, and each holds some that
+// the other lacks.
 func torn(t *testing.T) *live {
 	t.Helper()
 	l := newLive(t)
@@ -56,7 +57,7 @@ func (l *live) change(how func(*api.Cluster)) {
 	}
 }
 
-// accept runs the verb as somebody who may write, and who answers the question with what answer returns.
+// accept runs the verb as a user with write access, who responds to the prompt with the result of answer.
 func (l *live) accept(answer func() string, args ...string) (string, error) {
 	var out bytes.Buffer
 	o := l.options(&out, &bytes.Buffer{})

@@ -9,16 +9,16 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// What the names are that most verbs take.
+// Help texts for the names that most verbs take.
 const (
 	namesInstance = "INSTANCE is a name (demo-2) or a number (2)."
 	namesCluster  = "CLUSTER is optional if the namespace has only one."
 )
 
-// asynchronous is for the help of verbs that only write a request.
+// asynchronous is help text for the verbs that only write a request.
 const asynchronous = "Without --wait the command only submits the request; the operator reports a refusal in an event."
 
-// arguments checks how many names are given, and that each can be one. No upper bound is -1.
+// arguments checks the number of names and that each is valid. An upper bound of -1 means none.
 func arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -39,10 +39,10 @@ func arguments(least, most int) cobra.PositionalArgs {
 	}
 }
 
-// usage is how a verb is called.
+// usage is a verb's usage line.
 func usage(cmd *cobra.Command) string { return strings.TrimSuffix(cmd.UseLine(), " [flags]") }
 
-// group makes a command whose verbs are others'. What it is called with is none of them.
+// group creates a command that only has subcommands. Any other argument is an error.
 func group(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(verbs...)
 	cmd.Args, cmd.ValidArgsFunction = cobra.ArbitraryArgs, cobra.NoFileCompletions
@@ -59,7 +59,7 @@ func group(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// flagError says what was expected of a flag, in words, and where the flags are listed.
+// flagError explains what a flag expects, and where the flags are listed.
 func flagError(cmd *cobra.Command, err error) error {
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
 		f := invalid.GetFlag()

@@ -17,7 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// What somebody mistypes is told in the words that he typed, with what would have been right; and nothing is done.
+// A usage error quotes the input and shows the correct form. Nothing is changed.
 func TestWhatIsMistypedIsToldWithWhatWouldBeRight(t *testing.T) {
 	for line, want := range map[string]string{
 		"promote":                           "missing argument; usage: kubectl cnmsql promote [CLUSTER] INSTANCE",
@@ -93,7 +93,7 @@ func TestPromoteOfWhatCannotTakeTheRoleIsRefusedAtOnce(t *testing.T) {
 		"it is still being provisioned":                                  func(st *api.ClusterStatus) { st.Provisioning = []api.InstanceProvisioning{{Instance: "c1-2"}} },
 		"its replication is broken":                                      func(st *api.ClusterStatus) { st.ReplicationBrokenInstances = []string{"c1-2"} },
 	} {
-		// Also when it was asked for while it was fit, and the operator has not begun.
+		// This also holds if it was requested while it was eligible, and the operator has not started.
 		for _, target := range []string{"c1-1", "c1-2"} {
 			c := cluster("a", "c1")
 			c.Status.TargetPrimary = target
@@ -106,7 +106,7 @@ func TestPromoteOfWhatCannotTakeTheRoleIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-// Whoever may not even look is not told that he may not write.
+// A user who may not read gets an error about reading, not about writing.
 func TestTheRightThatIsMissingIsTheOneThatIsNamed(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	w.funcs.Get = func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
@@ -133,7 +133,7 @@ func TestAnAPIServerThatDoesNotAnswerIsNoMissingCluster(t *testing.T) {
 	}
 }
 
-// Whoever interrupts the waiting is told that it goes on, and how to take it back.
+// After an interrupt, the message says that the operation continues, and how to cancel it.
 func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
 	ready := func(name string) *corev1.Pod {
 		pod := aPod(name, "x")
@@ -161,7 +161,7 @@ func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
 	}
 }
 
-// The client's own limit says that it would have to wait for too long, in words that no type tells apart.
+// The client's rate limiter reports that it would exceed the deadline, with an untyped error.
 func TestAReadingThatComesTooLateIsTimeThatIsUp(t *testing.T) {
 	for _, line := range []string{"promote c1 2", "fence on c1 2", "restart c1 --yes", "reinit c1 2 --yes"} {
 		w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"), aPod("c1-2", "x"), aPod("c1-3", "x"))
@@ -177,14 +177,14 @@ func TestAReadingThatComesTooLateIsTimeThatIsUp(t *testing.T) {
 	}
 }
 
-// The shell offers the names that a verb takes, and never the files of the folder: after the verb, after a Cluster, and after an
-// instance of it.
+// Completion offers the names that a verb takes, and never file names: after the verb, after a Cluster, and after an
+// instance.
 func TestCompletionOffersTheNamesThatAVerbTakes(t *testing.T) {
 	const all = "c1-1 c1-2 c1-3"
 	want := map[string][3]string{
 		"status": {"c1"}, "certificates": {"c1"}, "debug snapshot": {"c1"}, "explain": {"failover c1"}, "explain failover": {"c1"},
 		"logs": {"c1", all, all}, "restart": {"c1", all, all}, "reinit": {"c1", all, all},
-		"mysql":   {"c1", all, all}, // completion is not told where -- stands
+		"mysql":   {"c1", all, all}, // completion does not get the position of --
 		"promote": {"c1", all}, "accept-loss": {"c1", all}, "fence on": {"c1", all}, "fence off": {"c1", all}, "destroy": {"c1", "c1-4"},
 		"backup": {"find list verify c1"}, "backup find": {"c1"}, "backup list": {"c1"}, "backup verify": {"c1"}, "recover": {"c1"},
 		"cluster": {"create"}, "debug": {"snapshot"}, "fence": {"off on"}, "cluster create": {}, "version": {},

@@ -41,7 +41,7 @@ type fakeInstance struct {
 	query   protocol.Query
 	failure *protocol.Failure
 	broken  error
-	// matches is how many more than one there are.
+	// matches is the number of matches after the first.
 	matches int
 	// found replaces badGTID.
 	found string

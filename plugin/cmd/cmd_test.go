@@ -25,19 +25,19 @@ import (
 	"cnmsql.co/operator/plugin/view"
 )
 
-// world is an API server with Clusters, seen by a person who works in namespace a.
+// world is an API server with Clusters, as seen by a user in namespace a.
 type world struct {
 	t      *testing.T
 	client client.WithWatch
 	funcs  interceptor.Funcs
-	// What a Pod's log and kubectl are, and whether the terminal has colours.
+	// Fakes for Pod logs and kubectl, and whether the terminal has colours.
 	logs    func(context.Context, client.ObjectKey, *corev1.PodLogOptions) (io.ReadCloser, error)
 	kubectl func(context.Context, io.Reader, ...string) error
 	in      io.Reader
 	color   bool
 	// columns and rows are the size of the terminal, 0 for none.
 	columns, rows int
-	// terminal tells that somebody types.
+	// terminal is true if the input is interactive.
 	terminal bool
 }
 
@@ -69,7 +69,7 @@ func (w *world) call(args ...string) (string, error) {
 	return out.String(), err
 }
 
-// run runs it until it or ctx ends.
+// run runs the plugin until it exits or ctx ends.
 func (w *world) run(ctx context.Context, out io.Writer, args ...string) error {
 	c := New(w.options(out))
 	c.SetArgs(args)
@@ -101,7 +101,7 @@ func (w *world) get(name string) *api.Cluster {
 	return c
 }
 
-// operator answers the first request for a switchover as decide says.
+// operator handles the first switchover request with decide.
 func (w *world) operator(name string, decide func(*api.Cluster)) {
 	w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 		if err := c.SubResource(sub).Patch(ctx, o, p, opts...); err != nil {
@@ -212,7 +212,7 @@ func TestPromoteTriesAgainWhileOthersWriteToTheStatus(t *testing.T) {
 	}
 }
 
-// primaryPod is of the instance to which writing clients are led.
+// primaryPod is the Pod of the instance that -rw routes to.
 func primaryPod(name string) *corev1.Pod {
 	pod := aPod(name, "x")
 	pod.Labels[api.LabelRole] = api.RolePrimary
@@ -228,7 +228,7 @@ func TestPromoteWaitsUntilItIsDone(t *testing.T) {
 	}
 }
 
-// Whoever promotes another is often about to stop the former primary, or its node.
+// A user who promotes another instance is often about to stop the former primary or its node.
 func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(c *api.Cluster, pods []*corev1.Pod)
@@ -275,7 +275,7 @@ func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
 	}
 }
 
-// The role is taken before writes are opened, and that may still fail.
+// The promotion is recorded before the server becomes writable, which may still fail.
 func TestPromoteWaitsUntilClientsCanWrite(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), aPod("c1-2", "x"))
 	w.operator("c1", func(c *api.Cluster) { c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-2", 2 })
@@ -308,7 +308,7 @@ func TestPromoteThatRunsOutOfTimeSaysHowItStands(t *testing.T) {
 	}
 }
 
-// What happened while nobody looked is seen when time is up.
+// A final poll at the timeout sees what happened since the last one.
 func TestWhoeverWaitsLooksOnceMoreWhenTimeIsUp(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), primaryPod("c1-2"))
 	reads := 0

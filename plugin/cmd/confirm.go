@@ -13,10 +13,10 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// errNotConfirmed is the end of a verb that a person did not confirm: nothing was done.
+// errNotConfirmed is returned if the user did not confirm. Nothing was changed.
 var errNotConfirmed = errors.New("not confirmed: nothing was changed")
 
-// confirm asks whoever sits at the terminal; yes is what was said before. Where nobody sits there it is an error.
+// confirm prompts the user, unless yes is set. Without a terminal it returns an error.
 func confirm(o Options, yes bool, question string) error {
 	if yes {
 		return nil
@@ -53,11 +53,11 @@ func (r *request) warnOfBlockedCommits(c *api.Cluster, instances []string) bool 
 	return false
 }
 
-// Typed is what comes from a terminal until ctx ends. A read by itself goes on until somebody presses Enter, whatever he has
-// interrupted.
+// Typed returns a reader of terminal input that ends with ctx. A plain read blocks until Enter is pressed, even after
+// an interrupt.
 func Typed(ctx context.Context, terminal io.Reader) io.Reader {
 	in, typed := io.Pipe()
-	// Not before somebody reads: what is typed may be for a program that is started.
+	// Start only at the first read: the input may be meant for a subprocess.
 	begin := sync.OnceFunc(func() {
 		context.AfterFunc(ctx, func() { _ = typed.CloseWithError(ctx.Err()) })
 		go func() {

@@ -63,7 +63,7 @@ func clusterCreateCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// scaffold is what is asked for.
+// scaffold holds the requested settings.
 type scaffold struct {
 	instances, sync                                     int32
 	image, storage, class, database, owner, cpu, memory string
@@ -71,7 +71,7 @@ type scaffold struct {
 	required                                            bool
 }
 
-// cluster is the Cluster asked for, if admission would take it.
+// cluster builds the requested Cluster, if admission would accept it.
 func (s scaffold) cluster(name string) (*api.Cluster, error) {
 	if _, err := flavor.DialectOf(flavor.Flavor(s.flavor)); err != nil {
 		return nil, fmt.Errorf("--flavor: %w", err)
@@ -166,7 +166,7 @@ func (s scaffold) quantities(c *api.Cluster) error {
 	return nil
 }
 
-// manifest is a Cluster as a person would write it: without what is empty.
+// manifest encodes a Cluster as a user would write it, without empty fields.
 func manifest(c *api.Cluster) ([]byte, error) {
 	all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c)
 	if err != nil {
@@ -181,7 +181,7 @@ func manifest(c *api.Cluster) ([]byte, error) {
 	return raw, nil
 }
 
-// prune takes out what says nothing.
+// prune removes empty values.
 func prune(object map[string]any) {
 	for key, value := range object {
 		inner, is := value.(map[string]any)

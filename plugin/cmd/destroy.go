@@ -45,7 +45,7 @@ func destroyCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// destruction is one request.
+// destruction is a request to delete a removed instance's PVCs.
 type destruction struct {
 	o       Options
 	c       client.Client
@@ -75,7 +75,7 @@ func (d *destruction) run(ctx context.Context, key client.ObjectKey, asked strin
 		return err
 	}
 	for _, claim := range claims {
-		// The very claim that was shown: one that was made meanwhile has another UID.
+		// Delete only the PVC that was shown: one that was created meanwhile has another UID.
 		err := d.c.Delete(ctx, &claim, client.Preconditions{UID: &claim.UID})
 		if apierrors.IsForbidden(err) {
 			return fmt.Errorf("you are not allowed to delete the PVC %s: %w", claim.Name, err)
@@ -88,7 +88,7 @@ func (d *destruction) run(ctx context.Context, key client.ObjectKey, asked strin
 	return nil
 }
 
-// claims are those of the instance, if it is one that was removed.
+// claims returns the instance's PVCs, if the instance was removed.
 func (d *destruction) claims(ctx context.Context, asked string) ([]corev1.PersistentVolumeClaim, error) {
 	if name, err := resolve(d.cluster, asked); err == nil {
 		return nil, fmt.Errorf("%s is a current instance of %s. To re-clone it: kubectl cnmsql reinit %s %s. To remove a replica: "+
@@ -116,7 +116,7 @@ func (d *destruction) claims(ctx context.Context, asked string) ([]corev1.Persis
 	return of[name], nil
 }
 
-// left are the claims that removed instances left, by instance.
+// left returns the PVCs of removed instances, by instance.
 func (d *destruction) left(ctx context.Context) (map[string][]corev1.PersistentVolumeClaim, error) {
 	if s := d.cluster.Status; len(s.InstanceNames) == 0 || s.CurrentPrimary == "" {
 		return nil, fmt.Errorf("the status of %s lists no instances or no primary, so any PVC may be in use: see kubectl cnmsql explain %s", d.cluster.Name, d.cluster.Name)
@@ -135,7 +135,7 @@ func (d *destruction) left(ctx context.Context) (map[string][]corev1.PersistentV
 	return of, nil
 }
 
-// thereAre is for the end of an error message.
+// thereAre lists the alternatives, for the end of an error message.
 func thereAre(of map[string][]corev1.PersistentVolumeClaim) string {
 	if len(of) == 0 {
 		return "no removed instance has PVCs"

@@ -45,7 +45,7 @@ func completeCluster(o Options) cobra.CompletionFunc {
 	return completeWith(o, func(context.Context, client.Client, *api.Cluster) []string { return nil })
 }
 
-// splitLast takes [CLUSTER] VALUE apart. The Cluster's name is empty if it was omitted.
+// splitLast splits [CLUSTER] VALUE. The Cluster's name is empty if it was omitted.
 func splitLast(args []string) (cluster, value string) {
 	return first(args[:len(args)-1]), args[len(args)-1]
 }

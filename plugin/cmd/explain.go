@@ -41,7 +41,7 @@ func explainCommand(o Options) *cobra.Command {
 
 const explainsFile = "With --file, explain the output of `kubectl cnmsql debug snapshot` instead of a live Cluster."
 
-// explanation makes a command of its texts, and of what it shows of an explanation.
+// explanation completes a command, given the part of an explanation that it shows.
 func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answer, error)) *cobra.Command {
 	output, file := format(""), ""
 	cmd.Args, cmd.ValidArgsFunction = arguments(0, 1), complete(o)

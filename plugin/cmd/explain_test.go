@@ -38,16 +38,16 @@ import (
 
 const sourceA = "3e11fa47-71ca-11e1-9e33-c80aa9429562"
 
-// live is a healthy Cluster of three with its objects, seen by a person who may only read.
+// live is a healthy Cluster of three with its objects, as seen by a read-only user.
 type live struct {
 	t       *testing.T
 	cluster *api.Cluster
 	client  client.WithWatch
 	reports map[string]*protocol.Report
-	// forbidden are kinds that the person may not read.
+	// forbidden are the kinds that the user may not read.
 	forbidden []string
 	in        string
-	// meanwhile happens while an instance is asked.
+	// meanwhile runs while an instance is being queried.
 	meanwhile func()
 }
 
@@ -98,7 +98,7 @@ func (l *live) report(name string) *protocol.Report {
 	return r
 }
 
-// options let nobody write, and read nothing of a kind that is forbidden.
+// options refuse all writes, and reads of the forbidden kinds.
 func (l *live) options(out, errs *bytes.Buffer) Options {
 	refuse := func(o runtime.Object) error {
 		kinds, _, _ := l.client.Scheme().ObjectKinds(o)
@@ -222,7 +222,7 @@ func TestWhatWouldFollowWithoutThePrimaryCanBeAskedAlone(t *testing.T) {
 	}
 }
 
-// The word is a verb, and may be a name as well.
+// "failover" is a subcommand, but may also be a Cluster's name.
 func TestAClusterMayBeCalledFailover(t *testing.T) {
 	l := newLive(t)
 	other := cluster("a", "failover")
@@ -284,7 +284,7 @@ func TestASnapshotNeedsPodsPVCsAndTheLease(t *testing.T) {
 	}
 }
 
-// The primary's server and manager are gone, and nobody renews the Lease. Time passes in a bubble.
+// The primary's server and manager are gone, and the Lease is not renewed. The test runs in a synctest bubble.
 func TestLeaseIsWatchedForItsWholeTimeBeforeItCountsAsExpired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(t)
@@ -319,7 +319,7 @@ func TestLeaseThatIsRenewedIsNotWatchedFurther(t *testing.T) {
 	})
 }
 
-// renew is what the holder of the Lease does.
+// renew renews the Lease, as its holder would.
 func (l *live) renew() {
 	lease := &coordinationv1.Lease{}
 	if err := l.client.Get(context.Background(), client.ObjectKey{Namespace: "a", Name: "c1-primary"}, lease); err != nil {
@@ -338,7 +338,7 @@ func TestInstancesAreAskedAnewWhenTheLeaseChangedMeanwhile(t *testing.T) {
 	if dump := l.must("debug", "snapshot", "c1"); !strings.Contains(dump, "\nfresh: true\n") {
 		t.Errorf("what was asked before the Lease changed is taken for fresh, or not asked again:\n%s", dump)
 	}
-	// Without a Lease nothing is as fresh as an election needs it.
+	// Without a Lease, no snapshot is fresh enough for an election.
 	if err := l.client.Delete(context.Background(), &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "c1-primary"}}); err != nil {
 		t.Fatal(err)
 	}
@@ -347,7 +347,7 @@ func TestInstancesAreAskedAnewWhenTheLeaseChangedMeanwhile(t *testing.T) {
 	}
 }
 
-// silence is a machine that says nothing any more.
+// silence simulates an unreachable node.
 func (l *live) silence(name string) {
 	l.t.Helper()
 	l.reports[name] = nil

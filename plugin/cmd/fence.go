@@ -30,7 +30,7 @@ func fenceCommand(o Options) *cobra.Command {
 	)
 }
 
-// fenceVerb makes a command of its texts. until is what it waits for.
+// fenceVerb completes the command for fence on or off. until describes what --wait waits for.
 func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Command {
 	w, yes := waiting{}, false
 	cmd.Long += " " + namesInstance + " " + namesCluster
@@ -60,13 +60,13 @@ func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Comm
 	return cmd
 }
 
-// fence is a request for one, or for its end.
+// fence is a request to fence or unfence an instance.
 type fence struct {
 	request
 	// asked is the instance as given, instance its full name.
 	asked, instance string
 	on              bool
-	// primary tells that it was the primary when its fence was asked for, alone that there was no other instance.
+	// primary is true if it was the primary when the fence was requested. alone is true if there was no other instance.
 	primary, alone bool
 }
 
@@ -94,7 +94,7 @@ func (f *fence) confirm(ctx context.Context, yes bool) error {
 	return confirm(f.o, yes, "Fence "+name+"?")
 }
 
-// ask writes the annotation, unless it says so already.
+// ask writes the annotation, unless it already has the wanted value.
 func (f *fence) ask(ctx context.Context) error {
 	onPod, err := f.clearPod(ctx)
 	if err != nil {
@@ -123,7 +123,7 @@ func (f *fence) ask(ctx context.Context) error {
 	return nil
 }
 
-// resolve is the instance's name. One that is fenced and does not exist any more, or never did, can still be taken out.
+// resolve returns the instance's full name. A fenced name can be unfenced even if no such instance exists.
 func (f *fence) resolve(c *api.Cluster, fenced []string) (string, error) {
 	if !f.on && slices.Contains(fenced, f.asked) {
 		return f.asked, nil
@@ -131,8 +131,8 @@ func (f *fence) resolve(c *api.Cluster, fenced []string) (string, error) {
 	return resolve(c, f.asked)
 }
 
-// clearPod removes a request on the Pod that the operator has not moved to the Cluster yet, and tells whether there was one.
-// It comes before the Cluster is changed: that wakes the operator, which would move the request.
+// clearPod removes a request on the Pod that the operator has not moved to the Cluster yet, and reports whether there
+// was one. It runs before the Cluster is changed, because that wakes the operator, which would move the request.
 func (f *fence) clearPod(ctx context.Context) (bool, error) {
 	if f.on {
 		return false, nil
@@ -176,7 +176,7 @@ func (f *fence) tell(changed bool) {
 	}
 }
 
-// look tells whether the instance is as asked for, its server stopped or ready again, and how it stands.
+// look reports whether the instance's server has stopped or is ready again, as requested, and the progress.
 func (f *fence) look(ctx context.Context) (done bool, how string, err error) {
 	c, err := f.read(ctx)
 	if err != nil {
@@ -208,7 +208,7 @@ func (f *fence) look(ctx context.Context) (done bool, how string, err error) {
 	return true, f.instance + " is back in service", nil
 }
 
-// successor says who writes instead of a primary that is fenced, for the end of a sentence.
+// successor describes which instance replaces a fenced primary, for the end of a sentence.
 func (f *fence) successor(c *api.Cluster) string {
 	switch {
 	case f.primary && f.alone:

@@ -67,7 +67,7 @@ func TestFenceOfWhatDoesNotExistSaysWhatDoes(t *testing.T) {
 	}
 }
 
-// A name that somebody wrote by hand, or of an instance that was removed since.
+// The name was written by hand, or its instance has been removed since.
 func TestAFenceOfAnUnknownInstanceCanBeTakenOut(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Annotations = map[string]string{api.AnnotationFencing: "c1-2, c1-7"}

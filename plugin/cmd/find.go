@@ -17,7 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// instanceOf connects, and takes [CLUSTER] INSTANCE apart; the Cluster's name is empty when it is left out.
+// instanceOf connects, and splits [CLUSTER] INSTANCE. The Cluster's name is empty if it was omitted.
 func instanceOf(ctx context.Context, o Options, args []string) (c client.WithWatch, cluster client.ObjectKey, instance string, err error) {
 	instance = args[len(args)-1]
 	c, cluster.Namespace, err = o.Connect()
@@ -28,7 +28,7 @@ func instanceOf(ctx context.Context, o Options, args []string) (c client.WithWat
 		cluster.Name = args[0]
 		return c, cluster, instance, nil
 	}
-	// Whoever names one thing may have forgotten the other.
+	// A user who gave one name may have forgotten the other.
 	found := &api.Cluster{}
 	if c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: instance}, found) == nil {
 		return c, cluster, "", fmt.Errorf("specify an instance; %s", instancesThere(found))
@@ -36,8 +36,8 @@ func instanceOf(ctx context.Context, o Options, args []string) (c client.WithWat
 	return c, cluster, instance, nil
 }
 
-// instancesOf reads the Cluster that is meant by [CLUSTER [INSTANCE...]], and finds the instances' names. What names no Cluster is
-// taken for instances of the only one, if it has them.
+// instancesOf reads the Cluster for [CLUSTER [INSTANCE...]], and resolves the instances' names. If the first name is
+// not a Cluster, the names are tried as instances of the only Cluster.
 func instancesOf(ctx context.Context, c client.Client, namespace string, args []string) (*api.Cluster, []string, error) {
 	found, err := find(ctx, c, namespace, first(args))
 	if err == nil {
@@ -64,7 +64,7 @@ func resolve(c *api.Cluster, asked string) (string, error) {
 	return "", fmt.Errorf("there is no instance %q; %s", asked, instancesThere(c))
 }
 
-// instancesThere is for the end of an error message.
+// instancesThere lists the existing instances, for the end of an error message.
 func instancesThere(c *api.Cluster) string {
 	if len(c.Status.InstanceNames) == 0 {
 		return fmt.Sprintf("the Cluster %s has no instances yet: see kubectl cnmsql status %s", c.Name, c.Name)
@@ -76,7 +76,7 @@ func instancesThere(c *api.Cluster) string {
 	return fmt.Sprintf("the Cluster %s has: %s", c.Name, strings.Join(all, ", "))
 }
 
-// marked is an instance's name, with what sets it apart from a replica that is well.
+// marked is an instance's name, with a note unless it is a healthy replica.
 func marked(st *api.ClusterStatus, name string) string {
 	for _, m := range []struct {
 		is    string
@@ -129,7 +129,7 @@ func find(ctx context.Context, c client.Client, namespace, name string) (*api.Cl
 	return nil, fmt.Errorf("specify a Cluster; %s", clusterNames(list, namespace))
 }
 
-// existing is for the end of an error message.
+// existing lists the existing Clusters, for the end of an error message.
 func existing(ctx context.Context, c client.Client, namespace string) string {
 	list := &api.ClusterList{}
 	if err := c.List(ctx, list, client.InNamespace(namespace)); err != nil {
@@ -138,7 +138,7 @@ func existing(ctx context.Context, c client.Client, namespace string) string {
 	return clusterNames(list, namespace)
 }
 
-// elsewhere is for whoever looks into the wrong namespace.
+// elsewhere is a hint for a user who is in the wrong namespace.
 const elsewhere = "check --namespace, or run kubectl get mysql --all-namespaces"
 
 func clusterNames(list *api.ClusterList, namespace string) string {
@@ -152,7 +152,7 @@ func clusterNames(list *api.ClusterList, namespace string) string {
 	return fmt.Sprintf("namespace %q has: %s", namespace, strings.Join(names, ", "))
 }
 
-// unread says why Clusters could not be read.
+// unread explains why Clusters could not be read.
 func unread(err error, namespace string) error {
 	if meta.IsNoMatchError(err) {
 		return fmt.Errorf("the Cluster CRD is missing: is the operator installed? (%w)", err)
@@ -171,12 +171,12 @@ func permitted(err error, what string) error {
 	return err
 }
 
-// complete offers the names of Clusters, and then of the instances of the one that was named, as far as the verb takes any.
+// complete offers the names of Clusters, and then the instances of the named one, if the verb takes any.
 func complete(o Options) cobra.CompletionFunc {
 	return completeWith(o, func(_ context.Context, _ client.Client, c *api.Cluster) []string { return c.Status.InstanceNames })
 }
 
-// completeWith does so for verbs that are for other instances than those that the Cluster has.
+// completeWith does the same for verbs that take other instances than the Cluster's current ones.
 func completeWith(o Options, instances func(context.Context, client.Client, *api.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if cmd.Args(cmd, append(slices.Clone(args), "another")) != nil {

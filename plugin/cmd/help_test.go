@@ -50,7 +50,7 @@ func TestHelpFitsTheTerminalAndLeavesRoomForItself(t *testing.T) {
 	})
 }
 
-// What --help shows as an example can be typed as it is, where there is a Cluster demo.
+// The examples in --help work as written, given a Cluster demo.
 func TestExamplesWork(t *testing.T) {
 	t.Chdir(t.TempDir()) // some write a file, and others read it
 	if err := os.WriteFile("schema.sql", nil, 0o600); err != nil {
@@ -85,7 +85,7 @@ func waits(line string) bool {
 	return slices.ContainsFunc([]string{"--wait", "--follow", "--watch", "group recover"}, func(words string) bool { return strings.Contains(line, words) })
 }
 
-// demo runs a line where there is a Cluster of that name, for a moment, and says yes to every question.
+// demo briefly runs a command line against the Cluster demo, and confirms every prompt.
 func demo(t *testing.T, line []string) (string, error) {
 	t.Helper()
 	c := cluster("a", "demo")
@@ -114,7 +114,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	o.Dial = metricsDialer(t)
 	o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
 		if line[0] == "accept-loss" && pod.Name == "demo-2" {
-			// It is all that is left.
+			// It is the only instance left.
 			return &protocol.Report{Instance: pod.Name, PodUID: string(pod.UID), Server: protocol.Server{State: protocol.ServerRunning}, MySQL: &protocol.MySQL{ReadOnly: true}}, nil
 		}
 		return nil, io.ErrUnexpectedEOF

@@ -16,21 +16,21 @@ const webSocketsVariable = "KUBECTL_REMOTE_COMMAND_WEBSOCKETS"
 // spdyProbeTimeout bounds the wait for a proxy that neither refuses nor passes SPDY.
 const spdyProbeTimeout = 15 * time.Second
 
-// runKubectl runs kubectl exec on this process's terminal, or on what it is to read instead. Its exit code is the error's.
+// runKubectl runs kubectl exec on this process's terminal, or with the given input. The error carries its exit code.
 func runKubectl(ctx context.Context, in io.Reader, args ...string) error {
 	path, err := exec.LookPath("kubectl")
 	if err != nil {
 		return errors.New("kubectl is not in the PATH, and this command needs it")
 	}
-	// An interrupt is the client's business: it ends a statement and not the session.
-	c := exec.CommandContext(context.WithoutCancel(ctx), path, args...) // #nosec G204 -- kubectl with the person's own rights
+	// The client handles interrupts: they cancel a statement, not the session.
+	c := exec.CommandContext(context.WithoutCancel(ctx), path, args...) // #nosec G204 -- kubectl with the user's own rights
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.Env = streamingEnv(ctx, path, args)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	if in != nil {
-		// Whoever writes there may still be thinking when the client has ended.
+		// The input may still be open when the client has exited.
 		c.Stdin, c.WaitDelay = in, time.Second
 	}
 	if err := c.Run(); !errors.Is(err, exec.ErrWaitDelay) {

@@ -15,13 +15,13 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// watchedLease is the primary Lease as it was last seen, and since when.
+// watchedLease is the primary Lease as last observed, and when it was first observed in that state.
 type watchedLease struct {
 	facts.LeaseRecord
 	since time.Time
 }
 
-// look reads the primary Lease. It ages from when this program first saw it as it is, by its own clock.
+// look reads the primary Lease. Its age counts from when this process first saw its current state, by its own clock.
 func (w *observer) look(ctx context.Context, c *api.Cluster) (snapshot.Lease, error) {
 	if !c.UsesLease() {
 		return snapshot.Lease{}, nil

@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/plugin/logs"
 )
 
-// patience is how long a line waits for earlier ones of other instances while logs are followed.
+// patience is how long a line waits for earlier lines of other instances while logs are followed.
 const patience = 200 * time.Millisecond
 
 func logsCommand(o Options) *cobra.Command {
@@ -52,7 +52,7 @@ func logsCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// logged is one look at logs.
+// logged is one run of the logs command.
 type logged struct {
 	o                       Options
 	follow, previous, times bool
@@ -61,13 +61,13 @@ type logged struct {
 
 	c       client.WithWatch
 	cluster *api.Cluster
-	// only are the instances that are meant; empty for all.
+	// only are the selected instances; empty for all.
 	only []string
-	// seen are the containers whose logs were begun.
+	// seen are the containers whose logs were requested.
 	seen map[string]bool
 	// opened is how many of these can be read.
 	opened int
-	// later tells that what begins now began after the command: of that everything is wanted.
+	// later is true once new containers must have started after the command. Their logs are shown in full.
 	later bool
 	paint painter
 }
@@ -89,7 +89,7 @@ func (l *logged) find(ctx context.Context, args []string) (err error) {
 	return nil
 }
 
-// show prints what there is, and goes on if that is asked for.
+// show prints the existing logs, and follows them if requested.
 func (l *logged) show(ctx context.Context) error {
 	m := logs.NewMerger(0)
 	var more chan func()
@@ -139,7 +139,7 @@ func (l *logged) which() []client.ListOption {
 	return []client.ListOption{client.InNamespace(l.cluster.Namespace), client.MatchingLabels(l.cluster.Selector())}
 }
 
-// watch tells of the Pods whenever one of them changes, until ctx ends. A watch may end at any time, and begins anew.
+// watch reports the Pods whenever one of them changes, until ctx ends. A watch may end at any time, and is restarted.
 func (l *logged) watch(ctx context.Context, tell func([]corev1.Pod)) {
 	for ctx.Err() == nil {
 		if err := l.watchOnce(ctx, tell); err != nil && ctx.Err() == nil {
@@ -172,7 +172,7 @@ func (l *logged) watchOnce(ctx context.Context, tell func([]corev1.Pod)) error {
 	}
 }
 
-// begin reads the log of the Pod's container, unless that has been begun.
+// begin starts reading the log of the Pod's container, unless it is already being read.
 func (l *logged) begin(ctx context.Context, m *logs.Merger, pod *corev1.Pod) {
 	id := container(pod, l.previous)
 	if id == "" || l.seen[id] {
@@ -197,7 +197,7 @@ func (l *logged) begin(ctx context.Context, m *logs.Merger, pod *corev1.Pod) {
 	m.Add(ctx, pod.Name, log)
 }
 
-// container tells the server's present container of a Pod, or its former one, from all others; empty for none.
+// container returns a unique key for the current or previous server container of a Pod; empty for none.
 func container(pod *corev1.Pod, previous bool) string {
 	for _, s := range pod.Status.ContainerStatuses {
 		id := s.ContainerID
@@ -227,10 +227,10 @@ func (l *logged) warn(format string, args ...any) {
 	_, _ = fmt.Fprintf(l.o.Err, format+"\n", args...)
 }
 
-// colours are those of the names, one after the other. Red is left out: it looks like an error.
+// colours are assigned to the names in turn. Red is omitted because it looks like an error.
 var colours = []int{36, 32, 33, 35, 34, 96, 92, 93, 95, 94}
 
-// painter writes names so that one instance is told from another at a glance.
+// painter formats names so that the instances are easy to tell apart.
 type painter struct {
 	on    bool
 	width int

@@ -26,7 +26,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// aPod is an instance's, with a container of this id; empty for none.
+// aPod is an instance's Pod with this container ID; empty for no container.
 func aPod(name, id string) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: name, UID: types.UID(name + "-uid"), Labels: map[string]string{api.LabelCluster: "c1"}},
@@ -37,7 +37,7 @@ func aPod(name, id string) *corev1.Pod {
 	}
 }
 
-// written are logs: by the Pod's name what is there, and what was asked for.
+// written fakes logs: the content by Pod name, and the requests made.
 type written struct {
 	mu    sync.Mutex
 	texts map[string]string
@@ -86,7 +86,7 @@ func TestLogsOfAllInstancesComeInTheOrderOfTheirTimes(t *testing.T) {
 	}
 }
 
-// A line is left as it was written, however narrow the terminal is: one that was broken can be neither searched for nor copied.
+// Lines are never wrapped, however narrow the terminal is. A wrapped line cannot be searched or copied.
 func TestLogsReadTheSameOnEveryScreen(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status.InstanceNames = []string{"c1-2", "c1-10"}
@@ -250,7 +250,8 @@ func TestTheClientIsStartedInThePodAndNoPasswordLeavesIt(t *testing.T) {
 	}
 }
 
-// What runs inside the Pod: passwords and arguments arrive as they are, whatever is in them, and so does the exit code.
+// Tests the script that runs inside the Pod. Passwords, arguments and the exit code pass unchanged, whatever they
+// contain.
 func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 	dir := t.TempDir()
 	write := func(path, content string, mode os.FileMode) {
@@ -261,7 +262,7 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 		}
 	}
 	write("bin/mysql", "#!/bin/sh\nif [ \"$2\" = --help ]; then cat \"$0.help\"; exit; fi\nprintf '%s\\n' \"$MYSQL_PWD\" \"$@\"\nexit 7\n", 0o755)
-	// A Secret of the user's for root may hold any user name: root is called root all the same.
+	// A user-provided root Secret may hold any user name, but the account is still root.
 	write("credentials/root/username", "admin", 0o600)
 	write("credentials/app/username", "shop's \"owner\"", 0o600)
 	script := strings.ReplaceAll(login(flavor.Default()), objects.PathCredentials, filepath.Join(dir, "credentials"))
@@ -293,7 +294,7 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 			}
 		}
 	}
-	// A client that takes its own commands only if told to.
+	// A client that accepts its own commands only with a flag.
 	write("bin/mysql.help", "  --commands          Enable client commands.\n", 0o600)
 	for who, want := range map[string]bool{"typed": true, "piped": false} {
 		if got := run("root", who, "-e", "SELECT 1\\G"); slices.Contains(got, "--commands") != want || got[len(got)-1] != "SELECT 1\\G" {

@@ -19,19 +19,20 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// The accounts that a person may log in with: their names are those of the folders with their credentials in the Pod.
+// The accounts that the user may log in with. They are named like their credential directories in the Pod.
 const (
 	accountRoot = "root"
 	accountApp  = "app"
 )
 
-// login starts the client inside the Pod. The password is read there and handed over in the client's environment: it is in no
-// argument, here or there, and does not leave the Pod. Newer clients take their own commands (\G, source) only if told to: they
-// are, for what a person types, and not for what comes out of a file. After a rotation the mounted password is late, so the one
-// that the instance manager offers comes first.
+// login starts the client inside the Pod. The password is read there and passed in the client's environment, so it is
+// in no argument and never leaves the Pod. Newer clients accept their own commands (\G, source) only with a flag. It is
+// set for interactive input, but not for a file. After a rotation the mounted password lags, so the one that the
+// instance manager offers is preferred.
 //
-// The client takes its character set from the locale: latin1 without one, and on MariaDB utf8mb3 at best. Its line editor
-// drops non-ASCII input without a UTF-8 locale. The user's arguments come last, so they can choose another character set.
+// The client takes its character set from the locale: latin1 without one, and on MariaDB utf8mb3 at best. Its line
+// editor drops non-ASCII input without a UTF-8 locale. The user's arguments come last, so they can choose another
+// character set.
 func login(d *flavor.Dialect) string {
 	client := strings.Join(append([]string{d.Programs.Client}, d.Scripts().ClientOptions...), " ")
 	piped := strings.Join(d.Scripts().PipedOptions, " ")
@@ -101,12 +102,12 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 		return err
 	}
 	kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", c.Namespace, "--quiet"})
-	// What a script reads line by line is not for a client that has its statement.
+	// A client that gets its statement as an argument must not consume the input of a calling script.
 	reads := o.Terminal || !slices.ContainsFunc(rest, isStatement)
 	if reads {
 		kubectl = append(kubectl, "--stdin")
 	}
-	// What goes into a file is not drawn for a terminal.
+	// Redirected output is not formatted for a terminal.
 	if o.Terminal && o.screen().Width > 0 {
 		kubectl = append(kubectl, "--tty")
 	}
@@ -134,7 +135,7 @@ func appDatabase(c *api.Cluster) ([]string, error) {
 	return []string{"--database=" + c.Spec.Bootstrap.InitDB.Database}, nil
 }
 
-// split takes apart what comes before and after --.
+// split separates the arguments before and after --.
 func split(cmd *cobra.Command, args []string) (own, rest []string) {
 	if n := cmd.ArgsLenAtDash(); n >= 0 {
 		return args[:n], args[n:]
@@ -142,12 +143,12 @@ func split(cmd *cobra.Command, args []string) (own, rest []string) {
 	return args, nil
 }
 
-// executes begins an argument that gives the client a statement, alone or after other letters that take no value.
+// executes matches an argument that gives the client a statement, alone or after other short flags that take no value.
 var executes = regexp.MustCompile(`^(--execute|-[ABCEGHILNTUVWXbcfgimnqrstvw]*e)`)
 
 func isStatement(arg string) bool { return executes.MatchString(arg) }
 
-// who tells whether a person types what the client reads.
+// who reports whether the user typed the client's input, on a terminal or as an argument.
 func who(o Options, rest []string) string {
 	if o.Terminal || slices.ContainsFunc(rest, isStatement) {
 		return "typed"
@@ -155,7 +156,7 @@ func who(o Options, rest []string) string {
 	return "piped"
 }
 
-// server is the instance that is meant: the one given, or the primary. One without a server is an error.
+// server returns the selected instance: the given one, or the primary. One without a running server is an error.
 func server(ctx context.Context, c client.Client, namespace string, args []string) (*api.Cluster, string, error) {
 	found, names, err := instancesOf(ctx, c, namespace, args)
 	if err != nil {
@@ -178,10 +179,10 @@ func server(ctx context.Context, c client.Client, namespace string, args []strin
 	case err == nil && !serverRuns(pod):
 		return nil, "", fmt.Errorf("the Pod of %s is %s, not Running; see kubectl cnmsql status %s", instance, pod.Status.Phase, found.Name)
 	}
-	return found, instance, nil // who may not read Pods may still be allowed to run a client in one
+	return found, instance, nil // a user who may not read Pods may still be allowed to exec
 }
 
-// passedOn are the flags for kubectl that were given to the plugin: which cluster, as whom.
+// passedOn returns the plugin's flags that kubectl needs too: the cluster and the identity.
 func passedOn(cmd *cobra.Command) (out []string) {
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Changed || f.Name == "namespace" {

@@ -23,12 +23,12 @@ import (
 	"cnmsql.co/operator/plugin/control"
 )
 
-// observer reads what the operator would look at, as the person who calls. It only reads.
+// observer reads the operator's inputs, as the calling user. It never writes.
 type observer struct {
 	o    Options
 	c    client.Client
 	dial control.Dialer
-	// notes are what could not be read, each once, in the order in which it was met.
+	// notes lists what could not be read, without duplicates, in order of occurrence.
 	mu    sync.Mutex
 	notes []string
 	// lease is the Lease as it was last seen.
@@ -39,11 +39,11 @@ type observer struct {
 	leaseAssumed, claimsAssumed bool
 }
 
-// leaseTurns is how often the Lease is looked at while it is watched.
+// leaseTurns is how often the Lease is read while it is watched.
 const leaseTurns = time.Second
 
-// watch reads until it is known whether the Lease expires, if the decision depends on that: whoever has just begun to
-// look must watch for the whole time of the Lease, the operator like anybody.
+// watch reads until it is known whether the Lease expires, if the decision depends on that. Any new observer, including
+// the operator, must watch it for a whole TTL.
 func (w *observer) watch(ctx context.Context, namespace, name string) (snapshot.Snapshot, error) {
 	s, err := w.fresh(ctx, namespace, name)
 	if err != nil || w.leaseAssumed || !leaseMatters(s) {
@@ -67,7 +67,7 @@ func (w *observer) watch(ctx context.Context, namespace, name string) (snapshot.
 	}
 }
 
-// leaseMatters tells that it would make a difference if the Lease had expired.
+// leaseMatters reports whether an expired Lease would change the decision.
 func leaseMatters(s snapshot.Snapshot) bool {
 	if s.Lease.Free() || !s.Lease.Known {
 		return false
@@ -78,7 +78,7 @@ func leaseMatters(s snapshot.Snapshot) bool {
 	return now.Code != then.Code || now.Reason != then.Reason || now.Winner != then.Winner
 }
 
-// fresh reads everything until the Lease stays as it is meanwhile; a healthy one changes every 5 s.
+// fresh repeats once until the Lease did not change meanwhile. A healthy one changes every 5 s.
 func (w *observer) fresh(ctx context.Context, namespace, name string) (s snapshot.Snapshot, err error) {
 	for range 3 {
 		if s, err = w.once(ctx, namespace, name); err != nil || s.Fresh || !s.Lease.Known {
@@ -88,8 +88,8 @@ func (w *observer) fresh(ctx context.Context, namespace, name string) (s snapsho
 	return s, err
 }
 
-// once reads everything. The instances are asked between two looks at the Lease: when that did not change, what they
-// say is as fresh as what the operator asks for before it elects.
+// once reads everything. The instances are queried between two reads of the Lease. If that did not change, their
+// reports are as fresh as the operator requires for an election.
 func (w *observer) once(ctx context.Context, namespace, name string) (snapshot.Snapshot, error) {
 	w.notes = nil
 	c, err := find(ctx, w.c, namespace, name)
@@ -134,8 +134,8 @@ func (w *observer) claims(ctx context.Context, c *api.Cluster) ([]corev1.Persist
 	return list.Items, nil
 }
 
-// objects reads what the API server knows. What the operator could not do without is an error here, too; the rest is
-// noted.
+// objects reads the Kubernetes objects. A failed read is an error if the operator needs the object too, and otherwise a
+// note.
 func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, error) {
 	pods, err := instancePods(ctx, w.c, c)
 	if err != nil {
@@ -177,7 +177,7 @@ func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, e
 	return f, nil
 }
 
-// secretExists looks for a Secret's metadata. Whoever may not look takes it for granted.
+// secretExists reads a Secret's metadata. If the user may not, the Secret is assumed to exist.
 func (w *observer) secretExists(ctx context.Context, namespace, name string) (bool, error) {
 	m := &metav1.PartialObjectMetadata{}
 	m.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Secret"))
@@ -194,8 +194,8 @@ func (w *observer) secretExists(ctx context.Context, namespace, name string) (bo
 	return true, nil
 }
 
-// ask asks the manager in every Pod, all at the same time. Whom the person may not ask was not asked, which says
-// nothing of it; who does not answer is silent, as the operator would see it.
+// ask queries the manager in every Pod concurrently. An instance that the user may not query counts as not queried,
+// which proves nothing. One that does not respond is unreachable, as it would be for the operator.
 func (w *observer) ask(ctx context.Context, c *api.Cluster, pods map[string]*corev1.Pod) map[string]facts.Sight {
 	identity, err := w.identity(ctx, c)
 	if err != nil {
@@ -221,12 +221,12 @@ func (w *observer) ask(ctx context.Context, c *api.Cluster, pods map[string]*cor
 		})
 	}
 	group.Wait()
-	slices.Sort(w.notes) // they came in any order
+	slices.Sort(w.notes) // they arrived in random order
 	return sights
 }
 
-// identity is by which instances are asked. What is trusted besides the authority that signed it matters only while that is
-// being replaced.
+// identity is the client certificate for querying instances. Other trusted CAs than its own matter only during a CA
+// rotation.
 func (w *observer) identity(ctx context.Context, c *api.Cluster) (pki.Identity, error) {
 	certificate, trust := &corev1.Secret{}, &corev1.Secret{}
 	if err := w.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.ClientTLSSecretName()}, certificate); err != nil {
@@ -239,8 +239,8 @@ func (w *observer) identity(ctx context.Context, c *api.Cluster) (pki.Identity, 
 	return objects.ControlIdentity(certificate, trust), err
 }
 
-// unready is for how long a Pod has not been Ready: the operator remembers when it last read a server, and a person who has
-// just begun to look goes by that.
+// unready is how long a Pod has not been Ready. It replaces the time since the server was last read, which only the
+// operator remembers.
 func unready(pod *corev1.Pod, now time.Time) time.Duration {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue {
@@ -250,12 +250,12 @@ func unready(pod *corev1.Pod, now time.Time) time.Duration {
 	return 0
 }
 
-// refusedToAsk tells that the API server did not let the person through, which says nothing of the instance.
+// refusedToAsk reports whether the API server denied the user access, which proves nothing about the instance.
 func refusedToAsk(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
 }
 
-// madeBy are the options by which the newest Pod was made: those of the operator that runs are not to be seen.
+// madeBy returns the options with which the newest Pod was built. The running operator's options are not visible.
 func madeBy(pods []corev1.Pod) objects.Options {
 	o, newest := objects.Options{}, time.Time{}
 	for _, pod := range pods {

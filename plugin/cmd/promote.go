@@ -61,7 +61,7 @@ type promotion struct {
 	request
 	// asked is the instance as given, instance its full name.
 	asked, instance string
-	// before is the primary when it was asked.
+	// before is the primary at the time of the request.
 	before  string
 	started time.Time
 }
@@ -103,19 +103,19 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 	return false, nil
 }
 
-// stored reports whether the request is in the Cluster although writing it failed: the answer may have been lost.
+// stored reports whether the request is in the Cluster although writing it failed: the response may have been lost.
 func (p *promotion) stored(ctx context.Context) bool {
 	c, err := p.read(ctx)
 	return err == nil && c.Status.TargetPrimary == p.instance
 }
 
-// unfit says what the status alone tells against an instance as the next primary; empty for nothing. The operator looks again,
-// and closer.
+// unfit returns why the status alone rules out an instance as the next primary, or "". The operator checks again in
+// more detail.
 func unfit(c *api.Cluster, name string) string {
 	st := &c.Status
 	switch {
 	case name == st.CurrentPrimary:
-		return "" // whatever is wrong with it, another switchover can be taken back
+		return "" // a switchover can be cancelled whatever the primary's state
 	case slices.Contains(st.FencedInstances, name):
 		return fmt.Sprintf("it is fenced; unfence it with kubectl cnmsql fence off %s %s", c.Name, name)
 	case slices.Contains(st.DivergedInstances, name):
@@ -130,21 +130,21 @@ func unfit(c *api.Cluster, name string) string {
 	return outsideGroup(c, name)
 }
 
-// settled reports whether the instance is the primary and nobody wants another.
+// settled reports whether the instance is the primary and no other is requested.
 func settled(c *api.Cluster, instance string) bool {
 	st := &c.Status
 	return st.CurrentPrimary == instance && (st.TargetPrimary == "" || st.TargetPrimary == instance) && st.PendingTransition() == nil
 }
 
-// serves reports whether clients are led to the instance as the primary, which is only once it accepts writes. Who may not read Pods goes by
-// the status alone.
+// serves reports whether -rw routes to the instance, which happens only once it accepts writes. For a user who may not
+// read Pods, the status alone decides.
 func (p *promotion) serves(ctx context.Context, c *api.Cluster) bool {
 	pod := &corev1.Pod{}
 	err := p.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: p.instance}, pod)
 	return apierrors.IsForbidden(err) || err == nil && pod.Labels[api.LabelRole] == api.RolePrimary
 }
 
-// look reports whether the instance is the primary, and how it stands.
+// look reports whether the instance is the primary, and the progress.
 func (p *promotion) look(ctx context.Context) (done bool, how string, err error) {
 	c, err := p.read(ctx)
 	if err != nil {
@@ -168,10 +168,11 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 	}
 }
 
-// usualStart is how long the start of a switchover may take before the delay is worth a look.
+// usualStart is how long the start of a switchover may take before the delay is reported.
 const usualStart = 10 * time.Second
 
-// warn tells what whoever moves the role for maintenance would else find out by it. What cannot be read is left out: the role has moved.
+// warn prints the risks of the maintenance that often follows a switchover. Read errors are ignored, because the
+// switchover has succeeded.
 func (p *promotion) warn(ctx context.Context) {
 	c, err := p.read(ctx)
 	if err != nil {
@@ -193,8 +194,8 @@ func (p *promotion) warn(ctx context.Context) {
 	}
 }
 
-// onWhomWritesDepend says whose end would have commits wait for acknowledgements once an instance is the primary, or that they wait
-// already; empty when any one replica may go.
+// onWhomWritesDepend names the replicas whose loss would block commits once an instance is the primary, or reports that
+// commits are already blocked. It is empty if any one replica may be lost.
 func onWhomWritesDepend(c *api.Cluster, primary string) string {
 	var can, cannot []string
 	for _, name := range c.Status.InstanceNames {

@@ -19,8 +19,8 @@ func (p *promotion) reason(ctx context.Context, c *api.Cluster) string {
 		fmt.Sprintf("status.targetPrimary changed to %s, and no event gives the reason; see kubectl describe mysql %s", c.Status.TargetPrimary, c.Name))
 }
 
-// told looks for the last of these events since it was asked; empty when there is none. Events come a moment after
-// the status, and a user may not be allowed to read them.
+// told returns the last of these events since the request; empty if there is none. Events arrive shortly after the
+// status, and the user may not be allowed to read them.
 func (p *promotion) told(ctx context.Context, c *api.Cluster, ends ...string) string {
 	for range 10 {
 		if text := p.event(ctx, c, ends); text != "" {

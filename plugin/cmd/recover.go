@@ -52,7 +52,7 @@ func recoverCommand(o Options) *cobra.Command {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
-			anyArgs := &cobra.Command{Args: cobra.ArbitraryArgs} // one name alone is no valid call
+			anyArgs := &cobra.Command{Args: cobra.ArbitraryArgs} // a single name is invalid
 			anyArgs.SetContext(cmd.Context())
 			return complete(o)(anyArgs, args, prefix)
 		},

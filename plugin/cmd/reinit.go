@@ -44,7 +44,7 @@ func reinitCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// reinit is an order to make instances anew.
+// reinit is a request to re-clone instances.
 type reinit struct {
 	request
 	// asked are the instances as given or named, instances their full names.
@@ -54,7 +54,7 @@ type reinit struct {
 	earlier *metav1.Condition
 }
 
-// means finds out which instances of which Cluster are named.
+// means resolves the Cluster and the instances that the arguments name.
 func (r *reinit) means(ctx context.Context, args []string) (err error) {
 	if len(args) == 1 {
 		instance := ""
@@ -94,7 +94,7 @@ func (r *reinit) ask(ctx context.Context, yes bool) error {
 		return err
 	}
 	err = r.annotate(ctx, api.AnnotationReinit, func(c *api.Cluster, before string) (string, error) {
-		// Who is the primary may have changed while the question was open.
+		// The primary may have changed while the prompt was open.
 		if err := r.choose(c); err != nil {
 			return "", err
 		}
@@ -122,7 +122,7 @@ func (r *reinit) choose(c *api.Cluster) error {
 	return nil
 }
 
-// refuse says what the status alone tells against an order. The operator looks again, and closer.
+// refuse returns why the status alone rules out a request. The operator checks again in more detail.
 func refuse(c *api.Cluster, name string) error {
 	st := &c.Status
 	t := st.PendingTransition()

@@ -18,7 +18,7 @@ import (
 
 func (w *world) ordered(name string) string { return w.get(name).Annotations[api.AnnotationReinit] }
 
-// answer runs the plugin at a terminal where somebody types this.
+// answer runs the plugin on a terminal with this input.
 func (w *world) answer(typed string, args ...string) (string, error) {
 	w.t.Helper()
 	var out bytes.Buffer
@@ -132,7 +132,7 @@ func TestReinitRefusesAtOnceWhatTheOperatorWouldRefuse(t *testing.T) {
 	}
 }
 
-// The question may be open for hours.
+// The prompt may be open for hours.
 func TestReinitLooksAgainAfterTheQuestion(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	calls := 0
@@ -173,7 +173,7 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 	for _, tc := range []struct {
 		name     string
 		operator func(*api.Cluster)
-		pod      *corev1.Pod // after that
+		pod      *corev1.Pod // the Pod afterwards
 		says     string
 		fails    bool
 	}{

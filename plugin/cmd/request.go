@@ -15,17 +15,18 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// fieldOwner is who wrote what a person asked for. Flux undoes what owners have written whose names begin with "kubectl".
+// fieldOwner is the field manager of the user's requests. Flux reverts the changes of managers whose names begin with
+// "kubectl".
 const fieldOwner = client.FieldOwner("cnmsql-plugin")
 
-// whileOthersWrite tries again for 3 s and more: it outlasts the writes to the status that follow a change of roles.
+// whileOthersWrite retries for at least 3 s, which outlasts the status writes after a primary change.
 var whileOthersWrite = wait.Backoff{Steps: 12, Duration: 10 * time.Millisecond, Factor: 1.6, Jitter: 0.5}
 
-// request is something that a person asks of the operator.
+// request is a user's request to the operator.
 type request struct {
 	o Options
 	c client.WithWatch
-	// cluster may have no name until the first reading: then it is the only one of its namespace.
+	// cluster may have no name until the first read, which then selects the only Cluster of the namespace.
 	cluster client.ObjectKey
 }
 
@@ -41,8 +42,8 @@ func (r *request) read(ctx context.Context) (*api.Cluster, error) {
 	return c, nil
 }
 
-// annotate writes the annotation by which something is asked for, as next says by the Cluster as it is in that moment and by what
-// the annotation said before; an empty text removes it. Nothing is written when nothing changes.
+// annotate writes a request annotation. next computes the value from the current Cluster and the old value. An empty
+// value removes the annotation, and an unchanged one is not written.
 func (r *request) annotate(ctx context.Context, annotation string, next func(c *api.Cluster, before string) (string, error)) error {
 	return retry.RetryOnConflict(whileOthersWrite, func() error {
 		c, err := r.read(ctx)
@@ -63,7 +64,7 @@ func (r *request) annotate(ctx context.Context, annotation string, next func(c *
 	})
 }
 
-// pod is an instance's; nil when there is none.
+// pod returns an instance's Pod; nil if there is none.
 func (r *request) pod(ctx context.Context, instance string) (*corev1.Pod, error) {
 	pod := &corev1.Pod{}
 	err := r.c.Get(ctx, client.ObjectKey{Namespace: r.cluster.Namespace, Name: instance}, pod)

@@ -46,15 +46,15 @@ func restartCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// restart is an order to restart instances.
+// restart is a request to restart instances.
 type restart struct {
 	request
-	// asked are the Cluster and its instances as given; no instance for all.
+	// asked are the Cluster and its instances as given. No instance means all.
 	asked []string
 	order api.RestartOrder
 }
 
-// ask says what happens, has it confirmed, and writes the annotation.
+// ask shows the consequences, has them confirmed, and writes the annotation.
 func (r *restart) ask(ctx context.Context, yes bool) error {
 	c, names, err := instancesOf(ctx, r.c, r.cluster.Namespace, r.asked)
 	if err != nil {
@@ -62,7 +62,7 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 	}
 	r.cluster.Name = c.Name
 	if len(names) > 0 {
-		// One order takes the place of another: what was asked for before goes on in it.
+		// A request replaces the previous one, so it must include that one's remaining instances.
 		left, err := r.left(ctx, c, api.ParseRestart(c.Annotations[api.AnnotationRestart]), func(*corev1.Pod) bool { return true })
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 		return err
 	}
 	err = r.annotate(ctx, api.AnnotationRestart, func(_ *api.Cluster, before string) (string, error) {
-		// An order for some instances takes in what was left of the one that it replaces, so it has to be that one still.
+		// A request for some instances includes the rest of the one that it replaces, so that one must be unchanged.
 		if len(names) > 0 && before != c.Annotations[api.AnnotationRestart] {
 			return "", fmt.Errorf("another restart of %s was requested meanwhile, and this one would replace it: retry", c.Name)
 		}
@@ -105,7 +105,7 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 	return nil
 }
 
-// look tells whether every Pod that is meant is one of after the order, and ready; and how it stands.
+// look reports whether every selected Pod was recreated after the request and is ready, and the progress.
 func (r *restart) look(ctx context.Context) (done bool, how string, err error) {
 	c, err := r.read(ctx)
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *restart) look(ctx context.Context) (done bool, how string, err error) {
 	return false, how, nil
 }
 
-// left are the instances that an order means and that have no Pod yet which was made after it and will do.
+// left returns the instances of a request that have no Pod yet which was created after it and satisfies will.
 func (r *restart) left(ctx context.Context, c *api.Cluster, order api.RestartOrder, will func(*corev1.Pod) bool) (left []string, err error) {
 	pods, err := instancePods(ctx, r.c, c)
 	if err != nil {

@@ -106,7 +106,7 @@ func TestRestartWaitsForEveryPodThatIsMeant(t *testing.T) {
 	}
 }
 
-// One order takes the place of another: nobody is forgotten whose turn had not come.
+// A request replaces the previous one, but keeps its instances that have not restarted yet.
 func TestASecondRestartIncludesWhatIsLeftOfTheFirst(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Annotations = map[string]string{api.AnnotationRestart: "c1-2,c1-3@before"}
@@ -119,7 +119,7 @@ func TestASecondRestartIncludesWhatIsLeftOfTheFirst(t *testing.T) {
 	}
 }
 
-// meanwhile is somebody who types y after something else has happened.
+// meanwhile is an input that runs a function and then types y.
 type meanwhile func()
 
 func (m meanwhile) Read(p []byte) (int, error) {

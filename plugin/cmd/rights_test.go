@@ -30,14 +30,14 @@ import (
 	"cnmsql.co/operator/plugin/control"
 )
 
-// clusterWide are asked for by explain, and left out for those who may not.
+// clusterWide are read by explain, and skipped for users who may not read them.
 var clusterWide = []string{"get nodes", "list storageclasses.storage.k8s.io"}
 
-// rights notes what is asked of the API server, and refuses everything outside namespace a.
+// rights records the requests to the API server, and refuses everything outside namespace a.
 type rights struct {
 	t     *testing.T
 	asked map[string]bool
-	mu    *sync.Mutex // the instances are asked at the same time
+	mu    *sync.Mutex // the instances are queried concurrently
 }
 
 func (r rights) note(c client.Client, verb string, o runtime.Object, sub string) {
@@ -114,8 +114,7 @@ func (r rights) funcs() interceptor.Funcs {
 	}
 }
 
-// The Role in the document is enough for every verb, and no more than they need. None asks for anything outside the
-// namespace but what it can do without.
+// The documented Role is sufficient for every verb, and minimal. Every request outside the namespace is optional.
 func TestRights(t *testing.T) {
 	raw, err := os.ReadFile("../../docs/plugin.md")
 	if err != nil {
@@ -154,7 +153,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// everyVerb calls every one, in a namespace where something is to be done for each.
+// everyVerb runs every verb, in a namespace where each has something to do.
 func everyVerb(t *testing.T, r rights) {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -216,7 +215,7 @@ func everyVerb(t *testing.T, r rights) {
 			ctx, stop = context.WithTimeout(t.Context(), 100*time.Millisecond)
 		}
 		if line == "promote 2 --wait --timeout 5s" {
-			// Somebody takes it back: it looks for the reason.
+			// The request is refused, so the verb looks up the reason.
 			go refuse2(ctx, world)
 		}
 		if line == "group status g1" {
@@ -231,12 +230,12 @@ func everyVerb(t *testing.T, r rights) {
 		}
 		root := New(o)
 		root.SetArgs(strings.Fields(line))
-		_ = root.ExecuteContext(ctx) // what it comes to is another test's
+		_ = root.ExecuteContext(ctx) // other tests check the result
 		stop()
 	}
 }
 
-// refuse2 does what the operator does with a switchover that it refuses.
+// refuse2 refuses a switchover, as the operator would.
 func refuse2(ctx context.Context, world client.Client) {
 	for ctx.Err() == nil {
 		c := &api.Cluster{}

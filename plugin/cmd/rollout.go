@@ -82,7 +82,7 @@ func rolloutRetryCommand(o Options) *cobra.Command {
 	return cmd
 }
 
-// request gives an annotation a new, unique value, which is how what is requested.
+// request submits a request by giving an annotation a new, unique value.
 func (r *request) request(ctx context.Context, annotation, what string) error {
 	now := r.o.Now().UTC().Format(time.RFC3339Nano)
 	if err := r.annotate(ctx, annotation, func(*api.Cluster, string) (string, error) { return now, nil }); err != nil {

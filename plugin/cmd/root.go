@@ -25,28 +25,28 @@ import (
 	"cnmsql.co/operator/plugin/control"
 )
 
-// Options are what the program gives to the verbs.
+// Options are the verbs' dependencies.
 type Options struct {
 	Version  string
 	Out, Err io.Writer
 	// Now is the clock for ages.
 	Now func() time.Time
-	// Connect returns the client and the namespace to look into; nil uses the kubeconfig and the flags.
+	// Connect returns the client and the namespace to use; nil uses the kubeconfig and the flags.
 	Connect func() (client.WithWatch, string, error)
-	// Dial returns a way into Pods; nil uses the kubeconfig and the flags.
+	// Dial returns a dialer for Pod ports; nil uses the kubeconfig and the flags.
 	Dial func() (control.Dialer, error)
 	// Ask asks an instance for its report; nil is control.Ask.
 	Ask func(ctx context.Context, dial control.Dialer, c pki.Identity, clusterUID string, pod *corev1.Pod) (*protocol.Report, error)
-	// In is what "-" as a file means, and where questions are answered if Terminal tells that somebody sits there.
+	// In is the input for the file "-", and for prompts if Terminal is true.
 	In       io.Reader
 	Terminal bool
-	// Size is how many columns and rows Out has as a terminal, 0 if it is none; nil for none.
+	// Size returns the columns and rows of Out, or 0 if it is not a terminal. It may be nil.
 	Size func() (columns, rows int)
-	// Color tells that Out may be coloured, ASCII that it shows no other characters.
+	// Color is true if Out may be coloured. ASCII is true if it can show only ASCII.
 	Color, ASCII bool
 	// Logs opens the log of a Pod; nil uses the kubeconfig and the flags.
 	Logs func(ctx context.Context, pod client.ObjectKey, options *corev1.PodLogOptions) (io.ReadCloser, error)
-	// Kubectl runs kubectl on the terminal, or on what it is to read instead; nil runs the one in the PATH.
+	// Kubectl runs kubectl on the terminal, or with the given input; nil runs the one in the PATH.
 	Kubectl func(ctx context.Context, in io.Reader, args ...string) error
 	// Exec runs kubectl without a terminal and returns its standard output; nil runs the one in the PATH.
 	Exec func(ctx context.Context, in io.Reader, args ...string) ([]byte, error)
@@ -89,7 +89,7 @@ func New(o Options) *cobra.Command {
 	root.SetErr(o.Err)
 	flags.AddFlags(root.PersistentFlags())
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
-		f.Hidden = !slices.Contains([]string{"as", "context", "kubeconfig", "namespace"}, f.Name) // there are twenty
+		f.Hidden = !slices.Contains([]string{"as", "context", "kubeconfig", "namespace"}, f.Name) // there are twenty of them
 	})
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpFunc(o.help(root.HelpFunc()))
@@ -107,12 +107,12 @@ func addGroup(root *cobra.Command, title string, verbs ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title})
 	for _, v := range verbs {
 		v.GroupID = title
-		v.Long = strings.ReplaceAll(v.Long, "\n", " ") // help breaks it
+		v.Long = strings.ReplaceAll(v.Long, "\n", " ") // help wraps it
 	}
 	root.AddCommand(verbs...)
 }
 
-// help breaks the lines of a help text where the terminal ends.
+// help wraps a help text to the terminal's width.
 func (o Options) help(inner func(*cobra.Command, []string)) func(*cobra.Command, []string) {
 	return func(cmd *cobra.Command, args []string) {
 		var text strings.Builder
@@ -156,7 +156,7 @@ func forward(flags *genericclioptions.ConfigFlags) (control.Dialer, error) {
 	return control.Forward(config)
 }
 
-// podLogs needs a client of its own: that of Connect knows no subresource that streams.
+// podLogs needs its own client, because that of Connect cannot stream a subresource.
 func podLogs(ctx context.Context, flags *genericclioptions.ConfigFlags, pod client.ObjectKey, options *corev1.PodLogOptions) (io.ReadCloser, error) {
 	config, err := flags.ToRESTConfig()
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"cnmsql.co/operator/plugin/view"
 )
 
-// format is how an answer is written: json or yaml for programs, or empty for a text for people.
+// format is the output format: json, yaml, or empty for text.
 type format string
 
-// flag adds --output; what the format is by then is the default.
+// flag adds --output, with the format's current value as the default.
 func (f *format) flag(cmd *cobra.Command) {
 	usage := "output format"
 	if *f == "" {
@@ -25,10 +25,10 @@ func (f *format) flag(cmd *cobra.Command) {
 
 func (f *format) String() string { return string(*f) }
 
-// Type is what the flag takes, for its description and for the error about anything else.
+// Type names the accepted values, for the flag's help and its errors.
 func (f *format) Type() string { return "json|yaml" }
 
-// Set takes what somebody typed.
+// Set parses the flag's value.
 func (f *format) Set(text string) error {
 	if text != "json" && text != "yaml" {
 		return errors.New("unknown format")
@@ -37,7 +37,7 @@ func (f *format) Set(text string) error {
 	return nil
 }
 
-// answer is what a verb shows.
+// answer is a verb's output.
 type answer interface{ Text(on view.Screen) string }
 
 func show(o Options, a answer, as format) error {
@@ -59,7 +59,7 @@ func show(o Options, a answer, as format) error {
 	return err
 }
 
-// screen is what people read, now.
+// screen describes the output terminal at this moment.
 func (o Options) screen() view.Screen {
 	s := view.Screen{Now: o.Now(), ASCII: o.ASCII}
 	if o.Size != nil {

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// A verb that waits looks again after a tenth of the time that it has waited, within these bounds: what takes a second is seen at
-	// once, and what takes a quarter of an hour is not asked for all the time.
+	// A waiting verb polls after a tenth of the time that it has waited, within these bounds. A quick operation is seen
+	// at once, and a slow one does not load the API server.
 	soonest, latest = 200 * time.Millisecond, 2 * time.Second
-	// grace is how long a look may go on that has begun before time was up.
+	// grace is how long a poll that began before the timeout may continue.
 	grace = 5 * time.Second
 )
 
-// waiting is whether, and for how long, a verb waits for the end of what it has asked for.
+// waiting is whether, and for how long, a verb waits for its request to complete.
 type waiting struct {
 	wait    bool
 	timeout time.Duration
@@ -43,11 +43,12 @@ func (w *waiting) flags(cmd *cobra.Command, until string, timeout time.Duration)
 	}
 }
 
-// look tells whether what was asked for is done, and how it stands. An error says that it was refused, or has come to another end.
+// look reports whether the request is complete, and the progress. An error means that it was refused or ended
+// otherwise.
 type look func(context.Context) (done bool, how string, err error)
 
-// until looks until it is done, and prints how it stands whenever that has changed. What was asked for goes on when time is up or
-// somebody interrupts; undo is how to take it back.
+// until polls until the request is complete, and prints the progress whenever it changes. The operation continues after
+// a timeout or an interrupt; undo is the command that cancels it.
 func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see look) error {
 	reading, cancel := context.WithTimeout(ctx, w.timeout+grace)
 	defer cancel()
@@ -81,7 +82,7 @@ func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see loo
 	}
 }
 
-// passes tells an API server that does not answer at present, as one does that is being restarted, from one that says no.
+// passes reports whether an API error is transient, as during a restart, rather than a refusal.
 func passes(err error) bool {
 	if answer, is := errors.AsType[*apierrors.StatusError](err); is {
 		return answer.ErrStatus.Code == http.StatusTooManyRequests || answer.ErrStatus.Code >= http.StatusInternalServerError

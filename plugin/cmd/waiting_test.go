@@ -19,14 +19,14 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// seen is what one look finds.
+// seen is the result of one poll.
 type seen struct {
 	done bool
 	how  string
 	err  error
 }
 
-// sights shows one after the other, and then the last.
+// sights returns the results in turn, and then repeats the last.
 func sights(all ...seen) look {
 	return func(context.Context) (bool, string, error) {
 		s := all[0]
@@ -67,7 +67,7 @@ func TestWhoeverWaitsIsToldEachStepOnce(t *testing.T) {
 	}
 }
 
-// What takes a second is seen within a second, and the API server is not asked all the time about what takes an hour.
+// A one-second operation is seen within a second, and a one-hour operation does not load the API server.
 func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := time.Now()
@@ -83,7 +83,7 @@ func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
 	})
 }
 
-// Each verb that waits tells how it stands, in words of its own.
+// Each verb that waits reports its own progress messages.
 func TestEveryVerbThatWaitsTellsHowItStands(t *testing.T) {
 	for line, want := range map[string]string{
 		"promote c1 2":           "waiting for the switchover to start",
@@ -119,7 +119,7 @@ func TestPromoteTellsWhatTheOperatorSaysOfIt(t *testing.T) {
 	}
 }
 
-// Whoever fences the primary wants to know whether anybody writes.
+// A user who fences the primary wants to know whether another instance accepts writes.
 func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
 	for primary, want := range map[string]string{"c1-1": "no replica has been promoted yet", "c1-3": "; the primary is c1-3"} {
 		w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"))
@@ -138,7 +138,7 @@ func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
 	}
 }
 
-// A terminal hands over nothing until somebody presses Enter.
+// A terminal delivers no input until Enter is pressed.
 func TestAQuestionCanBeInterrupted(t *testing.T) {
 	w := newWorld(t, diverged())
 	terminal, _ := io.Pipe()

@@ -15,13 +15,13 @@ import (
 	"cnmsql.co/operator/plugin/view"
 )
 
-// tick is how often ages are drawn anew. Nothing is read for that.
+// tick is how often ages are redrawn. That needs no API request.
 const tick = time.Second
 
-// clear empties a terminal and begins at its top.
+// clear clears a terminal and moves the cursor to the top.
 const clear = "\x1b[H\x1b[2J\x1b[3J"
 
-// watching draws a Cluster's status anew whenever it or one of its Pods has changed, until it is interrupted.
+// watching redraws a Cluster's status whenever it or one of its Pods changes, until it is interrupted.
 type watching struct {
 	o         Options
 	c         client.WithWatch
@@ -41,7 +41,7 @@ func (w *watching) run(ctx context.Context) error {
 	return nil // it was interrupted
 }
 
-// once goes on until a watch ends, which a server may do at any time. What is drawn is read after the watches have begun.
+// once runs until a watch ends, which the server may cause at any time. It reads the state after starting the watches.
 func (w *watching) once(ctx context.Context) error {
 	s, name, err := w.read(ctx, w.o, w.c, w.namespace, w.name)
 	if err != nil {
@@ -56,7 +56,7 @@ func (w *watching) once(ctx context.Context) error {
 		return ended(ctx, fmt.Errorf("watching Cluster %s: %w", w.name, err))
 	}
 	defer clusters.Stop()
-	var changed <-chan watch.Event // never, for a person who may not read Pods
+	var changed <-chan watch.Event // never fires for a user who may not read Pods
 	if pods, err := w.c.Watch(ctx, &corev1.PodList{}, client.InNamespace(w.namespace), client.MatchingLabels{api.LabelCluster: w.name}); err == nil {
 		defer pods.Stop()
 		changed = pods.ResultChan()
@@ -109,7 +109,7 @@ func ended(ctx context.Context, err error) error {
 	return err
 }
 
-// draw replaces what is on a terminal; elsewhere it adds what has changed but ages.
+// draw replaces the content of a terminal. Other outputs get the status appended, if more than the ages changed.
 func (w *watching) draw(s answer) error {
 	text := s.Text(w.o.screen())
 	if w.o.Size != nil {
@@ -118,7 +118,7 @@ func (w *watching) draw(s answer) error {
 			return err
 		}
 	}
-	still := s.Text(view.Screen{}) // every age is none
+	still := s.Text(view.Screen{}) // without ages
 	if still == w.drawn {
 		return nil
 	}
@@ -131,8 +131,8 @@ func (w *watching) draw(s answer) error {
 	return err
 }
 
-// top is as much of a text as a terminal has rows for, the one for the cursor left out: what matters most comes first, and would
-// be scrolled away.
+// top cuts a text to the terminal's rows, less one for the cursor. The most important lines come first, and would
+// scroll away.
 func top(text string, rows int) string {
 	lines := strings.SplitAfter(strings.TrimSuffix(text, "\n"), "\n")
 	if rows < 3 || len(lines) < rows {

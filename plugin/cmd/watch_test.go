@@ -56,7 +56,7 @@ func TestATerminalIsFilledToItsWidthAndNoFurther(t *testing.T) {
 	screen.until(t, clear+"Cluster    a/c1")
 }
 
-// What matters most comes first, and must not be scrolled away.
+// The most important lines come first, and must not scroll away.
 func TestAWatchedStatusIsNoHigherThanTheTerminal(t *testing.T) {
 	text := "1\n2\n3\n4\n5\n"
 	for rows, want := range map[int]string{0: text, 6: text, 5: "1\n2\n3\n(2 more lines: enlarge the window, or omit --watch)\n"} {
@@ -93,7 +93,7 @@ func TestCertificatesComeFromTheStatus(t *testing.T) {
 	}
 }
 
-// Whose certificate is whose, where a user gives some of them.
+// The output marks the certificates that the user provides.
 func TestCertificatesTellWhichAreYours(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Spec.Certificates = &api.CertificatesConfiguration{

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// answerTimeout bounds one question, the way through the API server included.
+// answerTimeout bounds one query, including the path through the API server.
 const answerTimeout = 5 * time.Second
 
 // Dialer opens a connection to a port of a Pod.

@@ -32,7 +32,7 @@ func credentials(t *testing.T, a *pkitest.Authority) pki.Identity {
 	return a.Issue(t, pkitest.Leaf{CommonName: api.SubjectControl})
 }
 
-// serve is an instance's control API; the Dialer leads to it whatever the Pod.
+// serve fakes an instance's control API. The Dialer connects to it for any Pod.
 func serve(t *testing.T, a *pkitest.Authority, instance string, answer http.HandlerFunc) Dialer {
 	t.Helper()
 	own := a.Issue(t, pkitest.Leaf{CommonName: instance, Hosts: []string{instance}})
@@ -88,7 +88,7 @@ func TestAReportIsThatOfTheVeryPod(t *testing.T) {
 	}
 }
 
-// The plugin is often of another version than the manager that it asks.
+// The plugin's version often differs from that of the manager that it queries.
 func TestWhatAnotherVersionSaysIsReadOrSaidToBeNoReport(t *testing.T) {
 	a := pkitest.New(t, "ca")
 	const who = `"instance":"c1-1","podUID":"pod-1","clusterUID":"uid"`
@@ -146,7 +146,7 @@ func TestAQuestionEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// way is a connection through an API server to a port.
+// way fakes a port-forward connection through an API server.
 type way struct {
 	httpstream.Connection
 	made   []http.Header

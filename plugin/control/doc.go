@@ -1,6 +1,5 @@
-// Package control asks instance managers for their reports, as the operator does, by the way that a person with
-// kubectl has: through the API server, into the Pod (a port-forward), with the client certificate of the Cluster.
+// Package control queries instance managers for their reports, as the operator does. It uses the path available to a
+// kubectl user: a port-forward through the API server, with the Cluster's client certificate.
 //
-// What must stay true: it only reads; an answer of another Pod or another Cluster is no answer; every question ends
-// in time.
+// Invariants: it only reads; a response from another Pod or another Cluster is rejected; every query has a timeout.
 package control

@@ -38,7 +38,7 @@ func Forward(config *rest.Config) (Dialer, error) {
 	}, nil
 }
 
-// upgrade prefers WebSockets, and falls back to what older API servers and proxies know.
+// upgrade prefers WebSockets, and falls back to the protocol of older API servers and proxies.
 func upgrade(config *rest.Config, request *rest.Request) (httpstream.Dialer, error) {
 	transport, upgrader, err := spdy.RoundTripperFor(config)
 	if err != nil {
@@ -54,7 +54,7 @@ func upgrade(config *rest.Config, request *rest.Request) (httpstream.Dialer, err
 	}), nil
 }
 
-// open is a connection to a port, or the end of ctx: the dialer knows no contexts.
+// open connects to a port, or returns when ctx ends. The dialer itself takes no context.
 func open(ctx context.Context, dialer httpstream.Dialer, port int) (net.Conn, error) {
 	type opened struct {
 		conn net.Conn
@@ -101,7 +101,7 @@ func dial(dialer httpstream.Dialer, port int) (net.Conn, error) {
 	return s, nil
 }
 
-// cause is what the API server said, which the error of an upgrade hides from errors.As.
+// cause extracts the API server's error, which an upgrade error hides from errors.As.
 func cause(err error) error {
 	if upgrade, is := errors.AsType[*httpstream.UpgradeFailureError](err); is {
 		return upgrade.Cause
@@ -109,13 +109,13 @@ func cause(err error) error {
 	return err
 }
 
-// stream is a way into a Pod as a connection.
+// stream adapts a port-forward stream to net.Conn.
 type stream struct {
 	httpstream.Stream
 	connection httpstream.Connection
 }
 
-// watch ends the connection when the node says that it leads nowhere.
+// watch closes the connection when the node reports that forwarding failed.
 func (s *stream) watch(failure io.Reader) {
 	if text, err := io.ReadAll(failure); err != nil || len(strings.TrimSpace(string(text))) > 0 {
 		_ = s.Close()
@@ -126,7 +126,7 @@ func (s *stream) Close() error {
 	return errors.Join(s.Reset(), s.connection.Close())
 }
 
-// Its ends have no addresses, and nobody sets deadlines: who asks ends the connection instead.
+// A stream has no addresses and no deadlines. The caller closes the connection instead.
 func (s *stream) LocalAddr() net.Addr              { return nowhere{} }
 func (s *stream) RemoteAddr() net.Addr             { return nowhere{} }
 func (s *stream) SetDeadline(time.Time) error      { return nil }

@@ -1,2 +1,2 @@
-// Package logs merges the logs of several instances into one, in the order of their times.
+// Package logs merges the logs of several instances in timestamp order.
 package logs

@@ -12,16 +12,16 @@ import (
 // Line is one line of an instance's log.
 type Line struct {
 	Instance string
-	// At is when the container wrote it, by its node's clock; zero if the log does not say.
+	// At is when the container wrote it, by its node's clock; zero if the line has no timestamp.
 	At   time.Time
 	Text string
 }
 
-// Merger hands over the lines of logs that are read beside one another in the order of their times. A log by itself keeps its
-// order. Logs may be added while it runs.
+// Merger reads logs concurrently and emits their lines in timestamp order. Each log keeps its own order. Logs may be
+// added while it runs.
 type Merger struct {
-	// Patience is how long a line waits for earlier ones of logs that are silent, which one that is being followed may be
-	// for ever; 0 waits until they say something or end.
+	// Patience is how long a line waits for earlier lines from idle logs; a followed log may stay idle forever. 0 waits
+	// until they produce a line or end.
 	Patience time.Duration
 
 	reading sync.WaitGroup
@@ -33,25 +33,25 @@ type Merger struct {
 type arrival struct {
 	from int
 	line Line
-	// end tells that there is no more, and why if that is no good reason.
+	// end is true at the end of the log. err is set if it ended abnormally.
 	end bool
 	err error
 }
 
-// source is a log that is being read, with what nobody has taken yet.
+// source is a log that is being read, with its lines that were not emitted yet.
 type source struct {
 	lines []Line
 	since []time.Time // when each arrived
 	ended bool
 }
 
-// NewMerger makes a Merger.
+// NewMerger returns a Merger.
 func NewMerger(patience time.Duration) *Merger {
 	return &Merger{Patience: patience, arrived: make(chan arrival), sources: map[int]*source{}}
 }
 
-// Add reads a log whose lines begin with their times (as RFC 3339 has them), until it ends or ctx does. It closes the log. Not
-// to be called beside Run except by what Run calls.
+// Add reads a log whose lines begin with RFC 3339 timestamps, until it or ctx ends, and then closes it. While Run is
+// running, only Run's callbacks may call it.
 func (m *Merger) Add(ctx context.Context, instance string, log io.ReadCloser) {
 	id := m.next
 	m.next++
@@ -76,7 +76,7 @@ func (m *Merger) send(ctx context.Context, a arrival) bool {
 	}
 }
 
-// read hands over line after line, however long, until each says no.
+// read passes lines of any length to each, until that returns false.
 func read(log io.Reader, each func(string) bool) error {
 	r := bufio.NewReader(log)
 	for {
@@ -102,8 +102,8 @@ func parse(instance, text string) Line {
 	return Line{Instance: instance, At: at, Text: rest}
 }
 
-// Run hands lines to out until ctx ends or, unless more is told of on more, until all logs have ended. What more brings is
-// called beside nothing else; closed, there is no more to come. ended is told why a log could not be read to its end.
+// Run passes lines to out until ctx ends, or until all logs have ended and more is nil or closed. Functions received on
+// more run on Run's goroutine. ended gets the error of a log that could not be read to its end.
 func (m *Merger) Run(ctx context.Context, more <-chan func(), out func(Line) error, ended func(error)) error {
 	defer m.reading.Wait()
 	for {
@@ -146,10 +146,10 @@ func (m *Merger) take(a arrival, ended func(error)) {
 	}
 }
 
-// forever is longer than anybody looks at logs.
+// forever is longer than any logs session.
 const forever = 24 * time.Hour
 
-// drain hands over what need not wait any more, and returns for how long the next one still has to.
+// drain emits the lines that need not wait any longer, and returns the next line's remaining wait.
 func (m *Merger) drain(out func(Line) error) (time.Duration, error) {
 	for {
 		first, silent := m.first()
@@ -172,8 +172,8 @@ func (m *Merger) drain(out func(Line) error) (time.Duration, error) {
 	}
 }
 
-// first is the log with the earliest line, nil when there is no line; silent tells that others may still come with an earlier
-// one. Logs that have ended and been taken are forgotten.
+// first returns the log with the earliest line, or nil if there is no line. silent is true if an idle log may still
+// produce an earlier one. Logs that have ended and are drained are removed.
 func (m *Merger) first() (first *source, silent bool) {
 	for id := range m.next {
 		s := m.sources[id]

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// at is a line that was written so many milliseconds after some moment.
+// at is a line written this many milliseconds after a fixed time.
 func at(ms int, text string) string {
 	return time.Date(2026, 1, 2, 3, 4, 5, ms*1e6, time.UTC).Format(time.RFC3339Nano) + " " + text + "\n"
 }
@@ -21,7 +21,7 @@ func log(lines ...string) io.ReadCloser {
 	return io.NopCloser(strings.NewReader(strings.Join(lines, "")))
 }
 
-// merged is what becomes of it, in one string.
+// merged returns the merged output as one string.
 func merged(out *strings.Builder) func(Line) error {
 	return func(l Line) error {
 		_, err := fmt.Fprintf(out, "%s:%s ", l.Instance, l.Text)
@@ -60,7 +60,7 @@ func TestALogThatBreaksOffIsTold(t *testing.T) {
 	}
 }
 
-// Followed logs may be silent for ever: a line waits for its elders for a moment alone.
+// Followed logs may stay idle forever, so a line waits only briefly for earlier ones.
 func TestFollowedLogsHoldNothingBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -16,7 +16,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// unknown is what stands for what could not be found out.
+// unknown is the placeholder for a value that could not be determined.
 const unknown = "unknown"
 
 // podMissing is the Pod state of an instance without one.
@@ -28,11 +28,11 @@ type Input struct {
 	// Pods are the Cluster's; PodsProblem is why they could not be read, empty when they could.
 	Pods        []corev1.Pod
 	PodsProblem string
-	// Now is the clock for what is only true for a time.
+	// Now is the clock for time-limited states.
 	Now time.Time
 }
 
-// New says what the input means.
+// New builds the Status from the input.
 func New(in Input) Status {
 	c := in.Cluster.DeepCopy()
 	c.Default()
@@ -141,7 +141,7 @@ func election(st *api.ClusterStatus) *api.Election {
 	return nil
 }
 
-// verdict is what the election of the present primary came to, for the end of a sentence.
+// verdict is the result of the current primary's election, for the end of a sentence.
 func verdict(st *api.ClusterStatus) string {
 	if e := st.LastElection; e != nil && e.Winner == st.CurrentPrimary && e.Verdict != "" {
 		return ": " + e.Verdict
@@ -149,8 +149,8 @@ func verdict(st *api.ClusterStatus) string {
 	return ""
 }
 
-// byFailover reports whether the last promotion was an automatic one. The operator stamps a failover when it
-// sees the promotion, shortly after the instance stamped it, each by its own clock.
+// byFailover reports whether the last promotion was automatic. The operator records a failover's time when it sees the
+// promotion, shortly after the instance recorded its own, each by its own clock.
 func byFailover(st *api.ClusterStatus) bool {
 	if st.LastFailoverTimestamp == nil || st.LastFailoverTarget != st.CurrentPrimary {
 		return false
@@ -158,8 +158,8 @@ func byFailover(st *api.ClusterStatus) bool {
 	return st.CurrentPrimaryTimestamp == nil || st.LastFailoverTimestamp.Sub(st.CurrentPrimaryTimestamp.Time).Abs() < 5*time.Minute
 }
 
-// byFence reports whether the last promotion followed a person's fence of the primary before: it was elected, and that is not
-// recorded as a failover, which the operator's own is.
+// byFence reports whether the last promotion followed the user's fencing of the former primary. It was an election, but
+// is not recorded as a failover, unlike an automatic one.
 func byFence(st *api.ClusterStatus) bool {
 	e := st.LastElection
 	return e != nil && e.Winner == st.CurrentPrimary && st.CurrentPrimaryTimestamp != nil &&
@@ -256,7 +256,7 @@ func stale(c *api.Cluster, i Instance) bool {
 	return i.Ready != nil && !*i.Ready
 }
 
-// replicates reports whether how far an instance is behind means something: what was recorded before it was stopped or made anew does
+// replicates reports whether an instance's lag is meaningful. A value recorded before it was stopped or re-cloned is
 // not.
 func replicates(c *api.Cluster, name string) bool {
 	st := &c.Status
@@ -307,7 +307,7 @@ func behind(st *api.ClusterStatus, name string) *uint64 {
 	return new(b.Minus(a).Count())
 }
 
-// trouble is what the Cluster's status holds against an instance.
+// trouble lists an instance's problems according to the Cluster's status.
 func trouble(c *api.Cluster, name string) []string {
 	st := &c.Status
 	out := []string{}
@@ -354,7 +354,7 @@ func trouble(c *api.Cluster, name string) []string {
 	return out
 }
 
-// reinit is how it stands with the order to make an instance anew; empty when there is none.
+// reinit is the progress of an instance's re-clone; empty if none is requested.
 func reinit(c *api.Cluster, name string) string {
 	switch {
 	case c.Status.Discarding(name) != nil:

@@ -15,7 +15,7 @@ import (
 // Certificate is one that a Cluster uses.
 type Certificate struct {
 	Secret string `json:"secret"`
-	// For is what it is used for, in words.
+	// For describes its purpose.
 	For     string    `json:"for"`
 	Expires time.Time `json:"expires"`
 
@@ -23,12 +23,12 @@ type Certificate struct {
 	userProvided bool
 }
 
-// Certificates are all that a Cluster uses, by what its status says; the next to expire first.
+// Certificates are those that a Cluster uses according to its status, sorted by expiry.
 type Certificates struct {
 	Namespace    string        `json:"namespace"`
 	Cluster      string        `json:"cluster"`
 	Certificates []Certificate `json:"certificates"`
-	// Problem is what the Cluster says of them when not all is well; empty else.
+	// Problem is the problem that the Cluster reports about them; empty if there is none.
 	Problem string `json:"problem"`
 }
 
@@ -88,7 +88,7 @@ func purpose(c *api.Cluster, secret string) string {
 	return "a new or removed instance"
 }
 
-// yours is the field by which a Secret is the user's; empty for one that is issued.
+// yours is the spec field that names a user-provided Secret; empty for an issued one.
 func yours(c *api.Cluster, secret string) string {
 	s := c.Spec.Certificates
 	if s == nil {
@@ -108,7 +108,7 @@ func yours(c *api.Cluster, secret string) string {
 	return ""
 }
 
-// Text is for a person.
+// Text formats the certificates for the terminal.
 func (s Certificates) Text(on Screen) string {
 	if len(s.Certificates) == 0 {
 		return on.Fit(join("No certificates yet", s.Problem) + "\n")
@@ -123,7 +123,7 @@ func (s Certificates) Text(on Screen) string {
 	return on.Fit(b.String())
 }
 
-// outlook is who sees to it that they do not expire, or what is wrong.
+// outlook describes how the certificates are renewed, or what is wrong.
 func (s Certificates) outlook(now time.Time) string {
 	isYours := func(c Certificate) bool { return c.userProvided }
 	first := s.Certificates[0]
@@ -140,7 +140,7 @@ func (s Certificates) outlook(now time.Time) string {
 	return "cert-manager renews them before they expire."
 }
 
-// left is how long it is until an end.
+// left is the time until an expiry.
 func left(end, now time.Time) string {
 	if !end.After(now) {
 		return "EXPIRED"
@@ -148,7 +148,7 @@ func left(end, now time.Time) string {
 	return age(end.Sub(now))
 }
 
-// certificatesText is one line of the status: the next end.
+// certificatesText is the status line with the next expiry.
 func (s Status) certificatesText(row rowFunc, now time.Time) {
 	if len(s.Certificates) == 0 {
 		row("TLS", "no certificates yet")

@@ -1,7 +1,6 @@
-// Package view turns what the API server knows of a Cluster into what a person
-// reads. It is pure: objects and the present time in, a value or a text out.
+// Package view formats a Cluster's state for the user. It is pure: it takes objects and the current time, and returns a
+// value or a text.
 //
-// What must stay true: what is not known is shown as unknown, never as good. A
-// part that could not be read (a missing permission) degrades that part alone,
-// and says so.
+// Invariant: an unknown value is shown as unknown, never as healthy. A part that could not be read, as with a missing
+// permission, degrades only that part, and the output says so.
 package view

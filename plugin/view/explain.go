@@ -20,7 +20,7 @@ type Explained struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Text is the explanation for a person. It tells no ages but those in the snapshot.
+// Text formats the explanation for the terminal. It shows only the ages in the snapshot.
 func (e Explained) Text(on Screen) string {
 	var b strings.Builder
 	e.headText(&b)
@@ -109,7 +109,7 @@ func (e Explained) outcomeText(b *strings.Builder, o explain.Outcome, on Screen)
 	}
 }
 
-// rows are a list under one label; an empty one is said to be empty.
+// rows prints a list under one label, and marks an empty list as such.
 func rows(row func(label, text string), label string, list []string) {
 	if len(list) == 0 {
 		list = []string{"none"}
@@ -145,7 +145,7 @@ func (e Explained) electionText(b *strings.Builder, held *api.Election, on Scree
 		if c.Instance == held.Winner {
 			verdict = "elected"
 		}
-		missing := "-" // of one that was not read nobody knows
+		missing := "-" // unknown for an instance that was not read
 		if c.Missing != nil {
 			missing = fmt.Sprint(*c.Missing)
 		}

@@ -9,18 +9,18 @@ import (
 	"cnmsql.co/operator/controllers/topology/explain"
 )
 
-// Failover is the part of an explanation that says what would follow if the primary died now.
+// Failover is the part of an explanation that predicts what happens if the primary dies now.
 type Failover struct {
 	Cluster string `json:"cluster"`
 	Primary string `json:"primary"`
-	// Steps are what would follow, in the order in which it would come.
+	// Steps are the predicted decisions, in order.
 	Steps []explain.Step `json:"steps"`
 	Notes []string       `json:"notes,omitempty"`
 
 	whole Explained
 }
 
-// NewFailover picks it out of an explanation. Where there is no answer it is an error.
+// NewFailover extracts it from an explanation. It returns an error if there is no prediction.
 func NewFailover(e Explained) (Failover, error) {
 	f := Failover{Cluster: e.Cluster, Primary: e.Primary, Steps: e.Failover, Notes: e.Notes, whole: e}
 	switch {
@@ -34,7 +34,7 @@ func NewFailover(e Explained) (Failover, error) {
 	return f, nil
 }
 
-// Text is the answer for a person.
+// Text formats the prediction for the terminal.
 func (f Failover) Text(on Screen) string {
 	var b strings.Builder
 	f.whole.headText(&b)

@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// fit breaks lines that are longer than a terminal is wide between words, and begins what is left under the last column of
-// the line. What has no place to break stays as it is. 0 is any width.
+// fit wraps lines that exceed the terminal's width between words, and indents the rest to the line's last column. A
+// line without a break point stays unchanged. A width of 0 is unlimited.
 func fit(text string, width int) string {
 	if width <= 0 {
 		return text
@@ -39,7 +39,7 @@ func fitLine(line string, width int) string {
 	return strings.Join(append(out, line), "\n")
 }
 
-// breakAt is the last space within the width, behind what a continued line begins with; -1 for none.
+// breakAt is the last space within the width, after the indent of a continued line; -1 for none.
 func breakAt(line string, width int, continued bool, hang string) int {
 	least := utf8.RuneCountInString(hang)
 	if !continued {

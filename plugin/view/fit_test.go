@@ -28,7 +28,7 @@ short
 	}
 }
 
-// Whatever the text and the width: no word is lost, and what is too long has no place to break.
+// For any text and width, no word is lost, and a line that is too long has no break point.
 func FuzzFit(f *testing.F) {
 	f.Add("a  b c d\n  e", 3)
 	f.Add("   ─ x  ✗ 日本 語\n\n", 1)

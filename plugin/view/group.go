@@ -55,7 +55,7 @@ func waitingRestart(c *api.Cluster) *api.GroupRestart {
 	return g.Restart.DeepCopy()
 }
 
-// Text is the group for a person.
+// Text formats the group for the terminal.
 func (g GroupStatus) Text(on Screen) string {
 	var b strings.Builder
 	head := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Screen is what a text is written for.
+// Screen describes the output that a text is formatted for.
 type Screen struct {
-	// Now is what ages are counted to.
+	// Now is the reference time for ages.
 	Now time.Time
-	// Width is how many columns there are; 0 for as many as it takes.
+	// Width is the number of columns; 0 for unlimited.
 	Width int
-	// ASCII tells that it shows no other characters.
+	// ASCII is true if the screen can show only ASCII.
 	ASCII bool
 }
 
-// ascii is what stands for the characters that we draw with. Those that stand in the middle of a row are as wide as what they replace.
+// ascii replaces the drawing characters. A replacement in the middle of a row has the width of the original.
 var ascii = strings.NewReplacer("├─", "|-", "└─", "`-", "✗", "!", "✓", " ", "·", "-", "→", "->", "…", "...")
 
-// Fit makes a text one that the screen can show.
+// Fit adapts a text to the screen.
 func (s Screen) Fit(text string) string {
 	if s.ASCII {
 		text = ascii.Replace(text)

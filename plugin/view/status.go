@@ -6,8 +6,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Status is everything that `kubectl cnmsql status` tells; its JSON is for programs. A nil pointer and the
-// word "unknown" both say that it could not be found out.
+// Status is everything that `kubectl cnmsql status` shows. Its JSON form is for programs. A nil pointer and the word
+// "unknown" both mean that a value could not be determined.
 type Status struct {
 	Namespace string `json:"namespace"`
 	Cluster   string `json:"cluster"`
@@ -16,11 +16,11 @@ type Status struct {
 	// Phase is the state in one word, Reason in a sentence.
 	Phase  string `json:"phase"`
 	Reason string `json:"reason"`
-	// Next is what lets the Cluster go on while nobody is being promoted and something is waited for; empty when nothing is.
+	// Next is the remedy while the Cluster is waiting and no instance is being promoted; empty otherwise.
 	Next string `json:"next"`
-	// Election is why nobody is being promoted; nil when that is not for want of a candidate.
+	// Election is why no instance is being promoted; nil unless the cause is the lack of a candidate.
 	Election *api.Election `json:"election"`
-	// UpToDate is false while the status does not speak of the present specification yet.
+	// UpToDate is false while the status does not reflect the current spec yet.
 	UpToDate bool `json:"upToDate"`
 
 	Primary    Primary     `json:"primary"`
@@ -29,7 +29,7 @@ type Status struct {
 	SemiSync   *SemiSync   `json:"semiSync"`
 	// Group is absent unless the Cluster uses Group Replication, which has neither a lease nor semi-sync.
 	Group *GroupStatus `json:"group,omitempty"`
-	// Brake is until when, and why, an automatic failover would be held back; empty when it would not.
+	// Brake describes until when and why the failover cooldown blocks an automatic failover; empty if it does not.
 	Brake string `json:"brake"`
 	// Certificates are those that the Cluster uses, the next to expire first.
 	Certificates []Certificate `json:"certificates"`
@@ -52,13 +52,13 @@ type Status struct {
 	Notes []string `json:"notes"`
 }
 
-// Primary is who holds the role.
+// Primary describes the current primary.
 type Primary struct {
 	// Instance is empty while there is none.
 	Instance   string     `json:"instance"`
 	Since      *time.Time `json:"since"`
 	Generation int64      `json:"generation"`
-	// Why it became the primary, in words.
+	// Why describes how it became the primary.
 	Why string `json:"why"`
 	// FailingSince is when it was first seen to have failed; nil while it has not.
 	FailingSince *time.Time `json:"failingSince"`
@@ -66,7 +66,7 @@ type Primary struct {
 	Asked string `json:"asked"`
 }
 
-// Transition is a change of primary under way.
+// Transition is a change of primary in progress.
 type Transition struct {
 	Kind       string     `json:"kind"`
 	From       string     `json:"from"`
@@ -77,14 +77,14 @@ type Transition struct {
 	Why        string     `json:"why"`
 }
 
-// Lease is who holds the primary lease.
+// Lease describes the holder of the primary lease.
 type Lease struct {
 	// Holder is an instance; empty when the lease is free or not known.
 	Holder string     `json:"holder"`
 	Since  *time.Time `json:"since"`
 	// Known is false while the operator has not seen the lease.
 	Known bool `json:"known"`
-	// FormerPod tells that the holder is not the instance's present Pod.
+	// FormerPod is true if the holder is not the instance's current Pod.
 	FormerPod bool `json:"formerPod"`
 }
 
@@ -122,12 +122,12 @@ type Instance struct {
 	LagMillis *int64 `json:"lagMillis"`
 	// Executed is its recorded set.
 	Executed string `json:"executed"`
-	// Acknowledges tells that commits wait for it.
+	// Acknowledges is true if it acknowledges commits.
 	Acknowledges bool       `json:"acknowledges"`
 	Node         string     `json:"node"`
 	Created      *time.Time `json:"created"`
 	Restarts     int32      `json:"restarts"`
-	// Trouble is what is wrong with it, in words.
+	// Trouble describes its problems.
 	Trouble []string `json:"trouble"`
 }
 
@@ -138,7 +138,7 @@ type Condition struct {
 	Reason  string    `json:"reason"`
 	Message string    `json:"message"`
 	Since   time.Time `json:"since"`
-	// Good tells that this is how it should be.
+	// Good is true if this is the desired state.
 	Good bool `json:"good"`
 	// Expected is true when it is not Good only because of progress or hibernation.
 	Expected bool `json:"expected"`

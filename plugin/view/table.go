@@ -8,22 +8,22 @@ import (
 	"unicode/utf8"
 )
 
-// table is rows under a head. Where a screen is too narrow for them columns are left out, since rows that are broken cannot be read.
+// table is rows under a header. On a narrow screen it drops columns, because wrapped rows are unreadable.
 type table struct {
 	indent string
 	head   []string
 	rows   [][]string
-	// spare are the columns that one can do without, the first to go first.
+	// spare are the optional columns, in the order in which they are dropped.
 	spare []string
 	// omit are the columns that do not apply, and are left out without a note.
 	omit []string
-	// prose is how much room the last column needs at least, if it is text that may be broken; 0 for all of it.
+	// prose is the minimum width of the last column if its text may be wrapped; 0 for its full width.
 	prose int
 }
 
 func (t *table) row(cells ...string) { t.rows = append(t.rows, cells) }
 
-// write adds it to a text, and says what there was no room for.
+// write appends the table to a text, and notes the dropped columns.
 func (t *table) write(b *strings.Builder, width int) {
 	var without []string
 	for _, column := range t.spare {
@@ -50,9 +50,9 @@ func (t *table) write(b *strings.Builder, width int) {
 	}
 }
 
-// width is how many columns of the screen it takes without some of its own.
+// width is the table's width on the screen without the given columns.
 func (t *table) width(without []string) int {
-	sum := len(t.indent) - 2 // none follows the last
+	sum := len(t.indent) - 2 // no gap follows the last column
 	for n, name := range t.head {
 		if slices.Contains(without, name) || slices.Contains(t.omit, name) {
 			continue

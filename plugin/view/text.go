@@ -13,7 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Text is the status for a person.
+// Text formats the status for the terminal.
 func (s Status) Text(on Screen) string {
 	var b strings.Builder
 	head := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -48,7 +48,7 @@ func (s Status) Text(on Screen) string {
 
 type rowFunc func(label, format string, args ...any)
 
-// operatorRuns is how to see whether there is anybody who looks after Clusters.
+// operatorRuns is the hint for checking that the operator is running.
 const operatorRuns = "check that the operator is running (kubectl get pods -A -l app.kubernetes.io/name=cnmsql) and watches this namespace (WATCH_NAMESPACE)"
 
 func (s Status) stateText(row rowFunc) {
@@ -58,7 +58,7 @@ func (s Status) stateText(row rowFunc) {
 	}
 	row("State", "%s", join(s.Phase, reason))
 	switch {
-	case s.Phase == unknown: // which says it already
+	case s.Phase == unknown: // the phase already shows that
 	case !s.UpToDate:
 		row("", "the operator has not processed the latest spec change yet")
 	case s.Phase == string(api.PhaseReady) && s.Ready != nil && *s.Ready < s.Wanted:
@@ -71,7 +71,7 @@ func (s Status) stateText(row rowFunc) {
 	}
 }
 
-// writable reports whether clients are led to a primary whose commits get through, as far as is known.
+// writable reports whether -rw routes to a primary whose commits complete, as far as is known.
 func (s Status) writable() bool {
 	serves := func(i Instance) bool {
 		return i.Name == s.Primary.Instance && i.Role == api.RolePrimary && i.Ready != nil && *i.Ready
@@ -187,7 +187,7 @@ func (s Status) activeSemiSync() string {
 	return fmt.Sprintf("each commit waits for %d of: %s", y.WaitFor, ackers)
 }
 
-// electionText tells why nobody is being promoted.
+// electionText explains why no instance is being promoted.
 func (s Status) electionText(b *strings.Builder, now time.Time) {
 	e := s.Election
 	if e == nil {
@@ -264,7 +264,7 @@ func (s Status) troublesText(b *strings.Builder) {
 	}
 }
 
-// tree is the primary first, then who follows it, then the others.
+// tree orders the instances: the primary, then its replicas, then the others.
 func (s Status) tree() []Instance {
 	rank := func(i Instance) int {
 		switch {
@@ -280,7 +280,7 @@ func (s Status) tree() []Instance {
 	return out
 }
 
-// branch is what stands before the name of a replica that follows the primary.
+// branch is the tree prefix of a replica of the primary.
 func (s Status) branch(n int, tree []Instance) string {
 	follows := func(n int) bool { return n < len(tree) && tree[n].Source != "" && tree[n].Source == s.Primary.Instance }
 	switch {
@@ -321,7 +321,7 @@ func (s Status) podText(i Instance) string {
 	return i.Pod
 }
 
-// conditionsText tells of each condition that is not as it should be, or says what is under way, and names the others.
+// conditionsText describes each condition that is unhealthy or in progress, and only names the others.
 func (s Status) conditionsText(b *strings.Builder, now time.Time) {
 	fmt.Fprint(b, "\nConditions\n")
 	if len(s.Conditions) == 0 {

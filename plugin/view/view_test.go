@@ -138,7 +138,8 @@ func afterFence() Input {
 	return in
 }
 
-// reinitialising is a replica whose data go, one that waits for that, and one that is too far behind.
+// reinitialising has one replica whose data is being discarded, one that waits for that, and one that is too far
+// behind.
 func reinitialising() Input {
 	in := healthy()
 	st := &in.Cluster.Status
@@ -163,7 +164,7 @@ func reinitialising() Input {
 	return in
 }
 
-// notReplicating is a replica whose rows were not those of the primary.
+// notReplicating has a replica whose rows differed from the primary's.
 func notReplicating() Input {
 	in := healthy()
 	st := &in.Cluster.Status
@@ -190,7 +191,7 @@ func podsForbidden() Input {
 	return in
 }
 
-// decided is the Cluster after the operator has looked at one of the snapshots by which its rules are tested.
+// decided is the Cluster after the operator's decision on one of the snapshots that test its rules.
 func decided(t *testing.T, name string) Input {
 	t.Helper()
 	s := loadSnapshot(t, name)
@@ -212,7 +213,7 @@ func decided(t *testing.T, name string) Input {
 	return in
 }
 
-// many are nine instances with names as long as they come, on nodes whose names are longer.
+// many has nine instances with names of the maximum length, on nodes with even longer names.
 func many() Input {
 	in := healthy()
 	c := in.Cluster

@@ -43,7 +43,7 @@ func validation(scheme *runtime.Scheme) *admission.Webhook {
 	return w.WithRecoverPanic(true)
 }
 
-// validator refuses what cannot be carried out.
+// validator refuses invalid Clusters.
 type validator struct{}
 
 // ValidateCreate implements admission.Validator.
@@ -54,8 +54,8 @@ func (validator) ValidateCreate(_ context.Context, c *api.Cluster) (admission.Wa
 	return validate.Advice(c), nil
 }
 
-// ValidateUpdate implements admission.Validator. What was wrong before, and was stored while nobody could be asked, is no
-// reason to refuse what mends something else: it is a warning.
+// ValidateUpdate implements admission.Validator. An existing error, stored while the webhook was unavailable, is only a
+// warning, so that it does not block a fix to something else.
 func (validator) ValidateUpdate(_ context.Context, before, after *api.Cluster) (admission.Warnings, error) {
 	if after.DeletionTimestamp != nil {
 		return nil, nil
@@ -68,7 +68,7 @@ func (validator) ValidateUpdate(_ context.Context, before, after *api.Cluster) (
 	return warnings, invalid("Cluster", after.Name, refused)
 }
 
-// ValidateDelete implements admission.Validator: deletion is never held up, and never asked about.
+// ValidateDelete implements admission.Validator. Deletion is always allowed, and the webhook is not called for it.
 func (validator) ValidateDelete(context.Context, *api.Cluster) (admission.Warnings, error) {
 	return nil, nil
 }

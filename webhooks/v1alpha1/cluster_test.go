@@ -42,7 +42,7 @@ func parameter(key, value string) func(*api.Cluster) {
 	return func(c *api.Cluster) { c.Spec.MySQL.Parameters = map[string]string{key: value} }
 }
 
-// ask sends what the API server sends, through the handlers as they are served.
+// ask sends an admission request through the handlers as they are served.
 func ask(t *testing.T, webhook *admission.Webhook, before, after *api.Cluster) admissionv1.AdmissionResponse {
 	t.Helper()
 	raw := func(c *api.Cluster) []byte {
@@ -145,7 +145,7 @@ func TestDefaultsAreStoredOnceAndChangeNothingThatIsStored(t *testing.T) {
 	webhook := defaults()
 	made := cluster()
 	made.DefaultStored(nil)
-	earlier := made.DeepCopy() // of a version with another default
+	earlier := made.DeepCopy() // stored by a version with another default
 	earlier.Spec.ImageName = "mysql:9.6"
 	for _, tc := range []struct {
 		name          string
@@ -181,7 +181,8 @@ func TestDefaultsAreNeverNull(t *testing.T) {
 	}
 }
 
-// What is no Cluster is left to the schema where that comes later, and else refused in words for who wrote it.
+// The mutating webhook leaves an undecodable Cluster to the schema, which runs after it. The validating webhook refuses
+// it and names the field.
 func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
 	raw, err := json.Marshal(cluster())
 	if err != nil {

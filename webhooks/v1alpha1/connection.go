@@ -2,12 +2,11 @@ package v1alpha1
 
 import "net/http"
 
-// oneRequestEach ends each connection with its first answer.
+// oneRequestEach closes each connection after its first response.
 //
-// An API server that keeps a connection sends its next request to the operator at the other end, even when the Service has
-// long led to another one, and does not send again what an ending operator's closing of the connection cut short: the person
-// who changed a Cluster is told of a webhook that failed. A new connection per request costs a TLS handshake, some
-// milliseconds for a specification that changes now and then, and follows the Service.
+// An API server that reuses a connection keeps sending to the same operator Pod, even after the Service has moved to
+// another. It also does not retry a request that a stopping operator cuts off, so the user sees a failed webhook. A new
+// connection per request follows the Service. It costs a TLS handshake, a few milliseconds per spec change.
 func oneRequestEach(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")

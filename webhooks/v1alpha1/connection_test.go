@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// An operator that ends must not cut short what an API server is sending: it never has a connection to send it on.
+// A stopping operator must not cut off a request, so the API server never has an open connection to reuse.
 func TestAConnectionEndsWithItsAnswer(t *testing.T) {
 	hooks := webhook.NewServer(webhook.Options{})
 	register(hooks, scheme(t), twoClusters())

@@ -19,14 +19,14 @@ func (r readable[T]) Handle(ctx context.Context, request admission.Request) admi
 	if err := json.Unmarshal(request.Object.Raw, new(T)); err != nil && len(request.Object.Raw) > 0 {
 		return admission.Denied(unreadable(err).Error())
 	}
-	// What is stored may be none either, if it was stored past everybody: it is to be replaced.
+	// The stored object may be undecodable too, if it bypassed all validation. It must remain replaceable.
 	if request.Operation == admissionv1.Update && json.Unmarshal(request.OldObject.Raw, new(T)) != nil {
 		request.Operation, request.OldObject.Raw = admissionv1.Create, nil
 	}
 	return r.Handler.Handle(ctx, request)
 }
 
-// unreadable names the field that cannot be read.
+// unreadable names the field that cannot be decoded.
 func unreadable(err error) *field.Error {
 	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
 		return field.Invalid(field.NewPath(wrong.Field), wrong.Value, fmt.Sprintf("is not a valid %s", wrong.Type))

@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// advice are the looks for what can be carried out and is seldom meant. Each returns a field, what will come of it and what to
-// do; nothing when there is nothing to say.
+// advice are the checks for valid settings that are rarely intended. Each returns the field, the consequence and the
+// remedy, or "".
 var advice = []func(*api.Cluster) string{
 	unacknowledged,
 	everyReplicaNeeded,
@@ -44,8 +44,8 @@ var advice = []func(*api.Cluster) string{
 	insecureBackupStore,
 }
 
-// Advice returns what a Cluster that can be carried out will surprise its user with. It is said when the Cluster is written, and
-// keeps nobody from anything.
+// Advice returns warnings about the surprising settings of a valid Cluster. They are shown when the Cluster is written,
+// and block nothing.
 func Advice(c *api.Cluster) []string {
 	c = c.DeepCopy()
 	c.Default()
@@ -58,7 +58,7 @@ func Advice(c *api.Cluster) []string {
 	return all
 }
 
-// NewAdvice returns what a change gives reason to say.
+// NewAdvice returns the warnings that a change introduces.
 func NewAdvice(before, after *api.Cluster) []string {
 	known := Advice(before)
 	all := slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
@@ -80,7 +80,7 @@ func everyReplicaNeeded(c *api.Cluster) string {
 	}
 	if s := c.Spec.MySQL.SemiSync; s.DataDurability != api.DurabilityRequired {
 		if c.Spec.Instances > 2 {
-			return "" // commits wait for those that are there
+			return "" // commits wait only for the available replicas
 		}
 		atMost := ""
 		if s.TimeoutMillis < api.DefaultSemiSyncTimeout {
@@ -103,7 +103,7 @@ func sharedNode(c *api.Cluster) string {
 	return "spec.affinity.enablePodAntiAffinity: is false, so instances may share a node and fail together"
 }
 
-// moreThanTheLimit: the kernel ends a server that uses its buffer pool.
+// moreThanTheLimit warns that a server is OOM-killed once it fills its buffer pool.
 func moreThanTheLimit(c *api.Cluster) string {
 	limit := c.Spec.Resources.Limits.Memory()
 	key, bytes := mycnf.Size(c.Spec.MySQL.Parameters, "innodb_buffer_pool_size")
@@ -114,7 +114,7 @@ func moreThanTheLimit(c *api.Cluster) string {
 		"OOM-killed. Remove the parameter to size it from the limit", key, c.Spec.MySQL.Parameters[key], limit)
 }
 
-// tooLittleMemory: the kernel ends a server before it is up.
+// tooLittleMemory warns that a server is OOM-killed during startup.
 func tooLittleMemory(c *api.Cluster) string {
 	limit := c.Spec.Resources.Limits.Memory()
 	smaller := func(key string) bool {
@@ -128,7 +128,7 @@ func tooLittleMemory(c *api.Cluster) string {
 		"or reduce its memory use with performance_schema_* parameters", limit, least>>20)
 }
 
-// smallPackets: a client may write what no replica takes; 64M unless the user says otherwise.
+// smallPackets warns that a client may write a packet that no replica accepts. max_allowed_packet defaults to 64M.
 func smallPackets(c *api.Cluster) string {
 	_, written := mycnf.Size(c.Spec.MySQL.Parameters, "max_allowed_packet")
 	key, taken := mycnf.Size(c.Spec.MySQL.Parameters, "replica_max_allowed_packet")
@@ -140,7 +140,7 @@ func smallPackets(c *api.Cluster) string {
 		key, c.Spec.MySQL.Parameters[key])
 }
 
-// smallVolume: a server fills its volume before anybody writes to it.
+// smallVolume warns that a new server fills its volume before any client writes.
 func smallVolume(c *api.Cluster) string {
 	if size := c.Spec.Storage.Size; size.Cmp(resource.MustParse("512Mi")) < 0 {
 		return fmt.Sprintf("spec.storage.size: a new server takes about 190Mi, and %s will soon be full. Use 1Gi or more", &size)
@@ -148,7 +148,8 @@ func smallVolume(c *api.Cluster) string {
 	return ""
 }
 
-// unknownOptions: the server will not start, unless it is of another series that has them. Percona Server has many more.
+// unknownOptions warns that the server will not start, unless it is of another series that has these options. It skips
+// Percona Server, which has many more.
 func unknownOptions(c *api.Cluster) string {
 	if strings.Contains(c.WantedImage(), "percona") {
 		return ""
@@ -167,8 +168,8 @@ func unknownOptions(c *api.Cluster) string {
 		"option; prefix options of plugins and components with loose_"
 }
 
-// nobodyToRunAs: the container must not run as root, which mysqld refuses as well, and an image that names no user, or a user by name,
-// comes to that.
+// nobodyToRunAs warns about a missing runAsUser. The container must not run as root, which mysqld also refuses. It is
+// rejected if the image sets no user, or sets one by name.
 func nobodyToRunAs(c *api.Cluster) string {
 	pod, container := c.Spec.PodSecurityContext, c.Spec.SecurityContext
 	if pod == nil || pod.RunAsUser != nil || container != nil && container.RunAsUser != nil {

@@ -15,7 +15,7 @@ func TestWhatIsSeldomMeantIsSaidOnce(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*api.ClusterSpec)
-		field  string // that the advice begins with; none when empty
+		field  string // the prefix of the warning; empty for no warning
 	}{
 		{"nothing is wrong", func(*api.ClusterSpec) {}, ""},
 		{"a single instance", func(s *api.ClusterSpec) { s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 1, 0, nil }, ""},

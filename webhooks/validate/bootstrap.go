@@ -26,7 +26,8 @@ var (
 		geostd8 greek hebrew hp8 keybcs2 koi8r koi8u latin1 latin2 latin5 latin7 macce macroman sjis swe7 tis620 ucs2 ujis utf16 utf16le utf32 utf8mb3 utf8mb4`)
 )
 
-// bootstrap is judged as long as it may be used. Afterwards nobody could correct what a later version finds in it.
+// bootstrap is validated only until the Cluster is established. After that it is immutable, so the user could not fix
+// an error that a later version finds.
 func bootstrap(c *api.Cluster) field.ErrorList {
 	if c.Established() {
 		return nil
@@ -47,7 +48,7 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 		errs = append(errs, field.Invalid(path.Child("owner"), initdb.Owner, "is reserved by MySQL or the operator: use another name"))
 	}
 	if initdb.Owner == "" && (initdb.Secret == nil || initdb.Secret.Name == "") {
-		// The owner is called like the database.
+		// The owner defaults to the database's name.
 		if utf8.RuneCountInString(initdb.Database) > maxUserName {
 			errs = append(errs, field.Required(path.Child("owner"), fmt.Sprintf(
 				"the owner defaults to the database name, which is longer than the %d characters allowed for an account: set owner", maxUserName)))
@@ -65,14 +66,15 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 	return append(errs, characters(path, initdb.CharacterSet, initdb.Collation)...)
 }
 
-// characters: what there is not keeps the database from being made, and the data would be initialised again without end.
+// characters refuses an unknown character set or collation. Creating the database would fail, and initialization would
+// repeat forever.
 func characters(path *field.Path, set, collation string) field.ErrorList {
 	var errs field.ErrorList
 	if set != "" && !slices.Contains(characterSets, charset(set)) {
 		errs = append(errs, field.Invalid(path.Child("characterSet"), set, "is not a MySQL character set: use one such as "+
 			"utf8mb4, or remove it"))
 	}
-	of, kind, _ := strings.Cut(collation, "_") // it begins with its character set
+	of, kind, _ := strings.Cut(collation, "_") // a collation's name begins with its character set
 	switch {
 	case collation == "":
 	case !slices.Contains(characterSets, charset(of)) || kind == "" && charset(of) != "binary":
@@ -85,7 +87,7 @@ func characters(path *field.Path, set, collation string) field.ErrorList {
 	return errs
 }
 
-// charset is how a server calls a character set. utf8 is an older name of utf8mb3.
+// charset returns the server's name for a character set. utf8 is an older name of utf8mb3.
 func charset(name string) string {
 	if name = strings.ToLower(name); name == "utf8" {
 		return "utf8mb3"
@@ -106,7 +108,7 @@ func name(path *field.Path, value string, most int) field.ErrorList {
 	return errs
 }
 
-// bootstrapChange: what was used once is not used again, and a change would look as if it were.
+// bootstrapChange refuses a change after initialization: it would have no effect, but would look as if it had.
 func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 	if before.Established() && (before.Recovery() != nil || after.Recovery() != nil) {
 		return recoveryChange(before, after)
@@ -117,8 +119,8 @@ func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 	return nil
 }
 
-// Unfollowed returns what a change looks like and does not do, because it was done when the first instance was initialised, and how
-// to do it. It is not refused: a specification has to be able to say what a person did by himself.
+// Unfollowed warns about changes that have no effect because they apply only when the first instance is initialized,
+// and explains how to make them. They are not refused, so that the spec can reflect what the user did by hand.
 func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
@@ -126,7 +128,7 @@ func Unfollowed(before, after *api.Cluster) []string {
 	return append(repeatedRecovery(before, after), removedExtensions(before, after)...)
 }
 
-// passwords are the Secrets with passwords that the operator makes, and whose these are.
+// passwords maps the password Secrets that the operator generates to their accounts.
 func passwords(c *api.Cluster) map[string]string {
 	return map[string]string{
 		c.Name + "-app": "the application", c.Name + "-root": "root",
@@ -134,7 +136,8 @@ func passwords(c *api.Cluster) map[string]string {
 	}
 }
 
-// secrets: one Secret cannot hold the password of two accounts unless both are meant to have the same.
+// secrets refuses a password Secret that belongs to another account, which would give both the same password, or that
+// holds a certificate.
 func secrets(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	own := passwords(c)

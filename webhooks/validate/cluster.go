@@ -10,18 +10,18 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// dangers are the checks of what would endanger data that there are: another kind of server on them, or a second one that
-// writes. By what they find no instance gets a Pod, even where it had one.
+// dangers are the checks for errors that would endanger existing data: another kind of server on it, or a second
+// writer. With such an error no instance gets a Pod, even one that had one.
 var dangers = []func(*api.Cluster) field.ErrorList{
 	flavorAndMode,
 	groupFlavor,
 	primaryLease,
 }
 
-// demands are all others. What they find is refused when it is written, and nothing new is made by it. An instance that has
-// data is made again all the same: a later version may demand more than the one that took the specification, and is not to
-// keep down what ran before. What no Pod can be made from the API server refuses by itself, with which no server starts its
-// manager.
+// demands are all other checks. Admission refuses their errors, and nothing new is created from such a spec. An
+// instance with data is still recreated: a later version may be stricter than the one that admitted the spec, and must
+// not keep a working instance down. The API server itself rejects an invalid Pod, and the instance manager a
+// configuration that no server starts with.
 var demands = []func(*api.Cluster) field.ErrorList{
 	clusterName,
 	instanceCount,
@@ -56,10 +56,10 @@ var demands = []func(*api.Cluster) field.ErrorList{
 	externalClusters,
 }
 
-// Cluster returns what is wrong with a Cluster, by itself; nothing when it can be carried out.
+// Cluster returns what is wrong with a Cluster by itself; nothing if it is valid.
 func Cluster(c *api.Cluster) field.ErrorList { return find(c, slices.Concat(dangers, demands)) }
 
-// Dangers returns of that what would endanger data that there are.
+// Dangers returns only the errors that would endanger existing data.
 func Dangers(c *api.Cluster) field.ErrorList { return find(c, dangers) }
 
 func find(c *api.Cluster, checks []func(*api.Cluster) field.ErrorList) field.ErrorList {
@@ -72,7 +72,7 @@ func find(c *api.Cluster, checks []func(*api.Cluster) field.ErrorList) field.Err
 	return errs
 }
 
-// changes are what an update must pass besides.
+// changes are the additional checks for an update.
 var changes = []func(before, after *api.Cluster) field.ErrorList{
 	immutable,
 	groupNameChange,
@@ -95,8 +95,8 @@ func Update(before, after *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// Change returns what is newly wrong with after, which refuses it, and what was as wrong with before: that was stored while
-// nobody could be asked, and is no reason to refuse what mends something else.
+// Change returns the errors that after introduces, which refuse it, and those that before already had. The latter were
+// stored while the webhook was unavailable, and must not block a fix to something else.
 func Change(before, after *api.Cluster) (refused, known field.ErrorList) {
 	stored := map[string]int{}
 	for _, e := range Cluster(before) {
@@ -113,7 +113,7 @@ func Change(before, after *api.Cluster) (refused, known field.ErrorList) {
 	return refused, known
 }
 
-// fault tells one thing that is wrong from another, wherever in a list or a file it stands and whatever is said of it.
+// fault identifies an error, regardless of its position in a list or file and of its message.
 func fault(e *field.Error) string {
 	return fmt.Sprintf("%s %s %s", e.Type, position.ReplaceAllString(e.Field, "[]"), line.ReplaceAllString(fmt.Sprint(e.BadValue), ".cnf"))
 }

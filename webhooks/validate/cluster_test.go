@@ -98,7 +98,7 @@ func additional(list ...api.ManagedService) *api.ManagedConfiguration {
 	return managed(api.ManagedServices{Additional: list})
 }
 
-// balancers are default Services behind a balancer, and one more that says spec of itself.
+// balancers are default Services of type LoadBalancer, and an additional one with the given spec.
 func balancers(how api.ServiceUpdateStrategy, spec api.ServiceTemplateSpec) *api.ManagedConfiguration {
 	m := additional(api.ManagedService{Name: "a", SelectorType: "ro", UpdateStrategy: how, ServiceTemplate: api.ServiceTemplate{Spec: spec}})
 	m.Services.Template = &api.ServiceTemplate{Spec: api.ServiceTemplateSpec{
@@ -250,7 +250,7 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 	}
 }
 
-// ready are Services behind a balancer of a class, all of them as they should be, one with a port of the nodes.
+// ready are reconciled LoadBalancer Services with a class, one of them with a node port.
 func ready(class string, port int32) func(*api.Cluster) {
 	return func(c *api.Cluster) {
 		c.Status.Conditions = []metav1.Condition{{Type: api.ConditionServicesReady, Status: metav1.ConditionTrue}}
@@ -317,7 +317,7 @@ func TestUpdateAllowsTheRest(t *testing.T) {
 	} {
 		after := before.DeepCopy()
 		change(&after.Spec)
-		after.Default() // the defaults of a later version are no change of the user's
+		after.Default() // a later version's defaults do not count as a change by the user
 		if errs := validate.Update(before, after); len(errs) > 0 {
 			t.Errorf("%s: %v", name, errs.ToAggregate())
 		}
@@ -341,7 +341,7 @@ func TestServicesChangeWhatTheyCan(t *testing.T) {
 	}
 }
 
-// The operator writes a status and an event whenever what it says of a Cluster has changed.
+// The operator writes the status and an event whenever the message changes.
 func TestTheSameFaultsAreAlwaysToldInTheSameWords(t *testing.T) {
 	wrong := &metav1.LabelSelector{MatchLabels: map[string]string{"a": "not ok!", "b": "not ok!", "c": "not ok!"}}
 	c := valid()
@@ -358,13 +358,13 @@ func TestTheSameFaultsAreAlwaysToldInTheSameWords(t *testing.T) {
 	}
 }
 
-// What counts is what the data are of: an image that nobody has started yet may be taken back.
+// The version of the data decides: an image that no server has started yet may be reverted.
 func TestAnImageIsRefusedWhoseServerDoesNotTakeTheData(t *testing.T) {
 	for _, tc := range []struct{ data, before, after, says string }{
 		{"9.7.1", "mysql:9.7", "mysql:8.4", "use 9.7.1 or newer"},
 		{"8.0.42", "mysql:8.0", "mysql:9.7", "upgrade to 8.4 first"},
 		{"9.7.1", "mysql:26.7", "mysql:9.7", ""},
-		{"9.7.1", "mysql:8.4", "mysql:8.4", ""}, // it was stored when nobody could be asked
+		{"9.7.1", "mysql:8.4", "mysql:8.4", ""}, // stored while the webhook was unavailable
 		{"9.7.1", "mysql:9.7", "registry.example.com/our-own:1", ""},
 		{"", "mysql:9.7", "mysql:8.4", ""},
 	} {
@@ -379,7 +379,7 @@ func TestAnImageIsRefusedWhoseServerDoesNotTakeTheData(t *testing.T) {
 	}
 }
 
-// A storage class that there is not, or a size that nobody has, is corrected like any other mistake.
+// A missing storage class or an unavailable size can be corrected like any other mistake.
 func TestStorageIsCorrectedAsLongAsThereAreNoData(t *testing.T) {
 	before := valid()
 	before.Spec.Storage.StorageClass = new("fsat")
@@ -390,7 +390,7 @@ func TestStorageIsCorrectedAsLongAsThereAreNoData(t *testing.T) {
 	}
 }
 
-// A parameter that went well with the image that there was does not with the next one: admission says so before a server does.
+// A parameter of the old image may not exist in the new one. Admission reports that before a server fails.
 func TestAnImageThatLacksAParameterIsRefusedWithIt(t *testing.T) {
 	before := valid()
 	before.Spec.ImageName, before.Spec.MySQL.Parameters = "mysql:8.0", map[string]string{"expire_logs_days": "7"}
@@ -403,13 +403,13 @@ func TestAnImageThatLacksAParameterIsRefusedWithIt(t *testing.T) {
 	if len(refused) != 1 || refused[0].Field != "spec.mysql.parameters[expire_logs_days]" {
 		t.Errorf("refused %v", refused)
 	}
-	after.Spec.ImageName = "registry.example.com/our-own:latest" // of which nothing is known
+	after.Spec.ImageName = "registry.example.com/our-own:latest" // an unknown version
 	if refused, _ := validate.Change(before, after); len(refused) > 0 {
 		t.Errorf("refused %v", refused)
 	}
 }
 
-// What was stored with a fault may be mended elsewhere, and one fault at a time; a further one is refused.
+// A Cluster that was stored invalid may be changed elsewhere, and fixed one error at a time. A new error is refused.
 func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 	names := func(names ...string) *api.Cluster {
 		c := valid()
@@ -454,7 +454,7 @@ func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 	}
 }
 
-// Whoever cannot change anything while the primary moves cannot undo what went wrong either.
+// The user must be able to undo a mistake during a primary change.
 func TestUpdateIsAllowedWhileThePrimaryMoves(t *testing.T) {
 	before := valid()
 	before.Status.CurrentPrimary, before.Status.TargetPrimary = "c1-1", "c1-2"

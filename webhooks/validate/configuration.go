@@ -28,7 +28,7 @@ func parameters(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// parametersChange: what the data of existing servers were initialised with.
+// parametersChange refuses changes to the parameters that the existing data was initialized with.
 func parametersChange(before, after *api.Cluster) field.ErrorList {
 	if !before.Established() {
 		return nil
@@ -61,7 +61,8 @@ func configFiles(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// target is the server that parameters are for, of the version that the image's name or the catalog series shows.
+// target is the server that the parameters apply to, with the version that the image's name or the catalog series
+// shows.
 func target(c *api.Cluster) mycnf.Target {
 	server, err := wantedServer(c)
 	if d := dialect(c); err != nil || server.Flavor != d.Flavor {
@@ -72,7 +73,7 @@ func target(c *api.Cluster) mycnf.Target {
 	}
 }
 
-// certificates: what would be issued by nobody, or trusted by nobody.
+// certificates refuses settings with which a certificate could not be issued or verified.
 func certificates(c *api.Cluster) field.ErrorList {
 	s := c.Spec.Certificates
 	if s == nil {
@@ -111,7 +112,8 @@ func certificates(c *api.Cluster) field.ErrorList {
 	return append(errs, altNames(path.Child("serverAltDNSNames"), s.ServerAltDNSNames)...)
 }
 
-// secretOfCertificate: a Secret that is issued for this Cluster is no user's, and would be lost with what issues it.
+// secretOfCertificate refuses a Secret that the operator manages for this Cluster. It is not the user's, and would be
+// deleted with its Certificate.
 func secretOfCertificate(c *api.Cluster, path *field.Path, name string) field.ErrorList {
 	if name == "" {
 		return field.ErrorList{field.Required(path, "name the Secret, or remove the field")}
@@ -130,7 +132,7 @@ func secretOfCertificate(c *api.Cluster, path *field.Path, name string) field.Er
 	return errs
 }
 
-// issued tells whether a Secret of that name holds a certificate that is issued for the Cluster, or what it trusts.
+// issued reports whether a Secret of that name holds a certificate issued for the Cluster, or its trust bundle.
 func issued(c *api.Cluster, secret string) bool {
 	for _, suffix := range []string{"-server-tls", "-mysql-tls"} {
 		if instance, cut := strings.CutSuffix(secret, suffix); cut {
@@ -179,7 +181,7 @@ func altNames(path *field.Path, names []string) field.ErrorList {
 	return errs
 }
 
-// inheritedMetadata may name what is the operator's: that is left out where objects are built.
+// inheritedMetadata allows the operator's own keys, because the object builders ignore them.
 func inheritedMetadata(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	if m := c.Spec.InheritedMetadata; m != nil {

@@ -10,7 +10,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// failoverPolicy: limits make sense, and preferences are instances of this Cluster, each once.
+// failoverPolicy checks that the limits are valid, and that the preferred instances belong to this Cluster and are
+// unique.
 func failoverPolicy(c *api.Cluster) field.ErrorList {
 	f := c.Spec.FailoverPolicy
 	path := spec.Child("failoverPolicy")

@@ -16,7 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// placement: what would make every Pod be refused, or go nowhere.
+// placement refuses settings with which every Pod would be rejected or unschedulable.
 func placement(c *api.Cluster) field.ErrorList {
 	path := spec.Child("affinity")
 	a := &c.Spec.Affinity
@@ -59,7 +59,7 @@ func toleration(path *field.Path, t *corev1.Toleration) field.ErrorList {
 			errs = append(errs, field.Invalid(path.Child("key"), t.Key, problem))
 		}
 	}
-	operators := []corev1.TolerationOperator{corev1.TolerationOpEqual, corev1.TolerationOpExists} // others are refused unless a feature is on that is off by default
+	operators := []corev1.TolerationOperator{corev1.TolerationOpEqual, corev1.TolerationOpExists} // the others need a feature gate that is off by default
 	switch {
 	case t.Operator != "" && !slices.Contains(operators, t.Operator):
 		errs = append(errs, field.NotSupported(path.Child("operator"), t.Operator, operators))
@@ -103,8 +103,8 @@ func spread(path *field.Path, s *corev1.TopologySpreadConstraint) field.ErrorLis
 		labelKeys(path.Child("matchLabelKeys"), s.MatchLabelKeys, s.LabelSelector, selected(s.LabelSelector)))
 }
 
-// affinity: which nodes, and beside which Pods. What cannot be read would make every Pod be refused, also that which is to follow
-// one that runs.
+// affinity checks the node and Pod affinity. An invalid term would make the API server reject every Pod, including the
+// replacement of a running one.
 func affinity(c *api.Cluster) field.ErrorList {
 	path, a := spec.Child("affinity"), &c.Spec.Affinity
 	var errs field.ErrorList
@@ -120,7 +120,7 @@ func affinity(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// How the kinds of terms are called in a manifest.
+// The field names of the two kinds of term.
 const (
 	required  = "requiredDuringSchedulingIgnoredDuringExecution"
 	preferred = "preferredDuringSchedulingIgnoredDuringExecution"
@@ -172,7 +172,8 @@ func neighbour(path *field.Path, t *corev1.PodAffinityTerm) field.ErrorList {
 		labelKeys(path.Child("mismatchLabelKeys"), t.MismatchLabelKeys, t.LabelSelector, nil))
 }
 
-// labelKeys: labels whose values are compared with the Pod's own. They complete a selector, and are named in one place.
+// labelKeys checks the keys whose values are compared with the Pod's own labels. They require a selector, and each may
+// appear in only one place.
 func labelKeys(path *field.Path, keys []string, s *metav1.LabelSelector, elsewhere []string) field.ErrorList {
 	if len(keys) > 0 && s == nil {
 		return field.ErrorList{field.Forbidden(path, "needs a labelSelector: add one, or remove this field")}
@@ -189,7 +190,7 @@ func labelKeys(path *field.Path, keys []string, s *metav1.LabelSelector, elsewhe
 	return errs
 }
 
-// selected are the labels that a selector looks at.
+// selected returns the label keys that a selector uses.
 func selected(s *metav1.LabelSelector) []string {
 	if s == nil {
 		return nil
@@ -208,7 +209,7 @@ func weight(path *field.Path, weight int32) field.ErrorList {
 	return nil
 }
 
-// fieldErrors are the single errors of a library that names fields itself.
+// fieldErrors unpacks the errors of a library that sets field paths itself.
 func fieldErrors(path *field.Path, err error) field.ErrorList {
 	var all field.ErrorList
 	if err == nil {

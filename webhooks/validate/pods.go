@@ -17,7 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// imageName is a reference to an image as registries know it: a host with a port, a path, a tag, a digest.
+// imageName matches an image reference: a host with a port, a path, a tag and a digest.
 var imageName = func() *regexp.Regexp {
 	const part = `[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*`
 	return regexp.MustCompile(`^((\[[0-9A-Fa-f:]+\]|[A-Za-z0-9][A-Za-z0-9.-]*)(:[0-9]+)?/)?` + part + `(/` + part + `)*(:\w[\w.-]{0,127})?(@[A-Za-z][A-Za-z0-9+._-]*:[0-9A-Fa-f]{32,})?$`)
@@ -44,7 +44,7 @@ func environment(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// reserved refuses a variable, or the beginning of some, that the operator or the server means something by.
+// reserved refuses a variable name or prefix that the operator or the server uses.
 func reserved(path *field.Path, name string) field.ErrorList {
 	if strings.HasPrefix(name, "CNMSQL_") || strings.HasPrefix(name, "MYSQL") {
 		return field.ErrorList{field.Invalid(path, name, "names that start with CNMSQL_ or MYSQL are reserved by the "+
@@ -53,7 +53,7 @@ func reserved(path *field.Path, name string) field.ErrorList {
 	return nil
 }
 
-// variables: a ConfigMap or a Secret each key of which becomes a variable.
+// variables checks an envFrom entry: a ConfigMap or a Secret whose keys become variables.
 func variables(path *field.Path, from *corev1.EnvFromSource) field.ErrorList {
 	errs := reserved(path.Child("prefix"), from.Prefix)
 	if from.Prefix != "" {
@@ -70,7 +70,7 @@ func variables(path *field.Path, from *corev1.EnvFromSource) field.ErrorList {
 	return append(errs, named(path.Child("secretRef", "name"), from.SecretRef.Name)...)
 }
 
-// source: where the value of a variable comes from.
+// source checks the source of a variable's value.
 func source(path *field.Path, e *corev1.EnvVar) field.ErrorList {
 	from := e.ValueFrom
 	if from == nil {
@@ -110,7 +110,7 @@ func keyOf(path *field.Path, name, key string) field.ErrorList {
 	return errs
 }
 
-// What of its own Pod a container can be told.
+// What the downward API exposes to a container.
 var (
 	podFields     = []string{"metadata.name", "metadata.namespace", "metadata.uid", "spec.nodeName", "spec.serviceAccountName", "status.hostIP", "status.hostIPs", "status.podIP", "status.podIPs"}
 	podAnnotation = regexp.MustCompile(`^metadata\.(labels|annotations)\['(.*)'\]$`)
@@ -145,17 +145,19 @@ func resourceOfPod(path *field.Path, r *corev1.ResourceFieldSelector) field.Erro
 	return nil
 }
 
-// selector: the library looks at labels in any order, and a message that changed with it would be written to the status each time.
+// selector validates a label selector in a stable order. The library's order is random, and a changing message would
+// cause a status write each time.
 func selector(path *field.Path, s *metav1.LabelSelector) field.ErrorList {
 	errs := metavalidation.ValidateLabelSelector(s, metavalidation.LabelSelectorValidationOptions{}, path)
 	slices.SortFunc(errs, func(a, b *field.Error) int { return strings.Compare(a.Error(), b.Error()) })
 	return errs
 }
 
-// smallest is what no volume and no memory is below: who writes less forgot the unit, or wrote m, which is a thousandth of a byte.
+// smallest is the lower bound for volumes and memory. A smaller value lacks the unit, or uses m, which is a thousandth
+// of a byte.
 var smallest = resource.MustParse("1Mi")
 
-// bytes refuses a number of bytes that is none.
+// bytes refuses an implausible number of bytes.
 func bytes(path *field.Path, q resource.Quantity) field.ErrorList {
 	if q.Sign() > 0 && q.Cmp(smallest) < 0 {
 		return field.ErrorList{field.Invalid(path, q.String(), fmt.Sprintf("is %d bytes: add a unit, such as 10Gi", q.Value()))}
@@ -163,7 +165,7 @@ func bytes(path *field.Path, q resource.Quantity) field.ErrorList {
 	return nil
 }
 
-// resources: what a container can ask for.
+// resources checks a container's requests and limits.
 func resources(c *api.Cluster) field.ErrorList {
 	return requirements(spec.Child("resources"), &c.Spec.Resources)
 }
@@ -205,7 +207,7 @@ func isHugePages(name corev1.ResourceName) bool {
 	return strings.HasPrefix(string(name), corev1.ResourceHugePagesPrefix)
 }
 
-// quantity: how much there can be of a resource. A name with a domain is a device's, which is not shared.
+// quantity checks the amount of a resource. A name with a domain is a device, which cannot be shared.
 func quantity(path *field.Path, name corev1.ResourceName, q resource.Quantity) field.ErrorList {
 	var errs field.ErrorList
 	if q.Sign() < 0 {
@@ -225,7 +227,7 @@ func quantity(path *field.Path, name corev1.ResourceName, q resource.Quantity) f
 	return errs
 }
 
-// resourceName: a name without a domain is Kubernetes' own.
+// resourceName checks a resource name. One without a domain must be built into Kubernetes.
 func resourceName(path *field.Path, name corev1.ResourceName) field.ErrorList {
 	own := []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory, corev1.ResourceEphemeralStorage}
 	if !strings.Contains(string(name), "/") && !slices.Contains(own, name) && !isHugePages(name) {

@@ -12,7 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// securityContexts: what the server does not run with, and what no Pod is made from.
+// securityContexts refuses settings with which the server cannot run or the API server rejects the Pod.
 func securityContexts(c *api.Cluster) field.ErrorList {
 	errs := rootUser(c)
 	if p := c.Spec.PodSecurityContext; p != nil {
@@ -29,12 +29,12 @@ func securityContexts(c *api.Cluster) field.ErrorList {
 	if s := c.Spec.SecurityContext; s != nil {
 		path := spec.Child("securityContext")
 		errs = slices.Concat(errs, process(path, s.RunAsUser, s.RunAsGroup, s.SeccompProfile, s.AppArmorProfile), escalation(path, s),
-			oneOf(path.Child("procMount"), s.ProcMount, corev1.DefaultProcMount)) // any other needs a user namespace, which the Pods have not
+			oneOf(path.Child("procMount"), s.ProcMount, corev1.DefaultProcMount)) // any other value needs a user namespace, which the Pods do not have
 	}
 	return errs
 }
 
-// sysctlName is how the API server has them, in dots or slashes.
+// sysctlName is the API server's pattern, with dots or slashes.
 var sysctlName = regexp.MustCompile(`^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$`)
 
 func sysctls(path *field.Path, list []corev1.Sysctl) field.ErrorList {
@@ -51,7 +51,7 @@ func sysctls(path *field.Path, list []corev1.Sysctl) field.ErrorList {
 	return errs
 }
 
-// rootUser: the container's security context wins over the Pod's.
+// rootUser refuses running as root. The container's security context overrides the Pod's.
 func rootUser(c *api.Cluster) field.ErrorList {
 	var user *int64
 	path := spec.Child("podSecurityContext", "runAsUser")
@@ -68,7 +68,7 @@ func rootUser(c *api.Cluster) field.ErrorList {
 		"images), or remove this field")}
 }
 
-// process is what both security contexts have.
+// process holds the fields that both security contexts have.
 func process(path *field.Path, user, group *int64, seccomp *corev1.SeccompProfile, appArmor *corev1.AppArmorProfile) field.ErrorList {
 	errs := slices.Concat(id(path.Child("runAsUser"), user), id(path.Child("runAsGroup"), group))
 	if seccomp != nil {
@@ -94,7 +94,7 @@ func profile[T ~string](path *field.Path, kind T, name *string) field.ErrorList 
 	return errs
 }
 
-// escalation: who has every privilege cannot be kept from more.
+// escalation refuses disabling privilege escalation for a container that already has every privilege.
 func escalation(path *field.Path, s *corev1.SecurityContext) field.ErrorList {
 	if s.AllowPrivilegeEscalation == nil || *s.AllowPrivilegeEscalation {
 		return nil
@@ -106,7 +106,7 @@ func escalation(path *field.Path, s *corev1.SecurityContext) field.ErrorList {
 	return nil
 }
 
-// id is the number of a user or of a group.
+// id checks a user or group ID.
 func id(path *field.Path, number *int64) field.ErrorList {
 	var errs field.ErrorList
 	if number != nil {

@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// managedServices: each Service can be made, under a name of its own.
+// managedServices checks that each Service is valid and has a unique name.
 func managedServices(c *api.Cluster) field.ErrorList {
 	if c.Spec.Managed == nil || c.Spec.Managed.Services == nil {
 		return nil
@@ -63,8 +63,9 @@ func managedServices(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// servicesChange: what a Service cannot change as long as it has its type. Before all Services are as they should be, a change may be
-// what mends one. Where nothing was specified, a cloud may have chosen just what is written now: the condition ServicesReady tells.
+// servicesChange refuses changes to fields that are immutable while a Service keeps its type. It allows them until all
+// Services are ready, because the change may be the fix. If a field was unset, the cloud may have chosen the very value
+// that is set now; the condition ServicesReady reports a conflict.
 func servicesChange(before, after *api.Cluster) field.ErrorList {
 	if !meta.IsStatusConditionTrue(before.Status.Conditions, api.ConditionServicesReady) {
 		return nil
@@ -93,7 +94,7 @@ func balancerChange(path *field.Path, before, after api.ServiceTemplateSpec) fie
 	if class := text(before.LoadBalancerClass); class != "" && class != text(after.LoadBalancerClass) {
 		errs = append(errs, field.Forbidden(path.Child("loadBalancerClass"), remedy))
 	}
-	// Who leaves the port out keeps the one that there is.
+	// Omitting the port keeps the current one.
 	local := before.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal && after.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal
 	if was, is := before.HealthCheckNodePort, after.HealthCheckNodePort; local && was != 0 && is != 0 && was != is {
 		errs = append(errs, field.Forbidden(path.Child("healthCheckNodePort"), remedy))
@@ -106,7 +107,7 @@ func additionalName(c *api.Cluster, path *field.Path, name string) field.ErrorLi
 	if slices.Contains([]string{"rw", "ro", "r"}, name) {
 		errs = append(errs, field.Invalid(path, name, "is the name of a default Service: choose another"))
 	}
-	// Begun with a digit, it could be the name of an instance's Service.
+	// A name that begins with a digit could collide with an instance's Service.
 	for _, problem := range validation.IsDNS1035Label(name) {
 		errs = append(errs, field.Invalid(path, name, problem))
 	}
@@ -116,8 +117,9 @@ func additionalName(c *api.Cluster, path *field.Path, name string) field.ErrorLi
 	return errs
 }
 
-// serviceTemplate: what only some types of Services have is given to those alone. merged is the Service that the template makes,
-// together with others: what those say for another type is left out, what this one says is meant for this Service.
+// serviceTemplate refuses fields that the Service's type does not support. merged is the Service that results from this
+// template and the inherited ones. Inherited fields for another type are dropped, but this template's are meant for
+// this Service.
 func serviceTemplate(path *field.Path, t *api.ServiceTemplate, merged api.ServiceTemplateSpec) field.ErrorList {
 	errs := metadata(path.Child("metadata"), &t.Metadata)
 	if t.Metadata.Name != "" {

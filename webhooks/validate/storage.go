@@ -52,7 +52,7 @@ func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 	return errs
 }
 
-// named refuses what no object can be called.
+// named refuses an invalid object name.
 func named(path *field.Path, name string) field.ErrorList {
 	var errs field.ErrorList
 	for _, problem := range validation.IsDNS1123Subdomain(name) {
@@ -61,7 +61,7 @@ func named(path *field.Path, name string) field.ErrorList {
 	return errs
 }
 
-// accessModes: the server writes. Default: ReadWriteOnce.
+// accessModes requires a mode that lets the server write. The default is ReadWriteOnce.
 func accessModes(path *field.Path, modes []corev1.PersistentVolumeAccessMode) field.ErrorList {
 	var errs field.ErrorList
 	known := []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce, corev1.ReadWriteOncePod, corev1.ReadWriteMany, corev1.ReadOnlyMany}
@@ -80,7 +80,7 @@ func accessModes(path *field.Path, modes []corev1.PersistentVolumeAccessMode) fi
 	return errs
 }
 
-// immutable: what existing servers and volumes cannot change.
+// immutable refuses changes that existing servers and volumes cannot apply.
 func immutable(before, after *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	if before.Spec.Flavor != after.Spec.Flavor {
@@ -96,7 +96,7 @@ func immutable(before, after *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// storageChange: what volumes cannot follow. Before there are data they are made again instead.
+// storageChange refuses changes that volumes cannot apply. Before there is data, the PVCs are recreated instead.
 func storageChange(before, after *api.Cluster) field.ErrorList {
 	if !before.Established() {
 		return nil
@@ -128,7 +128,7 @@ func volumeChange(path *field.Path, before, after *api.StorageConfiguration, rea
 	return errs
 }
 
-// classOf is the class that claims ask for; nil for the Kubernetes cluster's default.
+// classOf is the storage class that the PVCs request; nil for the default class.
 func classOf(s *api.StorageConfiguration) *string {
 	if s.StorageClass == nil && s.PVCTemplate != nil {
 		return s.PVCTemplate.StorageClassName

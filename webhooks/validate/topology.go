@@ -14,7 +14,7 @@ import (
 
 const maxInstances = 100
 
-// clusterName: Services are named after the Cluster, and every derived name has to fit.
+// clusterName checks that the name is valid for Services, and that every derived name fits its limit.
 func clusterName(c *api.Cluster) field.ErrorList {
 	path := field.NewPath("metadata", "name")
 	var errs field.ErrorList
@@ -46,7 +46,7 @@ func instanceCount(c *api.Cluster) field.ErrorList {
 	return nil
 }
 
-// primaryLease: only a single instance does without.
+// primaryLease allows disabling the lease only for a single instance.
 func primaryLease(c *api.Cluster) field.ErrorList {
 	if c.UsesLease() && !c.LeaseEnabled() && c.Spec.Instances > 1 {
 		return field.ErrorList{field.Invalid(spec.Child("enablePrimaryLease"), false,
@@ -56,7 +56,7 @@ func primaryLease(c *api.Cluster) field.ErrorList {
 	return nil
 }
 
-// maintenance: no data are discarded that nobody has named.
+// maintenance refuses a setting that would discard data which the user has not named.
 func maintenance(c *api.Cluster) field.ErrorList {
 	w := c.Spec.NodeMaintenanceWindow
 	if w == nil || w.ReusePVC == nil || *w.ReusePVC {
@@ -66,7 +66,7 @@ func maintenance(c *api.Cluster) field.ErrorList {
 		"would discard the data of any evicted instance: remove it, and use kubectl cnmsql reinit for an instance whose node will not return")}
 }
 
-// syncReplicas: the primary cannot acknowledge to itself.
+// syncReplicas checks the counts against the number of replicas. The primary cannot acknowledge its own commits.
 func syncReplicas(c *api.Cluster) field.ErrorList {
 	if c.UsesGroup() {
 		return nil // groupReplication refuses any value
@@ -109,7 +109,7 @@ func semiSync(c *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// heartbeat: what is measured by the heartbeat needs it, and cannot be finer than its stamps.
+// heartbeat checks the lag limits. They need the heartbeat, and cannot be finer than its interval.
 func heartbeat(c *api.Cluster) field.ErrorList {
 	path := spec.Child("replication")
 	var errs field.ErrorList
@@ -120,9 +120,9 @@ func heartbeat(c *api.Cluster) field.ErrorList {
 	bounds := []struct {
 		path  *field.Path
 		value *metav1.Duration
-		least int // intervals
+		least int // in heartbeat intervals
 	}{
-		// A replica that is not behind is measured to be up to one interval behind, and one stamp may come late.
+		// A caught-up replica shows a lag of up to one interval, and one heartbeat write may be late.
 		{path.Child("maxReadyLag"), c.Spec.Replication.MaxReadyLag, 3},
 		{spec.Child("failoverPolicy", "maxReplicationLag"), c.Spec.FailoverPolicy.MaxReplicationLag, 1},
 	}

@@ -1,7 +1,7 @@
-// Package admissiontest is what instances and others may write to an API server, and what they may not, as tables. The
-// tests in config judge each write by the policies as an API server evaluates them; controllers/internal/testing/admission sends
-// each to a real one, as whom it names.
+// Package admissiontest holds tables of the writes that instances and other users may and may not send to an API
+// server. The tests in config evaluate the policies for each write as an API server would.
+// controllers/internal/testing/admission sends each write to a real API server, as the user that it names.
 //
-// What must stay true: a write is data. Whoever carries the tables out changes the stored objects by nothing but Before
-// and Change, so that both judge the same.
+// Invariant: a write is only data. Both runners change the stored objects only through Before and Change, so that they
+// test the same thing.
 package admissiontest

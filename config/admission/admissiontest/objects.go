@@ -1,6 +1,6 @@
 package admissiontest
 
-// Target is a resource, and the object of it that is stored.
+// Target is a resource and its stored object.
 type Target struct {
 	Group, Version, Resource, Subresource string
 	// Object is in YAML.

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// Refused are writes by instances that go beyond what they may.
+// Refused are the writes that instances must not be allowed.
 func Refused() []Write {
 	return slices.Concat(foreignFields(), claims, members, beyondTheStatus, leases, pods)
 }
 
-// Fields are changes of the status that are not an instance's, by field; one has all fields.
+// Fields holds, by field, status changes that an instance must not make. It covers every field.
 var Fields = map[string]string{
 	"observedGeneration":         `2`,
 	"flavor":                     `percona`,
@@ -74,7 +74,7 @@ var Fields = map[string]string{
 	"conditions":                 `[]`,
 }
 
-// foreignFields are promotions that would be taken but for one field more.
+// foreignFields are promotions that would be accepted, except that they change one more field.
 func foreignFields() (list []Write) {
 	for _, field := range slices.Sorted(maps.Keys(Fields)) {
 		list = append(list, Write{
@@ -86,7 +86,7 @@ func foreignFields() (list []Write) {
 }
 
 const (
-	// What the CRD's own rules say.
+	// Messages of the CRD's own rules.
 	byOne    = "must increase by 1, and only with a promotion"
 	together = "is written only by the promoted instance"
 	decided  = "must match the instance and generation in status.primaryTransition"

@@ -2,10 +2,10 @@ package admissiontest
 
 import "slices"
 
-// Taken are the writes that the protocol consists of, and those of others than instances.
+// Taken are the accepted writes: those of the promotion protocol, and those of users that are not instances.
 func Taken() []Write { return slices.Concat(promotions, leasing, others, mirrors) }
 
-// promotion is what c1-2 writes when it has the role.
+// promotion is what c1-2 writes when it becomes the primary.
 const promotion = `{status: {currentPrimary: c1-2, currentPrimaryGeneration: 5, currentPrimaryTimestamp: "2026-01-02T03:30:02.000001Z",
   promotionGTIDExecuted: "11111111-1111-1111-1111-111111111111:1-99", currentPrimaryServerUUID: 22222222-2222-2222-2222-222222222222}}`
 
@@ -36,7 +36,7 @@ var promotions = []Write{
 
 const free = `{spec: {holderIdentity: null}}`
 
-// taking is what c1-2 writes when it takes the Lease.
+// taking is what c1-2 writes when it acquires the Lease.
 const taking = `{spec: {holderIdentity: c1-2/u2, leaseTransitions: 4, acquireTime: "2026-01-02T03:30:01.000001Z", renewTime: "2026-01-02T03:30:01.000001Z"}}`
 
 const renewal = `{spec: {renewTime: "2026-01-02T03:30:05.000001Z"}}`

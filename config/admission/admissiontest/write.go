@@ -8,30 +8,30 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Where the objects are, and another namespace.
+// The objects' namespace, and another one.
 const (
 	Namespace = "e2e-identity"
 	Elsewhere = "e2e-identity-elsewhere"
 )
 
-// Write is one that is sent to an API server.
+// Write is a request to an API server.
 type Write struct {
-	// Name says what it is.
+	// Name describes the write.
 	Name string
-	// By is who sends it.
+	// By is the sender.
 	By Identity
-	// To is the object, Verb what is done to it: Update when empty.
+	// To is the object and Verb the operation; the default is Update.
 	To   Target
 	Verb Verb
-	// Before are merge patches in YAML that make the stored object from that of the Target, Change those that make what is
-	// sent from the stored one.
+	// Before and Change are merge patches in YAML. Before turns the Target's object into the stored one, and Change
+	// turns that into the one that is sent.
 	Before, Change []string
-	// Refused are words of the policy's refusal; empty for a write that is taken.
+	// Refused is part of the policy's refusal message; empty for an accepted write.
 	Refused string
-	// Rule are words by which the API server refuses it before it comes to the policies, by the CRD's rules.
+	// Rule is part of the message with which the CRD's rules refuse the write, before the policies run.
 	Rule string
-	// Dropped tells that the API server itself takes the change away before it comes to the policies, so that the write
-	// has no effect: metadata, written with the status.
+	// Dropped is true if the API server discards the change before the policies run, so that the write has no effect.
+	// That happens to metadata written through the status subresource.
 	Dropped bool
 }
 
@@ -44,11 +44,11 @@ const (
 	Delete Verb = "delete"
 )
 
-// Identity is a user as an API server knows him.
+// Identity is a user as the API server sees it.
 type Identity struct {
 	// User is the name; empty stands for an administrator.
 	User string
-	// PodUID is in the tokens that Pods are given.
+	// PodUID is the UID in a token that is bound to a Pod.
 	PodUID string
 }
 
@@ -57,7 +57,7 @@ func Account(namespace, name string) Identity {
 	return Identity{User: "system:serviceaccount:" + namespace + ":" + name}
 }
 
-// Instance is one of the namespace of the objects.
+// Instance is the identity of an instance in the objects' namespace.
 func Instance(name string) Identity { return Account(Namespace, name+"-instance") }
 
 // Pod is the instance with the token of its Pod.
@@ -67,7 +67,7 @@ func Pod(name, uid string) Identity {
 	return i
 }
 
-// Who is no instance.
+// Identities that are not instances.
 var (
 	Operator      = Account("cnmsql-system", "cnmsql-operator")
 	Administrator = Identity{}
@@ -76,7 +76,7 @@ var (
 // Stored is the object before the write.
 func (w Write) Stored() map[string]any { return patched(object(w.To.Object), w.Before) }
 
-// Sent is what is made of a stored object.
+// Sent applies the write's change to a stored object.
 func (w Write) Sent(stored map[string]any) map[string]any { return patched(stored, w.Change) }
 
 func patched(in map[string]any, patches []string) map[string]any {
@@ -87,7 +87,7 @@ func patched(in map[string]any, patches []string) map[string]any {
 	return out
 }
 
-// merged is a JSON merge patch (RFC 7396). Nothing of it is shared with what it was made of.
+// merged applies a JSON merge patch (RFC 7396). The result shares no memory with the inputs.
 func merged(into, patch map[string]any) map[string]any {
 	out := maps.Clone(into)
 	for key, value := range patch {
@@ -108,7 +108,7 @@ func merged(into, patch map[string]any) map[string]any {
 	return out
 }
 
-// object has numbers as an API server has them: integers as such.
+// object parses an object, keeping integers as integers, as an API server does.
 func object(text string) map[string]any {
 	raw, err := yaml.YAMLToJSON([]byte(text))
 	if err != nil {
