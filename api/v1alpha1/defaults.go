@@ -96,7 +96,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	defaultRelayLogFlush(c, before)
 }
 
-// defaultTuning is no part of Default: a Cluster that was stored without tuning keeps its my.cnf.
+// defaultTuning is not part of Default: a Cluster that was stored without tuning keeps its my.cnf.
 func defaultTuning(c, before *Cluster) {
 	tuning := TuningV1
 	if before != nil {

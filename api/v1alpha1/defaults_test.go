@@ -25,7 +25,7 @@ func minimal() *api.Cluster {
 	return c
 }
 
-// drawn is a Cluster in which any field that has a default may be set, to whatever value.
+// drawn is a Cluster in which any field that has a default may be set to a random value.
 func drawn(t *rapid.T) *api.Cluster {
 	c := minimal()
 	s := &c.Spec
@@ -54,7 +54,7 @@ func drawn(t *rapid.T) *api.Cluster {
 	return c
 }
 
-// What is stored must not stand in the way of a later change to a field that another default depends on.
+// A stored default must not block a later change to the field that it depends on.
 func TestNoDefaultThatDependsOnAnotherFieldIsStored(t *testing.T) {
 	c := minimal()
 	c.Spec.Instances, c.Spec.MinSyncReplicas, c.Spec.MaxStopDelay = 3, 1, 100
@@ -104,8 +104,8 @@ func kept[T comparable](t *rapid.T, field string, before, after T) {
 	}
 }
 
-// What a stored Cluster means may not change with the version of the operator: a changed default is a change of
-// running servers that nobody asked for.
+// A stored Cluster must keep its meaning across operator versions. A changed default would change running servers
+// without a request.
 func TestDefaultsOfAStoredClusterStayAsTheyAre(t *testing.T) {
 	c := minimal()
 	c.Default()
@@ -131,7 +131,7 @@ func TestDefaultsOfAStoredClusterStayAsTheyAre(t *testing.T) {
 func TestADateSetForwardByWeeksEndsNoWaitForAcknowledgements(t *testing.T) {
 	c := &api.Cluster{}
 	c.Default()
-	// MySQL notes until which date a commit waits.
+	// MySQL stores a commit's wait as a wall-clock deadline.
 	if wait := time.Duration(c.Spec.MySQL.SemiSync.TimeoutMillis) * time.Millisecond; wait < 30*24*time.Hour {
 		t.Errorf("commits wait for %v by default, and go on without acknowledgements where the date jumps by that", wait)
 	}

@@ -17,7 +17,7 @@ func ParseFencing(annotation string) []string {
 	return JoinFencing(names, nil)
 }
 
-// JoinFencing is all of both lists, each once, in alphabetical order.
+// JoinFencing returns the union of both lists, in alphabetical order.
 func JoinFencing(a, b []string) []string {
 	all := slices.Concat(a, b)
 	slices.Sort(all)

@@ -125,13 +125,14 @@ const (
 	SubjectReplication = "cnmsql-replication"
 )
 
-// InstanceName is the name of the instance with ordinal n: of its Pod, its volume claim and its headless Service.
+// InstanceName is the name of the instance with ordinal n: of its Pod, its PVC and its headless Service.
 func (c *Cluster) InstanceName(n int32) string { return fmt.Sprintf("%s-%d", c.Name, n) }
 
 // InstanceOrdinal is the inverse of InstanceName; false when the name is not one of this Cluster's instances.
 func (c *Cluster) InstanceOrdinal(name string) (int32, bool) { return InstanceOrdinal(c.Name, name) }
 
-// InstanceOrdinal is that of an instance of the Cluster of this name; false when it is none.
+// InstanceOrdinal returns the ordinal of an instance of the named Cluster; false if the name is not one of its
+// instances.
 func InstanceOrdinal(cluster, instance string) (int32, bool) {
 	digits, ok := strings.CutPrefix(instance, cluster+"-")
 	if !ok || digits == "" || digits[0] == '0' || digits[0] == '+' {
@@ -156,7 +157,7 @@ func InstanceServiceAccountName(instance string) string { return instance + "-in
 // ServerTLSSecretName is the Secret with an instance's server certificate.
 func ServerTLSSecretName(instance string) string { return instance + "-server-tls" }
 
-// ServiceName is the Service for a role, "rw", "ro" or "r", or the additional one of a name.
+// ServiceName is the name of the Service for a role ("rw", "ro" or "r"), or of an additional Service.
 func (c *Cluster) ServiceName(name string) string { return c.Name + "-" + name }
 
 // PDBName is the disruption budget of the instances.
@@ -174,7 +175,7 @@ func (c *Cluster) CASecretName() string { return c.Name + "-ca" }
 // ReplicationTLSSecretName is the Secret with the certificate that is issued for replicas to log in to the primary.
 func (c *Cluster) ReplicationTLSSecretName() string { return c.Name + "-replication-tls" }
 
-// ClientTLSSecretName is the Secret with the certificate by which the operator talks to instances.
+// ClientTLSSecretName is the Secret with the operator's client certificate for the instances.
 func (c *Cluster) ClientTLSSecretName() string { return c.Name + "-client-tls" }
 
 // MySQLTLSSecretName is the Secret with the certificate that an instance's mysqld presents: issued by the Cluster's CA,

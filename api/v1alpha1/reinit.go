@@ -1,6 +1,6 @@
 package v1alpha1
 
-// ParseReinit reads the value of AnnotationReinit, which is written as that of AnnotationFencing is.
+// ParseReinit reads the value of AnnotationReinit, which has the same format as AnnotationFencing.
 func ParseReinit(annotation string) []string { return ParseFencing(annotation) }
 
 // FormatReinit is the inverse of ParseReinit.
