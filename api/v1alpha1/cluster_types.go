@@ -163,7 +163,7 @@ type ClusterSpec struct {
 	// Storage is the volume of each instance: its data and, without binlogStorage, its binary logs.
 	Storage StorageConfiguration `json:"storage"`
 
-	// BinlogStorage, is an optional second volume of each instance, for binary and relay logs. It cannot be added or
+	// BinlogStorage is an optional second volume of each instance, for binary and relay logs. It cannot be added or
 	// removed after the Cluster is created.
 	// +optional
 	BinlogStorage *StorageConfiguration `json:"binlogStorage,omitempty"`

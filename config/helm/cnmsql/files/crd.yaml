@@ -1464,7 +1464,7 @@ spec:
                 type: object
               binlogStorage:
                 description: |-
-                  BinlogStorage, is an optional second volume of each instance, for binary and relay logs. It cannot be added or
+                  BinlogStorage is an optional second volume of each instance, for binary and relay logs. It cannot be added or
                   removed after the Cluster is created.
                 properties:
                   maxSize:
