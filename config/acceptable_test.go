@@ -132,7 +132,7 @@ func claimObjections(c *corev1.PersistentVolumeClaimSpec) (a against) {
 func serviceObjections(s *corev1.ServiceSpec) (a against) {
 	a.unless(slices.Contains([]corev1.ServiceType{"ClusterIP", "NodePort", "LoadBalancer", "ExternalName"}, s.Type), "type %q", s.Type)
 	a.unless(len(s.Ports) > 0, "no port")
-	a.unless((s.ExternalName != "") == (s.Type == "ExternalName"), "type %s leads to %q", s.Type, s.ExternalName)
+	a.unless((s.ExternalName != "") == (s.Type == "ExternalName"), "type %s points to %q", s.Type, s.ExternalName)
 	a.unless(len(s.LoadBalancerSourceRanges) == 0 && s.LoadBalancerClass == nil || s.Type == "LoadBalancer", "type %s with a balancer's fields", s.Type)
 	return a
 }

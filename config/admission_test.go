@@ -153,7 +153,7 @@ func TestTheTableKnowsEveryFieldOfTheStatus(t *testing.T) {
 func TestTheTablesAreLargeAndNameEachWriteOnce(t *testing.T) {
 	taken, refused := admissiontest.Taken(), admissiontest.Refused()
 	if len(taken) < 20 || len(refused) < 80 {
-		t.Errorf("%d writes that are taken, %d that are not", len(taken), len(refused))
+		t.Errorf("%d accepted writes, %d refused", len(taken), len(refused))
 	}
 	seen := map[string]bool{}
 	for _, w := range slices.Concat(taken, refused) {

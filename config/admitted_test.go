@@ -67,7 +67,7 @@ func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
 		carryOut(t, c)
 	})
 	if admitted == 0 || refused == 0 {
-		t.Errorf("%d admitted, %d refused: does this test still look at anything?", admitted, refused)
+		t.Errorf("%d admitted, %d refused: too few for a meaningful test", admitted, refused)
 	}
 }
 

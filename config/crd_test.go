@@ -217,8 +217,8 @@ func TestTheGenerationGrowsByOneWithAPromotionAndNeverOtherwise(t *testing.T) {
 	}{
 		{"the first", nil, []string{established}, ""},
 		{"the second", []string{established, transition("c1-2", "2")}, []string{established, second}, ""},
-		{"the same primary anew", []string{established, transition("c1-1", "2")}, []string{established, `{status: {currentPrimaryGeneration: 2}}`}, ""},
-		{"one that nobody decided", []string{established}, []string{established, second}, "status.currentPrimary"},
+		{"the same primary again", []string{established, transition("c1-1", "2")}, []string{established, `{status: {currentPrimaryGeneration: 2}}`}, ""},
+		{"one without a transition", []string{established}, []string{established, second}, "status.currentPrimary"},
 		{"one decided in the same write", []string{established}, []string{established, second, transition("c1-2", "2")}, "status.currentPrimary"},
 		{"another than was decided", []string{established, transition("c1-3", "2")}, []string{established, second}, "status.currentPrimary"},
 		{"one that was decided before", []string{established, transition("c1-2", "1")}, []string{established, second}, "status.currentPrimary"},

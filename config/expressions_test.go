@@ -51,7 +51,7 @@ func knownMetrics(t *testing.T) metricSet {
 	}
 	for _, name := range []string{"cnmsql_instance_role", "cnmsql_cluster_ready", "controller_runtime_reconcile_errors_total", "mysql_up"} {
 		if _, is := all[name]; !is {
-			t.Fatalf("%s is not known: does this test still look at anything?", name)
+			t.Fatalf("%s is not known: the test may be checking nothing", name)
 		}
 	}
 	return all
@@ -84,7 +84,7 @@ func (m metricSet) check(t *testing.T, e metricsql.Expr) {
 		case *metricsql.RollupExpr:
 			windows++
 			if p.Window == nil || p.Offset != nil || p.Step != nil || p.At != nil {
-				t.Errorf("%s is not what Prometheus takes", p.AppendString(nil))
+				t.Errorf("%s is not valid PromQL", p.AppendString(nil))
 			}
 		case *metricsql.FuncExpr:
 			back, allowed := functions[p.Name]

@@ -18,7 +18,7 @@ import (
 )
 
 // dangerous are the only spec errors for which an instance with data gets no Pod.
-var dangerous = []string{"a kind of server that there is not", "another spelling of a flavor", "another replication", "a group of MariaDB", "no lease among three"}
+var dangerous = []string{"an unknown flavor", "another spelling of a flavor", "another replication", "a group of MariaDB", "no lease among three"}
 
 // An earlier version may have accepted and run a spec that this version refuses. An instance with data still gets its
 // Pod and a my.cnf, unless that would endanger the data.

@@ -137,6 +137,6 @@ func TestTheServiceMonitorFindsAndTrustsTheOperator(t *testing.T) {
 		t.Fatalf("the certificate is for %v", certificate.Spec.DNSNames)
 	}
 	if ca := tls.CA.Secret; ca == nil || ca.Name != certificate.Spec.SecretName || ca.Key != "ca.crt" {
-		t.Errorf("the authority is in %+v, the certificate in %s", ca, certificate.Spec.SecretName)
+		t.Errorf("the CA is in %+v, the certificate in %s", ca, certificate.Spec.SecretName)
 	}
 }

@@ -103,11 +103,11 @@ func TestInstancesLetInWhoeverNeedsThem(t *testing.T) {
 		may  []int32
 	}{
 		{"a client", client, []int32{api.PortMySQL}},
-		{"somebody of another namespace", foreign, nil},
+		{"a Pod of another namespace", foreign, nil},
 		{"another instance", peer, []int32{api.PortMySQL, api.PortControl}},
 		{"another Cluster's instance, which is a client like any other", instance("other", "other-1"), []int32{api.PortMySQL}},
 		{"the operator", operator, []int32{api.PortControl}},
-		{"somebody with the operator's labels", impostor, []int32{api.PortMySQL}},
+		{"a Pod with the operator's labels", impostor, []int32{api.PortMySQL}},
 		{"something else of the operator's namespace", pod{namespace: operator.namespace}, nil},
 		{"Prometheus", pod{namespace: "monitoring"}, []int32{api.PortMetrics}},
 	} {

@@ -138,7 +138,7 @@ func TestWhatIsMentionedIsThere(t *testing.T) {
 				t.Errorf("%s is mounted, and the certificate is in %s", got, certificate.Spec.SecretName)
 			}
 			if !labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(operator.Spec.Template.Labels)) {
-				t.Errorf("the Service %s does not lead to the operator", service.Name)
+				t.Errorf("the Service %s does not route to the operator", service.Name)
 			}
 		}
 		for _, c := range of[*cmapi.Certificate](t, o) {
@@ -157,7 +157,7 @@ func TestWhatIsMentionedIsThere(t *testing.T) {
 				t.Errorf("%s trusts %s", w.name, got)
 			}
 			if w.service.Name != service.Name || w.service.Namespace != service.Namespace {
-				t.Errorf("%s leads to %s/%s", w.name, w.service.Namespace, w.service.Name)
+				t.Errorf("%s points to %s/%s", w.name, w.service.Namespace, w.service.Name)
 			}
 		}
 		for _, b := range of[*admissionv1.ValidatingAdmissionPolicyBinding](t, o) {
@@ -290,7 +290,7 @@ func TestOfTwoOperatorsOneStaysUp(t *testing.T) {
 		operator := named[*appsv1.Deployment](t, o, "operator")
 		pod := operator.Spec.Template.Spec
 		if hook := pod.Containers[0].Lifecycle; hook == nil || hook.PreStop == nil || hook.PreStop.Sleep == nil || hook.PreStop.Sleep.Seconds+5 > *pod.TerminationGracePeriodSeconds {
-			t.Errorf("%s: it ends while it is still asked: %+v, within %d s", name, hook, *pod.TerminationGracePeriodSeconds)
+			t.Errorf("%s: it exits while it still gets requests: %+v, within %d s", name, hook, *pod.TerminationGracePeriodSeconds)
 		}
 		// Kubernetes leaves Pods on a lost node for five minutes, which would delay the failover of a primary on the
 		// same node.

@@ -44,7 +44,7 @@ func TestWhatCannotWorkIsRefusedWithTheField(t *testing.T) {
 	seen := map[string]bool{}
 	refuse := func(before, works []byte, changes []refusal) {
 		if refused := crd.admit(t.Context(), before, works); len(refused) > 0 {
-			t.Fatalf("what works is refused: %s", refused)
+			t.Fatalf("the valid Cluster is refused: %s", refused)
 		}
 		for _, c := range changes {
 			t.Run(c.Name, func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestWhatCannotWorkIsRefusedWithTheField(t *testing.T) {
 				}
 				for _, want := range c.Says {
 					if !strings.Contains(refused, want) {
-						t.Errorf("nothing says %q:\n%s", want, refused)
+						t.Errorf("no error contains %q:\n%s", want, refused)
 					}
 				}
 			})

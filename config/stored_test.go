@@ -46,7 +46,7 @@ func TestWhatEarlierBuildsStoredIsStillGood(t *testing.T) {
 			same.DefaultStored(c)
 			before, after := asJSON(t, c), asJSON(t, same)
 			if before != after {
-				t.Errorf("a default is written into what is stored:\n%s\n%s", before, after)
+				t.Errorf("a default was added to the stored Cluster:\n%s\n%s", before, after)
 			}
 			carryOut(t, c)
 		})

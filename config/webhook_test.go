@@ -57,10 +57,10 @@ func TestTheWebhooksLeadToTheOperator(t *testing.T) {
 		t.Errorf("the operator serves no webhooks: %v", args)
 	}
 	if got := *mutating.Webhooks[0].ClientConfig.Service.Path; got != webhooks.PathDefault {
-		t.Errorf("defaults are asked for at %s, and served at %s", got, webhooks.PathDefault)
+		t.Errorf("the mutating webhook is called at %s, and served at %s", got, webhooks.PathDefault)
 	}
 	if got := *clusterValidation(t, validating).ClientConfig.Service.Path; got != webhooks.PathValidate {
-		t.Errorf("a judgement is asked for at %s, and served at %s", got, webhooks.PathValidate)
+		t.Errorf("the validating webhook is called at %s, and served at %s", got, webhooks.PathValidate)
 	}
 }
 
@@ -82,11 +82,11 @@ func TestOnlyWhatIsSpecifiedDependsOnTheOperator(t *testing.T) {
 	}{{one.Name, one.Rules, one.MatchConditions}, {other.Name, other.Rules, other.MatchConditions}} {
 		for _, r := range w.rules {
 			if !slices.Equal(r.Resources, []string{"clusters"}) || slices.Contains(r.Operations, admissionv1.Delete) || slices.Contains(r.Operations, admissionv1.OperationAll) {
-				t.Errorf("%s is asked for %v of %v", w.name, r.Operations, r.Resources)
+				t.Errorf("%s is called for %v of %v", w.name, r.Operations, r.Resources)
 			}
 		}
 		if len(w.conditions) != 1 || !strings.Contains(w.conditions[0].Expression, "object.spec != oldObject.spec") {
-			t.Errorf("%s is asked when %+v", w.name, w.conditions)
+			t.Errorf("%s is called when %+v", w.name, w.conditions)
 		}
 	}
 	if *one.FailurePolicy != admissionv1.Ignore || *other.FailurePolicy != admissionv1.Fail {

@@ -67,6 +67,6 @@ func TestHolderNamesItsInstance(t *testing.T) {
 		t.Errorf("instance %q", got)
 	}
 	if got := api.HolderInstance(""); got != "" {
-		t.Errorf("instance %q of nobody", got)
+		t.Errorf("instance %q of an empty holder", got)
 	}
 }

@@ -86,7 +86,7 @@ func TestTheLossThatIsShownIsTheOneThatIsAccepted(t *testing.T) {
 			"the status records: 5 transactions: " + sourceA + ":96-100",
 			"The primary c1-1 is unreachable: any commits since its last recorded GTID set are also lost",
 		}},
-		"another is silent": {func(l *live) { l.silence("c1-3") }, sourceA + ":91-100", []string{"c1-3 is unreachable: it may have more"}},
+		"another is unreachable": {func(l *live) { l.silence("c1-3") }, sourceA + ":91-100", []string{"c1-3 is unreachable: it may have more"}},
 		"the operator would promote later": {func(l *live) {
 			l.holds("c1-2", sourceB, sourceA+":1-100")
 			l.holds("c1-3", sourceC, sourceA+":1-100")

@@ -50,7 +50,7 @@ func TestDestroyDiscardsWhatARemovedInstanceLeftAndNothingElse(t *testing.T) {
 		}
 	}
 	if _, err := w.call("destroy", "c1", "4"); err == nil || !strings.Contains(err.Error(), "--yes") || claims() != all {
-		t.Errorf("nobody confirmed: %v; left %s", err, claims())
+		t.Errorf("not confirmed: %v; left %s", err, claims())
 	}
 	if out, err := w.answer("n\n", "destroy", "4"); err == nil || !strings.Contains(out, "c1-4-binlog") || claims() != all {
 		t.Errorf("declined: %v %s; left %s", err, out, claims())

@@ -218,7 +218,7 @@ func TestWhatWouldFollowWithoutThePrimaryCanBeAskedAlone(t *testing.T) {
 	}
 	l.forbidden = []string{"Secret"}
 	if _, _, err := l.call("explain", "failover"); err == nil || !strings.Contains(err.Error(), "no instance was queried: reading the client certificate") {
-		t.Errorf("where nobody can be asked: %v", err)
+		t.Errorf("when no instance can be queried: %v", err)
 	}
 }
 
@@ -261,7 +261,7 @@ func TestWhatAPersonMayNotReadIsNotedAndNeverHeldAgainstAnInstance(t *testing.T)
 		t.Errorf("%+v", i)
 	}
 	if len(e.WithoutPrimary) > 0 || len(e.NotAsked) != 2 {
-		t.Errorf("it tells what instances would do that were not asked: %+v", e.WithoutPrimary)
+		t.Errorf("it makes a prediction for instances that were not queried: %+v", e.WithoutPrimary)
 	}
 	if e.Decision.Rule != "the primary cannot be reached" {
 		t.Errorf("%+v", e.Decision)
@@ -336,7 +336,7 @@ func TestInstancesAreAskedAnewWhenTheLeaseChangedMeanwhile(t *testing.T) {
 	var once sync.Once
 	l.meanwhile = func() { once.Do(l.renew) }
 	if dump := l.must("debug", "snapshot", "c1"); !strings.Contains(dump, "\nfresh: true\n") {
-		t.Errorf("what was asked before the Lease changed is taken for fresh, or not asked again:\n%s", dump)
+		t.Errorf("reports from before the Lease changed count as fresh, or were not queried again:\n%s", dump)
 	}
 	// Without a Lease, no snapshot is fresh enough for an election.
 	if err := l.client.Delete(context.Background(), &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "c1-primary"}}); err != nil {
@@ -370,7 +370,7 @@ func TestForHowLongAServerWasAwayIsTakenFromItsPod(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	pod := &corev1.Pod{}
 	if got := unready(pod, now); got != 0 {
-		t.Errorf("%s of a Pod that nobody has looked at yet", got)
+		t.Errorf("%s of a Pod that has not been probed yet", got)
 	}
 	for status, want := range map[corev1.ConditionStatus]time.Duration{corev1.ConditionTrue: 0, corev1.ConditionFalse: time.Hour, corev1.ConditionUnknown: time.Hour} {
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: status, LastTransitionTime: metav1.NewTime(now.Add(-time.Hour))}}

@@ -73,7 +73,7 @@ func TestLogsOfAllInstancesComeInTheOrderOfTheirTimes(t *testing.T) {
 		t.Errorf("%v: %q", err, out)
 	}
 	if _, err = w.call("logs", "c1", "3"); err == nil || !strings.Contains(err.Error(), "kubectl cnmsql status c1") {
-		t.Errorf("where there is nothing: %v", err)
+		t.Errorf("without logs: %v", err)
 	}
 	w.logs = func(context.Context, client.ObjectKey, *corev1.PodLogOptions) (io.ReadCloser, error) {
 		return nil, io.ErrUnexpectedEOF
@@ -82,7 +82,7 @@ func TestLogsOfAllInstancesComeInTheOrderOfTheirTimes(t *testing.T) {
 		t.Errorf("when none can be read: %v\n%s", err, out)
 	}
 	if _, err = w.call("logs", "c1", "9"); err == nil || !strings.Contains(err.Error(), "c1-1 (primary), c1-2, c1-3") {
-		t.Errorf("of an instance that there is not: %v", err)
+		t.Errorf("of an unknown instance: %v", err)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestFollowedLogsGoOnWithContainersThatComeLater(t *testing.T) {
 	out.until(t, "c1-2 two")
 	l.mu.Lock()
 	if l.asked["c1-2"].TailLines != nil {
-		t.Error("of what began later a part is left out")
+		t.Error("the log of a later container is incomplete")
 	}
 	l.texts["c1-1"] = "2026-01-02T03:04:06Z again\n"
 	l.mu.Unlock()

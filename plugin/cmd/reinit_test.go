@@ -184,7 +184,7 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 		}, newPod("old", ready), "waits to be re-cloned: a primary change is in progress", true},
 		{"it is refused", condition(api.ReasonReinitRefused, "any wording"), newPod("old", ready), "the operator refused the request: any wording", true},
 		{"another was refused", condition(api.ReasonReinitRefused, "c1-9 is not re-cloned: there is no such instance"), newPod("new", ready), "c1-2 is ready again", false},
-		{"somebody took it back", done, newPod("old", ready), "c1-2 was not re-cloned", true},
+		{"the request was withdrawn", done, newPod("old", ready), "c1-2 was not re-cloned", true},
 		{"its data go", func(c *api.Cluster) { c.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, newPod("old"), "deleting the Pod and PVCs of c1-2", true},
 		{"it has no Pod yet", done, nil, "c1-2 is being re-cloned", true},
 		{"it is cloned", func(c *api.Cluster) {

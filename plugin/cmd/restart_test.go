@@ -39,7 +39,7 @@ func TestRestartIsAskedForByAnAnnotation(t *testing.T) {
 			t.Errorf("%v: %s", tc.args, out)
 		}
 		if _, err := w.call(append([]string{"restart", "--yes"}, tc.args...)...); err != nil || w.restartOrder("c1").Value == o.Value {
-			t.Errorf("%v: asked again, it is the same order: %+v, %v", tc.args, o, err)
+			t.Errorf("%v: a repeated request has the same value: %+v, %v", tc.args, o, err)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestWhoeverWaitsIsToldEachStepOnce(t *testing.T) {
 			"one\ncannot read the progress, retrying (Get \"https://api\": dial: connection refused)\ncannot read the progress, retrying (starting)\ntwo\n", 0, "",
 		},
 		{"the API server is gone", sights(seen{err: unreachable}), "cannot read the progress, retrying (Get \"https://api\": dial: connection refused)\n", ExitTimeUp, "continues: cannot read the progress"},
-		{"a right was taken away", sights(seen{err: apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)}), "", ExitFailed, "forbidden"},
+		{"a permission was revoked", sights(seen{err: apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)}), "", ExitFailed, "forbidden"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
 			return false, "", nil
 		})
 		if ExitCode(err) != ExitTimeUp || at[1] != soonest || at[len(at)-1] != time.Hour || len(at) > int(time.Hour/latest)+100 {
-			t.Errorf("%v: %d looks, the second at %s, the last at %s", err, len(at), at[1], at[len(at)-1])
+			t.Errorf("%v: %d polls, the second at %s, the last at %s", err, len(at), at[1], at[len(at)-1])
 		}
 	})
 }

@@ -32,7 +32,7 @@ func TestAWatchedStatusIsDrawnAgainWhenItChanges(t *testing.T) {
 		t.Errorf("for a program: %v", err)
 	}
 	if _, err := w.call("status", "c9", "-w"); err == nil || !strings.Contains(err.Error(), "c1") {
-		t.Errorf("of a Cluster that there is not: %v", err)
+		t.Errorf("of an unknown Cluster: %v", err)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestCertificatesComeFromTheStatus(t *testing.T) {
 		t.Errorf("%v:\n%s", err, out)
 	}
 	if strings.Contains(out, "in time") || !strings.Contains(out, "c1-1-server-tls was not renewed") {
-		t.Errorf("one has expired, and nothing says so:\n%s", out)
+		t.Errorf("the expired certificate is not reported:\n%s", out)
 	}
 	if out, err = w.call("certificates", "-o", "json"); err != nil || !strings.Contains(out, `"expires": "2036-03-01T12:00:00Z"`) {
 		t.Errorf("%v:\n%s", err, out)
@@ -115,10 +115,10 @@ func TestCertificatesTellWhichAreYours(t *testing.T) {
 		if !slices.ContainsFunc(strings.Split(out, "\n"), func(line string) bool {
 			return strings.HasPrefix(line, secret+" ") && strings.HasSuffix(line, "  "+use)
 		}) {
-			t.Errorf("%s is not said to be %q:\n%s", secret, use, out)
+			t.Errorf("%s is not shown as %q:\n%s", secret, use, out)
 		}
 	}
 	if !strings.Contains(out, "You must renew the user-provided certificates") {
-		t.Errorf("nobody is told to renew:\n%s", out)
+		t.Errorf("there is no hint to renew:\n%s", out)
 	}
 }

@@ -116,7 +116,7 @@ func TestWhatAnotherVersionSaysIsReadOrSaidToBeNoReport(t *testing.T) {
 func TestWhoeverIsNotTheInstanceIsNotBelieved(t *testing.T) {
 	a, b := pkitest.New(t, "ca"), pkitest.New(t, "ca")
 	right := report(protocol.Report{Instance: "c1-1", PodUID: "pod-1", ClusterUID: "uid"})
-	for name, dial := range map[string]Dialer{"a certificate of another name": serve(t, a, "c1-2", right), "of another authority": serve(t, b, "c1-1", right)} {
+	for name, dial := range map[string]Dialer{"a certificate of another name": serve(t, a, "c1-2", right), "of another CA": serve(t, b, "c1-1", right)} {
 		if _, err := Ask(t.Context(), dial, credentials(t, a), "uid", aPod()); err == nil || !strings.Contains(err.Error(), "certificate") {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -53,7 +53,7 @@ func TestALogThatBreaksOffIsTold(t *testing.T) {
 	var out strings.Builder
 	var problem error
 	if err := m.Run(t.Context(), nil, merged(&out), func(err error) { problem = err }); err != nil || !errors.Is(problem, broken) {
-		t.Errorf("%v, told of %v", err, problem)
+		t.Errorf("%v, reported %v", err, problem)
 	}
 	if out.String() != "a:1 b:2 " {
 		t.Errorf("what came before and beside it: %s", out.String())

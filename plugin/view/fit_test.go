@@ -24,7 +24,7 @@ short
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	if fit(text, 0) != text || fit(text, 200) != text {
-		t.Error("where there is room it is changed")
+		t.Error("a line that fits was changed")
 	}
 }
 

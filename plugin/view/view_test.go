@@ -299,7 +299,7 @@ func golden(t *testing.T, name, got string) {
 func TestMissingFactsAreNeverShownAsGood(t *testing.T) {
 	s := New(podsForbidden())
 	if s.Ready != nil {
-		t.Errorf("%d instances are said to be ready although no Pod could be read", *s.Ready)
+		t.Errorf("%d instances are shown as ready although no Pod could be read", *s.Ready)
 	}
 	for _, i := range s.Instances {
 		if i.Ready != nil || i.Role != unknown || i.Pod != unknown {
@@ -355,8 +355,8 @@ func TestWritesAreSaidToGoOnOnlyWhereTheyDo(t *testing.T) {
 		"one replica does not replicate":   {func(*Input) {}, true},
 		"the primary has failed":           {func(in *Input) { in.Cluster.Status.PrimaryFailingSince = new(microAgo(time.Second)) }, false},
 		"the primary is not routed":        {func(in *Input) { in.Pods[0].Labels[api.LabelRole] = "" }, false},
-		"nobody knows where clients go to": {func(in *Input) { in.Pods, in.PodsProblem = nil, "forbidden" }, false},
-		"nobody acknowledges":              {func(in *Input) { in.Cluster.Status.SemiSync.Ackers = nil }, false},
+		"the routing is unknown": {func(in *Input) { in.Pods, in.PodsProblem = nil, "forbidden" }, false},
+		"no ackers":              {func(in *Input) { in.Cluster.Status.SemiSync.Ackers = nil }, false},
 		"commits wait": {func(in *Input) {
 			st := &in.Cluster.Status
 			st.Conditions = append(st.Conditions, metav1.Condition{Type: api.ConditionSemiSyncReady, Status: metav1.ConditionFalse, Reason: api.ReasonSemiSyncStalled})

@@ -102,7 +102,7 @@ func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
 		warning       string
 	}{
 		{name: "a good one", after: cluster(acknowledged)},
-		{name: "one whose user may be surprised", after: cluster(), warning: "spec.mysql.semiSync: is not enabled"},
+		{name: "one with a warning", after: cluster(), warning: "spec.mysql.semiSync: is not enabled"},
 		{name: "a managed parameter", after: cluster(managed), refusal: []string{"spec.mysql.parameters[Gtid-Mode]", "c1"}},
 		{name: "a change to a managed parameter", before: cluster(), after: cluster(managed), refusal: []string{"spec.mysql.parameters[Gtid-Mode]"}},
 		{name: "a volume that shrinks", before: cluster(established), after: cluster(established, func(c *api.Cluster) { c.Spec.Storage.Size = resource.MustParse("512Mi") }), refusal: []string{"spec.storage.size"}},
@@ -114,8 +114,8 @@ func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
 			name: "one thing more is wrong", before: cluster(managed),
 			after: cluster(managed, func(c *api.Cluster) { c.Spec.MinSyncReplicas = 3 }), refusal: []string{"spec.minSyncReplicas"}, warning: "Gtid-Mode",
 		},
-		{name: "what was wrong is mended", before: cluster(managed), after: cluster()},
-		{name: "root is to be kept out before there are data", before: cluster(rootEverywhere), after: cluster()},
+		{name: "the error is fixed", before: cluster(managed), after: cluster()},
+		{name: "root access is disabled before there is data", before: cluster(rootEverywhere), after: cluster()},
 		{name: "root is to be kept out later", before: cluster(established, rootEverywhere), after: cluster(established)},
 		{name: "root is to be let in later", before: cluster(established), after: cluster(established, rootEverywhere)},
 		{
@@ -153,7 +153,7 @@ func TestDefaultsAreStoredOnceAndChangeNothingThatIsStored(t *testing.T) {
 		patches       string
 	}{
 		{"a new one", nil, cluster(), `"mysql:9.7"`},
-		{"a new one that says everything", nil, made, ""},
+		{"a new one with every field set", nil, made, ""},
 		{"one that was stored without defaults", cluster(), cluster(func(c *api.Cluster) { c.Spec.Instances = 2 }), ""},
 		{"a manifest that replaces a stored one", made, cluster(func(c *api.Cluster) { c.Spec.Instances = 2 }), `"database":"app"`},
 		{"nor is its image changed", earlier, cluster(func(c *api.Cluster) { c.Spec.Instances = 2 }), `"mysql:9.6"`},
@@ -199,9 +199,9 @@ func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
 		}
 	}
 	if r := askRaw(t, validation(scheme(t)), spoilt, raw); !r.Allowed {
-		t.Errorf("it is mended, and refused: %+v", r.Result)
+		t.Errorf("it is fixed, but refused: %+v", r.Result)
 	}
 	if r := askRaw(t, defaults(), spoilt, raw); !r.Allowed {
-		t.Errorf("it is mended, and refused: %+v", r.Result)
+		t.Errorf("it is fixed, but refused: %+v", r.Result)
 	}
 }

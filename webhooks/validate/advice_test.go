@@ -62,7 +62,7 @@ func TestWhatIsSeldomMeantIsSaidOnce(t *testing.T) {
 		{"the container has one", func(s *api.ClusterSpec) {
 			s.PodSecurityContext, s.SecurityContext = &corev1.PodSecurityContext{}, &corev1.SecurityContext{RunAsUser: new(int64(999))}
 		}, ""},
-		{"a maintenance that goes on", func(s *api.ClusterSpec) { s.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{InProgress: true} }, "spec.nodeMaintenanceWindow.inProgress: "},
+		{"maintenance in progress", func(s *api.ClusterSpec) { s.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{InProgress: true} }, "spec.nodeMaintenanceWindow.inProgress: "},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			before := &api.Cluster{Spec: api.ClusterSpec{Instances: 3, MinSyncReplicas: 1, Storage: api.StorageConfiguration{Size: resource.MustParse("1Gi")}, MySQL: api.MySQLConfiguration{SemiSync: &api.SemiSyncConfiguration{Enabled: true}}}}
@@ -73,7 +73,7 @@ func TestWhatIsSeldomMeantIsSaidOnce(t *testing.T) {
 				t.Errorf("%q, want of %q", said, tc.field)
 			}
 			if again := validate.NewAdvice(after, after); len(again) > 0 {
-				t.Errorf("said again: %q", again)
+				t.Errorf("repeated: %q", again)
 			}
 		})
 	}

@@ -125,12 +125,12 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		{"flavor", func(c *api.Cluster) { c.Spec.Flavor = "oracle" }, "spec.flavor", "mysql"},
 		{"too many instances", func(c *api.Cluster) { c.Spec.Instances = 101 }, "spec.instances", "100"},
 		{"negative instances", func(c *api.Cluster) { c.Spec.Instances = -1 }, "spec.instances", "1"},
-		{"everybody must acknowledge", func(c *api.Cluster) { c.Spec.MinSyncReplicas = 3 }, "spec.minSyncReplicas", "below instances"},
+		{"every instance must acknowledge", func(c *api.Cluster) { c.Spec.MinSyncReplicas = 3 }, "spec.minSyncReplicas", "below instances"},
 		{"several instances without the primary lease", func(c *api.Cluster) { c.Spec.EnablePrimaryLease = new(false) }, "spec.enablePrimaryLease", "instances to 1"},
 		{"a window that discards volumes", func(c *api.Cluster) { c.Spec.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{ReusePVC: new(false)} }, "spec.nodeMaintenanceWindow.reusePVC", "kubectl cnmsql reinit"},
 		{"min above max", func(c *api.Cluster) { c.Spec.MinSyncReplicas, c.Spec.MaxSyncReplicas = 2, 1 }, "spec.minSyncReplicas", "maxSyncReplicas"},
 		{"semi-sync without a number", func(c *api.Cluster) { c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true} }, "spec.mysql.semiSync.enabled", "minSyncReplicas"},
-		{"a durability that there is not", func(c *api.Cluster) {
+		{"an unknown durability", func(c *api.Cluster) {
 			c.Spec.MinSyncReplicas = 1
 			c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: "always"}
 		}, "spec.mysql.semiSync.dataDurability", "required"},
@@ -169,17 +169,17 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		{"the same Service twice", func(c *api.Cluster) {
 			c.Spec.Managed = additional(api.ManagedService{Name: "a", SelectorType: "rw"}, api.ManagedService{Name: "a", SelectorType: "ro"})
 		}, "spec.managed.services.additional[1].name", "Duplicate"},
-		{"a Service whose name does not fit", func(c *api.Cluster) {
+		{"a Service whose name is too long", func(c *api.Cluster) {
 			c.Name = strings.Repeat("c", 40)
 			c.Spec.Managed = additional(api.ManagedService{Name: strings.Repeat("s", 23), SelectorType: "rw"})
 		}, "spec.managed.services.additional[0].name", "shorten"},
-		{"a role that there is not", func(c *api.Cluster) {
+		{"an unknown role", func(c *api.Cluster) {
 			c.Spec.Managed = additional(api.ManagedService{Name: "a", SelectorType: "primary"})
 		}, "spec.managed.services.additional[0].selectorType", "rw"},
-		{"default Services that lead elsewhere", func(c *api.Cluster) {
+		{"default Services that route elsewhere", func(c *api.Cluster) {
 			c.Spec.Managed = managed(api.ManagedServices{Template: &api.ServiceTemplate{Spec: api.ServiceTemplateSpec{Type: "ExternalName", ExternalName: "db.example.com"}}})
 		}, "spec.managed.services.template.spec.type", "additional"},
-		{"a range that is none", func(c *api.Cluster) {
+		{"an invalid range", func(c *api.Cluster) {
 			c.Spec.Managed = managed(api.ManagedServices{Template: &api.ServiceTemplate{Spec: api.ServiceTemplateSpec{Type: "LoadBalancer", LoadBalancerSourceRanges: []string{"10.0.0.0"}}}})
 		}, "spec.managed.services.template.spec.loadBalancerSourceRanges[0]", "10.0.0.0/8"},
 		{"a balancer's field without one", func(c *api.Cluster) {
@@ -195,7 +195,7 @@ func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
 		{"ranges of its own for a Service that is no balancer", func(c *api.Cluster) {
 			c.Spec.Managed = balancers(api.ServicePatch, api.ServiceTemplateSpec{Type: "ClusterIP", LoadBalancerSourceRanges: []string{"10.1.0.0/16"}})
 		}, "spec.managed.services.additional[0].serviceTemplate.spec.loadBalancerSourceRanges", "type ClusterIP: set type to one of [LoadBalancer]"},
-		{"ranges alone for a Service that takes nothing from the others", func(c *api.Cluster) {
+		{"only ranges, for a Service that inherits nothing", func(c *api.Cluster) {
 			c.Spec.Managed = balancers(api.ServiceReplace, api.ServiceTemplateSpec{LoadBalancerSourceRanges: []string{"10.1.0.0/16"}})
 		}, "spec.managed.services.additional[0].serviceTemplate.spec.loadBalancerSourceRanges", "type ClusterIP"},
 		{"managed parameter", func(c *api.Cluster) { c.Spec.MySQL.Parameters = map[string]string{"Super-Read_Only": "OFF"} }, "spec.mysql.parameters[Super-Read_Only]", ""},
@@ -327,7 +327,7 @@ func TestUpdateAllowsTheRest(t *testing.T) {
 func TestServicesChangeWhatTheyCan(t *testing.T) {
 	for name, change := range map[string]func(before, after *api.Cluster){
 		"no balancer any more":              func(_, after *api.Cluster) { after.Spec.Managed = nil },
-		"the port that there is":            func(_, after *api.Cluster) { ready("fast", 0)(after) },
+		"the current port":            func(_, after *api.Cluster) { ready("fast", 0)(after) },
 		"another class for what is missing": func(before, after *api.Cluster) { before.Status.Conditions = nil; ready("slow", 31001)(after) },
 		"what a cloud may have chosen":      func(before, after *api.Cluster) { ready("", 0)(before); ready("fast", 31000)(after) },
 	} {
@@ -430,8 +430,8 @@ func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 		"it stands elsewhere":  {names("not ok"), names("first", "not ok"), "", "[1]"},
 		"it is there twice":    {names("not ok"), names("not ok", "not ok"), "[1]", "[0]"},
 		"it is another":        {names("not ok"), names("nor this"), "[0]", ""},
-		"one of two is mended": {names("not ok", "nor this"), names("nor this"), "", "[0]"},
-		"it is mended":         {names("not ok"), names("ok"), "", ""},
+		"one of two is fixed": {names("not ok", "nor this"), names("nor this"), "", "[0]"},
+		"it is fixed":         {names("not ok"), names("ok"), "", ""},
 		"its line has moved":   {file("port=1"), file("# ours\n\nport=1"), "", "[a.cnf]"},
 		"a line is added":      {file("port=1"), file("socket=/x\nport=1"), "[a.cnf]", "[a.cnf]"},
 	} {
@@ -450,7 +450,7 @@ func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 	fewer, fewest := valid(), valid()
 	fewer.Spec.MinSyncReplicas, fewest.Spec.MinSyncReplicas = -1, -2
 	if refused, _ := validate.Change(fewer, fewest); len(refused) == 0 {
-		t.Error("what was wrong was made worse, and nobody says so")
+		t.Error("an existing error got worse, but is not reported")
 	}
 }
 

@@ -25,11 +25,11 @@ var promotions = []Write{
 		Change: []string{promotion, `{status: {promotionGTIDExecuted: ""}}`},
 	},
 	{
-		Name: "a person has asked for another since: the transition counts", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
+		Name: "the user has requested another since: the transition decides", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
 		Before: []string{`{status: {targetPrimary: c1-3}}`},
 	},
 	{
-		Name: "the primary is promoted anew after an accepted loss", By: Pod("c1-1", "u1"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-1}}`},
+		Name: "the primary is promoted again after an accepted loss", By: Pod("c1-1", "u1"), To: ClusterStatus, Change: []string{promotion, `{status: {currentPrimary: c1-1}}`},
 		Before: []string{`{status: {targetPrimary: c1-1, primaryTransition: {to: c1-1, kind: failover, cause: acceptedLoss, deadline: null}}}`},
 	},
 }
@@ -42,39 +42,39 @@ const taking = `{spec: {holderIdentity: c1-2/u2, leaseTransitions: 4, acquireTim
 const renewal = `{spec: {renewTime: "2026-01-02T03:30:05.000001Z"}}`
 
 var leasing = []Write{
-	{Name: "a free Lease is taken", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking}},
-	{Name: "a Lease with an empty holder is taken", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{`{spec: {holderIdentity: ""}}`}, Change: []string{taking}},
+	{Name: "a free Lease is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking}},
+	{Name: "a Lease with an empty holder is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{`{spec: {holderIdentity: ""}}`}, Change: []string{taking}},
 	{
-		Name: "a Lease that nobody ever held is taken", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseTransitions: 1}}`},
+		Name: "a Lease that was never held is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseTransitions: 1}}`},
 		Before: []string{`{metadata: {annotations: null}, spec: {holderIdentity: "", leaseTransitions: null, acquireTime: null, renewTime: null}}`},
 	},
-	{Name: "another's Lease is taken, as its observer knows that it expired", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking}},
-	{Name: "a Pod takes the Lease of its predecessor", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{`{spec: {holderIdentity: c1-2/u0}}`}, Change: []string{taking}},
+	{Name: "another's Lease is acquired after the instance saw it expire", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking}},
+	{Name: "a Pod acquires the Lease of its predecessor", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{`{spec: {holderIdentity: c1-2/u0}}`}, Change: []string{taking}},
 	{Name: "the Lease is renewed", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal}},
 	{Name: "a token that is not bound to a Pod renews it", By: Instance("c1-1"), To: PrimaryLease, Change: []string{renewal}},
 	{
-		Name: "a Lease is renewed whose duration a person changed", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal},
+		Name: "a Lease is renewed whose duration the user changed", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal},
 		Before: []string{`{spec: {leaseDurationSeconds: 30}}`},
 	},
 	{
 		Name: "the duration is set right", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: 15}}`},
 		Before: []string{`{spec: {leaseDurationSeconds: 30}}`},
 	},
-	{Name: "the Lease is given back", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, free}},
+	{Name: "the Lease is released", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, free}},
 	{
-		Name: "the Lease is given back with a handoff", By: Pod("c1-1", "u1"), To: PrimaryLease,
+		Name: "the Lease is released with a handoff", By: Pod("c1-1", "u1"), To: PrimaryLease,
 		Change: []string{renewal, free, `{metadata: {annotations: {mysql.cnmsql.co/handoff-gtid: "11111111-1111-1111-1111-111111111111:1-99", mysql.cnmsql.co/handoff-attempt: a5}}}`},
 	},
 	{
-		Name: "who takes a Lease names its process", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free},
+		Name: "the new holder records its boot ID", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free},
 		Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/boot: 7c9e6679}}}`},
 	},
 	{
-		Name: "the next process of the holder takes the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Before: []string{`{metadata: {annotations: {mysql.cnmsql.co/boot: 7c9e6679}}}`},
+		Name: "the holder's next process acquires the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Before: []string{`{metadata: {annotations: {mysql.cnmsql.co/boot: 7c9e6679}}}`},
 		Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/boot: 16fd2706}}}`},
 	},
 	{
-		Name: "a Lease is taken that is not renewed", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free},
+		Name: "a Lease is acquired that is not renewed", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free},
 		Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/kept: "true"}}}`},
 	},
 	{
@@ -82,7 +82,7 @@ var leasing = []Write{
 		Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/kept: null}}}`},
 	},
 	{
-		Name: "a Lease is given back that was not renewed", By: Pod("c1-1", "u1"), To: PrimaryLease, Before: []string{`{metadata: {annotations: {mysql.cnmsql.co/kept: "true"}}}`},
+		Name: "a Lease is released that was not renewed", By: Pod("c1-1", "u1"), To: PrimaryLease, Before: []string{`{metadata: {annotations: {mysql.cnmsql.co/kept: "true"}}}`},
 		Change: []string{renewal, free, `{metadata: {annotations: {mysql.cnmsql.co/kept: null, mysql.cnmsql.co/handoff-gtid: "11111111-1111-1111-1111-111111111111:1-99", mysql.cnmsql.co/handoff-attempt: a5}}}`},
 	},
 	{
@@ -93,13 +93,13 @@ var leasing = []Write{
 
 var others = []Write{
 	{Name: "the operator writes its part of the status", By: Operator, To: ClusterStatus, Change: []string{`{status: {phase: Ready, phaseReason: null, primaryTransition: null}}`}},
-	{Name: "a person asks for a switchover", By: Administrator, To: ClusterStatus, Change: []string{`{status: {targetPrimary: c1-3}}`}},
-	{Name: "a person fences an instance", By: Administrator, To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/fencing: c1-3}}}`}},
-	{Name: "a person has an instance made anew", By: Administrator, To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/reinit: c1-3}}}`}},
-	{Name: "a person deletes the Cluster", By: Administrator, To: Cluster, Verb: Delete},
-	{Name: "a person frees the Lease", By: Administrator, To: PrimaryLease, Change: []string{free, `{spec: {leaseDurationSeconds: 60}}`}},
-	{Name: "the operator frees the Lease of a holder that has ended", By: Operator, To: PrimaryLease, Change: []string{renewal, free}},
-	{Name: "a person deletes the Lease", By: Administrator, To: PrimaryLease, Verb: Delete},
+	{Name: "the user requests a switchover", By: Administrator, To: ClusterStatus, Change: []string{`{status: {targetPrimary: c1-3}}`}},
+	{Name: "the user fences an instance", By: Administrator, To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/fencing: c1-3}}}`}},
+	{Name: "the user requests a re-clone", By: Administrator, To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/reinit: c1-3}}}`}},
+	{Name: "the user deletes the Cluster", By: Administrator, To: Cluster, Verb: Delete},
+	{Name: "the user releases the Lease", By: Administrator, To: PrimaryLease, Change: []string{free, `{spec: {leaseDurationSeconds: 60}}`}},
+	{Name: "the operator releases the Lease of a holder that has exited", By: Operator, To: PrimaryLease, Change: []string{renewal, free}},
+	{Name: "the user deletes the Lease", By: Administrator, To: PrimaryLease, Verb: Delete},
 	{Name: "the operator labels a Pod", By: Operator, To: ReplicaPod, Change: []string{`{metadata: {labels: {mysql.cnmsql.co/role: primary}}}`}},
 	{Name: "the operator deletes a Pod", By: Operator, To: ReplicaPod, Verb: Delete},
 	{
@@ -112,5 +112,5 @@ var others = []Write{
 	},
 	{Name: "an account that is named nearly like an instance", By: Account(Namespace, "c1-instance"), To: ClusterStatus, Change: []string{`{status: {phaseReason: waiting}}`}},
 	{Name: "an account of instance 0, which does not exist", By: Account(Namespace, "c1-0-instance"), To: ClusterStatus, Change: []string{`{status: {phaseReason: waiting}}`}},
-	{Name: "a person who is named like a ServiceAccount", By: Identity{User: "c1-2-instance"}, To: ClusterStatus, Change: []string{`{status: {phaseReason: waiting}}`}},
+	{Name: "a user who is named like a ServiceAccount", By: Identity{User: "c1-2-instance"}, To: ClusterStatus, Change: []string{`{status: {phaseReason: waiting}}`}},
 }
