@@ -62,7 +62,7 @@ func TestEveryValidationRefusesSomething(t *testing.T) {
 }
 
 // Later API servers present Leases and Pods to policies differently, with the same results.
-func TestLaterAPIServersJudgeAlike(t *testing.T) {
+func TestLaterAPIServersGiveTheSameVerdicts(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, w := range slices.Concat(admissiontest.Taken(), admissiontest.Refused()) {
 		r := requested(w)
@@ -93,7 +93,7 @@ func (c crd) refusal(t *testing.T, w admissiontest.Write) string {
 }
 
 // No policy applies to any write by the operator or the user.
-func TestThePoliciesHaveNothingToSayToAnybodyElse(t *testing.T) {
+func TestPoliciesApplyOnlyToInstances(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, by := range []admissiontest.Identity{
 		admissiontest.Operator, admissiontest.Administrator, {User: "c1-2-instance"}, {User: "system:node:c1-2-instance"},
@@ -110,7 +110,7 @@ func TestThePoliciesHaveNothingToSayToAnybodyElse(t *testing.T) {
 }
 
 // A newly created object has no old version to compare with.
-func TestInstancesMayMakeNothing(t *testing.T) {
+func TestInstancesMayCreateNothing(t *testing.T) {
 	policies := loadPolicies(t)
 	for _, to := range []admissiontest.Target{admissiontest.Cluster, admissiontest.PrimaryLease, admissiontest.ReplicaPod} {
 		made := admissiontest.Write{To: to}.Stored()
@@ -141,7 +141,7 @@ func TestTheFirstPrimaryIsPromoted(t *testing.T) {
 }
 
 // A new status field must be either part of a promotion or forbidden to instances.
-func TestTheTableKnowsEveryFieldOfTheStatus(t *testing.T) {
+func TestTheTableCoversEveryStatusField(t *testing.T) {
 	of := []string{"currentPrimary", "currentPrimaryGeneration", "currentPrimaryServerUUID", "currentPrimaryTimestamp", "promotionGTIDExecuted"}
 	want := slices.Sorted(maps.Keys(loadCRD(t).schema.Properties["status"].Properties))
 	got := slices.Sorted(slices.Values(slices.AppendSeq(of, maps.Keys(admissiontest.Fields))))
@@ -206,7 +206,7 @@ func TestEachPolicyIsBoundAndFailsClosed(t *testing.T) {
 }
 
 // The expressions must use the same names as the code.
-func TestThePoliciesNameThingsAsTheCodeDoes(t *testing.T) {
+func TestPoliciesUseTheNamesInTheCode(t *testing.T) {
 	lease := string(read(t, "admission/instance_lease.yaml"))
 	for _, want := range []string{
 		fmt.Sprintf("leaseDurationSeconds == %d ", int(api.PrimaryLeaseTTL.Seconds())), "'" + api.AnnotationHandoffGTID + "'", "'" + api.AnnotationHandoffAttempt + "'",

@@ -27,7 +27,7 @@ import (
 
 // Every input gets a verdict, and an admitted Cluster works: every object is built with a valid name, the server
 // configuration is rendered, and the rules reach a decision.
-func TestWhatIsAdmittedCanBeCarriedOut(t *testing.T) {
+func TestAdmittedClustersCanBeBuilt(t *testing.T) {
 	var table refusals
 	if err := yaml.UnmarshalStrict(read(t, "testdata/refused.yaml"), &table); err != nil {
 		t.Fatal(err)

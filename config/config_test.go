@@ -72,7 +72,7 @@ func TestTheOperatorCannotDeleteSecretsNorManyObjectsAtOnce(t *testing.T) {
 }
 
 // Each verb matches a call in the code, and no other is granted. get is for reads that bypass the cache.
-func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
+func TestOperatorRoleHasLeastPrivilege(t *testing.T) {
 	want := map[string]string{
 		"mysql.cnmsql.co/clusters":                                 "get list patch watch", // patch for the annotations about failovers
 		"mysql.cnmsql.co/clusters/status":                          "patch update",         // both are granted to instances too
@@ -126,7 +126,7 @@ func TestTheOperatorMayDoNoMoreThanItNeeds(t *testing.T) {
 
 // RBAC lets the operator grant only permissions that it has. A missing one would show only when the first instance is
 // created.
-func TestTheOperatorHasEveryRightThatItGivesToInstances(t *testing.T) {
+func TestOperatorHasEveryPermissionThatItGrants(t *testing.T) {
 	c := &api.Cluster{}
 	c.Name, c.Namespace = "c1", "default"
 	own := role(t).Rules

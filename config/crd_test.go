@@ -112,7 +112,7 @@ func merge(into, patch map[string]any) {
 	}
 }
 
-func TestAnAPIServerTakesTheSamples(t *testing.T) {
+func TestAnAPIServerAcceptsTheSamples(t *testing.T) {
 	c := loadCRD(t)
 	for _, file := range []string{"", "_full", "_single", "_backup", "_recovery", "_group"} {
 		file = "samples/mysql_v1alpha1_cluster" + file + ".yaml"
@@ -131,7 +131,7 @@ const (
 const raised = `{spec: {storage: {size: 200Gi}, binlogStorage: {size: 50Gi}}, status: {reachedStorage: {size: 20Gi, binlogSize: 5Gi}}}`
 
 // Without a webhook, the CRD still refuses changes that would lose data or run the wrong server on it.
-func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
+func TestCRDRefusesUnsafeChangesToALiveCluster(t *testing.T) {
 	c := loadCRD(t)
 	for _, tc := range []struct {
 		name          string
@@ -175,7 +175,7 @@ func TestTheCRDRefusesChangesThatALiveClusterCannotBear(t *testing.T) {
 	}
 }
 
-func TestTheCRDTakesChangesThatAreGood(t *testing.T) {
+func TestCRDAcceptsValidChanges(t *testing.T) {
 	c := loadCRD(t)
 	defaults := `{spec: {flavor: mysql, replication: {mode: async}, bootstrap: {initdb: {database: app}}}}`
 	for _, tc := range []struct {
@@ -245,7 +245,7 @@ func TestTheGenerationGrowsByOneWithAPromotionAndNeverOtherwise(t *testing.T) {
 
 // The user requests a switchover with targetPrimary. Every value that the operator writes is accepted: an instance in
 // the status, the primary, or the transition's target.
-func TestNobodyAsksForAPrimaryThatIsNoInstance(t *testing.T) {
+func TestTargetPrimaryMustBeAnInstance(t *testing.T) {
 	c := loadCRD(t)
 	now := []string{established, `{status: {targetPrimary: c1-1, instanceNames: [c1-1, c1-2]}}`}
 	for status, good := range map[string]bool{
@@ -266,7 +266,7 @@ func TestNobodyAsksForAPrimaryThatIsNoInstance(t *testing.T) {
 }
 
 // Each case is a spec and the field or message with which the API server refuses it; empty for a valid one.
-func TestTheCRDRefusesWhatCannotBeCarriedOut(t *testing.T) {
+func TestCRDRefusesInvalidSpecs(t *testing.T) {
 	c := loadCRD(t)
 	for manifested, want := range map[string]string{
 		`{replication: {maxReadyLag: 2s}}`:                                                         "three intervals",

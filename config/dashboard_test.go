@@ -44,7 +44,7 @@ func filled(expression string) string {
 
 var labelValues = regexp.MustCompile(`^label_values\((.*), ([a-z]+)\)$`)
 
-func TestTheDashboardAsksForMetricsThatThereAre(t *testing.T) {
+func TestDashboardQueriesExistingMetrics(t *testing.T) {
 	known, d := knownMetrics(t), loadDashboard(t)
 	for _, p := range d.Panels {
 		t.Run(p.Title, func(t *testing.T) {

@@ -157,7 +157,7 @@ func (m metricSet) labels(e metricsql.Expr) []string {
 }
 
 // Checks that find nothing must be able to fail.
-func TestTheChecksFindWhatIsWrong(t *testing.T) {
+func TestExpressionChecksDetectErrors(t *testing.T) {
 	known := knownMetrics(t)
 	if got, want := known.labels(parse(t, `sum by (namespace) (rate(cnmsql_promotions_total[5m])) > 0`)), []string{"namespace"}; !slices.Equal(got, want) {
 		t.Errorf("labels %v, want %v", got, want)

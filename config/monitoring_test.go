@@ -80,7 +80,7 @@ func TestTheDocumentNamesTheCRDsThatMonitoringNeeds(t *testing.T) {
 // notALabel is what Prometheus replaces in the name of a Pod's label.
 var notALabel = regexp.MustCompile(`[^a-zA-Z0-9_]`)
 
-func TestThePodMonitorFindsInstancesByWhatTheyHave(t *testing.T) {
+func TestPodMonitorSelectsInstances(t *testing.T) {
 	m := loadMonitoring(t).pods
 	c := &api.Cluster{}
 	c.Name, c.Namespace = "c1", "shop"

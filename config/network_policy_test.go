@@ -64,7 +64,7 @@ func operatorPod(t *testing.T, o overlay) pod {
 }
 
 // The port numbers are those that the operator is configured to listen on.
-func TestTheOperatorLetsInWhoeverHasToAskIt(t *testing.T) {
+func TestOperatorNetworkPolicyAdmitsItsClients(t *testing.T) {
 	const webhook, metrics, probes = 10250, 8443, 8081
 	for _, name := range []string{"default high-availability network-policy", "namespaced high-availability network-policy"} {
 		o := build(t, name)
@@ -85,7 +85,7 @@ func TestTheOperatorLetsInWhoeverHasToAskIt(t *testing.T) {
 	}
 }
 
-func TestInstancesLetInWhoeverNeedsThem(t *testing.T) {
+func TestInstanceNetworkPolicyAdmitsItsClients(t *testing.T) {
 	p := &networkingv1.NetworkPolicy{}
 	unmarshal(t, read(t, "samples/network_policy.yaml"), p)
 	p.Namespace = "shop"

@@ -126,7 +126,7 @@ func named[T client.Object](t *testing.T, o overlay, end string) T {
 }
 
 // kustomize renames objects, but not every reference to them.
-func TestWhatIsMentionedIsThere(t *testing.T) {
+func TestReferencedObjectsExist(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		operator := named[*appsv1.Deployment](t, o, "operator")
 		for name, at := range map[string]string{"operator-webhook": "/certificates/webhook", "operator-metrics": "/certificates/metrics"} {
@@ -321,7 +321,7 @@ func TestOfTwoOperatorsOneStaysUp(t *testing.T) {
 	}
 }
 
-func TestTheOperatorKnowsThePoliciesByTheirLabel(t *testing.T) {
+func TestOperatorFindsThePoliciesByLabel(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		var has, bound []string
 		for _, p := range of[*admissionv1.ValidatingAdmissionPolicy](t, o) {

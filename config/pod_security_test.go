@@ -31,7 +31,7 @@ func restricted(t *testing.T, pod *corev1.PodTemplateSpec) string {
 	return result.ForbiddenDetail()
 }
 
-func TestARestrictedNamespaceTakesTheOperator(t *testing.T) {
+func TestRestrictedNamespaceAcceptsTheOperator(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		operator := named[*appsv1.Deployment](t, o, "operator")
 		if why := restricted(t, &operator.Spec.Template); why != "" {
@@ -44,7 +44,7 @@ func TestARestrictedNamespaceTakesTheOperator(t *testing.T) {
 	})
 }
 
-func TestARestrictedNamespaceTakesInstances(t *testing.T) {
+func TestRestrictedNamespaceAcceptsInstances(t *testing.T) {
 	shapes := map[string]*api.Cluster{}
 	files, err := filepath.Glob("samples/mysql_*.yaml")
 	if err != nil || len(files) == 0 {
@@ -85,7 +85,7 @@ func TestARestrictedNamespaceTakesInstances(t *testing.T) {
 }
 
 // A Cluster's securityContext replaces ours entirely, and must then meet the restricted level by itself.
-func TestARestrictedNamespaceRefusesWhatIsNotRestricted(t *testing.T) {
+func TestRestrictedNamespaceRefusesUnrestrictedPods(t *testing.T) {
 	c := &api.Cluster{}
 	c.Spec.SecurityContext = &corev1.SecurityContext{ReadOnlyRootFilesystem: new(false)}
 	c.Default()

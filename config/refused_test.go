@@ -35,7 +35,7 @@ type refusal struct {
 	Says   []string        `json:"says"`
 }
 
-func TestWhatCannotWorkIsRefusedWithTheField(t *testing.T) {
+func TestInvalidClustersAreRefusedWithTheField(t *testing.T) {
 	var table refusals
 	if err := yaml.UnmarshalStrict(read(t, "testdata/refused.yaml"), &table); err != nil || len(table.Changes) < 100 {
 		t.Fatalf("%d changes, %v", len(table.Changes), err)

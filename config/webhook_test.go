@@ -45,7 +45,7 @@ func clusterValidation(t *testing.T, c admissionv1.ValidatingWebhookConfiguratio
 }
 
 // The API server calls the paths that the operator serves.
-func TestTheWebhooksLeadToTheOperator(t *testing.T) {
+func TestWebhooksRouteToTheOperator(t *testing.T) {
 	var deployment appsv1.Deployment
 	unmarshal(t, read(t, "manager/operator.yaml"), &deployment)
 	parts := bytes.Split(read(t, "webhook/webhooks.yaml"), []byte("\n---\n"))
@@ -65,7 +65,7 @@ func TestTheWebhooksLeadToTheOperator(t *testing.T) {
 }
 
 // While the operator is down, the user can still change labels, annotations and the status, and delete a Cluster.
-func TestOnlyWhatIsSpecifiedDependsOnTheOperator(t *testing.T) {
+func TestOnlySpecChangesDependOnTheOperator(t *testing.T) {
 	parts := bytes.Split(read(t, "webhook/webhooks.yaml"), []byte("\n---\n"))
 	var mutating admissionv1.MutatingWebhookConfiguration
 	var validating admissionv1.ValidatingWebhookConfiguration

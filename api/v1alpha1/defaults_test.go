@@ -76,7 +76,7 @@ func TestDefaultsAppliedTwiceChangeNothing(t *testing.T) {
 	})
 }
 
-func TestDefaultsLeaveWhatIsSet(t *testing.T) {
+func TestDefaultsKeepSetFields(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before := drawn(t)
 		after := before.DeepCopy()
@@ -128,7 +128,7 @@ func TestDefaultsOfAStoredClusterStayAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestADateSetForwardByWeeksEndsNoWaitForAcknowledgements(t *testing.T) {
+func TestClockJumpOfWeeksDoesNotEndASemiSyncWait(t *testing.T) {
 	c := &api.Cluster{}
 	c.Default()
 	// MySQL stores a commit's wait as a wall-clock deadline.

@@ -25,7 +25,7 @@ func TestInstanceOrdinalIsTheInverseOfInstanceName(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoInstanceOfThisClusterHasNoOrdinal(t *testing.T) {
+func TestForeignNameHasNoOrdinal(t *testing.T) {
 	c := minimal()
 	for _, name := range []string{"", "c1", "c1-", "c1-0", "c1-01", "c1-+1", "c1--1", "c1-1x", "c1-x", "c1-2147483648", "c2-1", "c1-a-1", "c11", "xc1-1"} {
 		if n, ok := c.InstanceOrdinal(name); ok {
@@ -49,7 +49,7 @@ func TestNamesOfTheLongestClusterFit(t *testing.T) {
 	}
 }
 
-func TestSecretsThatAPersonNamesReplaceTheGeneratedOnes(t *testing.T) {
+func TestUserSecretsReplaceTheGeneratedOnes(t *testing.T) {
 	c := minimal()
 	if c.RootSecretName() != "c1-root" || c.AppSecretName() != "c1-app" {
 		t.Errorf("%s, %s", c.RootSecretName(), c.AppSecretName())

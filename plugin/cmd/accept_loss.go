@@ -113,7 +113,7 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	if problem != "" {
 		return l, fmt.Errorf("cannot accept a loss for %s: %s; nothing was changed, see kubectl cnmsql status %s", a.instance, problem, c.Name)
 	}
-	e := unaided(s)
+	e := explainWithoutLoss(s)
 	// A Blocked operator sees a different state than the plugin does.
 	if winner := e.Decision.Winner; winner != "" && a.shown.Status.Phase != api.PhaseBlocked {
 		return l, fmt.Errorf("accept-loss is not needed: the operator is promoting %s; nothing was changed, see kubectl cnmsql status %s", winner, c.Name)
@@ -125,8 +125,8 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	return l, nil
 }
 
-// unaided explains what the operator does without an accepted loss.
-func unaided(s snapshot.Snapshot) explain.Explanation {
+// explainWithoutLoss explains what the operator does without an accepted loss.
+func explainWithoutLoss(s snapshot.Snapshot) explain.Explanation {
 	s.Cluster = s.Cluster.DeepCopy()
 	delete(s.Cluster.Annotations, api.AnnotationAcceptLoss)
 	return explain.Explain(s)

@@ -116,7 +116,7 @@ func TestTheLossThatIsShownIsTheOneThatIsAccepted(t *testing.T) {
 	}
 }
 
-func TestNoLossIsAcceptedThatWouldNotBeFollowedOrWasNotConfirmed(t *testing.T) {
+func TestRefusedOrUnconfirmedLossIsNotAccepted(t *testing.T) {
 	for says, tc := range map[string]struct {
 		before, meanwhile func(*live)
 		answer            string
@@ -160,7 +160,7 @@ func TestNoLossIsAcceptedThatWouldNotBeFollowedOrWasNotConfirmed(t *testing.T) {
 	}
 }
 
-func TestWaitingForAnAcceptedLossTellsHowItEnded(t *testing.T) {
+func TestAcceptLossWaitReportsTheOutcome(t *testing.T) {
 	promote := func(name string) func(*live) {
 		return func(l *live) {
 			l.change(func(c *api.Cluster) {

@@ -18,7 +18,7 @@ import (
 )
 
 // A usage error quotes the input and shows the correct form. Nothing is changed.
-func TestWhatIsMistypedIsToldWithWhatWouldBeRight(t *testing.T) {
+func TestUsageErrorsShowTheCorrectForm(t *testing.T) {
 	for line, want := range map[string]string{
 		"promote":                           "missing argument; usage: kubectl cnmsql promote [CLUSTER] INSTANCE",
 		"promote c1":                        "specify an instance; the Cluster c1 has: c1-1 (primary), c1-2, c1-3 (not replicating)",
@@ -85,7 +85,7 @@ func TestInstancesOfTheOnlyClusterNeedNoName(t *testing.T) {
 	}
 }
 
-func TestPromoteOfWhatCannotTakeTheRoleIsRefusedAtOnce(t *testing.T) {
+func TestPromoteRefusesAnIneligibleInstanceAtOnce(t *testing.T) {
 	for want, spoil := range map[string]func(*api.ClusterStatus){
 		"it is fenced; unfence it with kubectl cnmsql fence off c1 c1-2": func(st *api.ClusterStatus) { st.FencedInstances = []string{"c1-2"} },
 		"re-clone it with kubectl cnmsql reinit c1 c1-2":                 func(st *api.ClusterStatus) { st.DivergedInstances = []string{"c1-2"} },
@@ -107,7 +107,7 @@ func TestPromoteOfWhatCannotTakeTheRoleIsRefusedAtOnce(t *testing.T) {
 }
 
 // A user who may not read gets an error about reading, not about writing.
-func TestTheRightThatIsMissingIsTheOneThatIsNamed(t *testing.T) {
+func TestErrorNamesTheMissingPermission(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	w.funcs.Get = func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, o.GetName(), errors.New("no"))
@@ -119,7 +119,7 @@ func TestTheRightThatIsMissingIsTheOneThatIsNamed(t *testing.T) {
 	}
 }
 
-func TestAnAPIServerThatDoesNotAnswerIsNoMissingCluster(t *testing.T) {
+func TestUnreachableAPIServerIsNotAMissingCluster(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	gone := &url.Error{Op: "Get", URL: "https://api", Err: errors.New("connection refused")}
 	w.funcs.Get = func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
@@ -134,7 +134,7 @@ func TestAnAPIServerThatDoesNotAnswerIsNoMissingCluster(t *testing.T) {
 }
 
 // After an interrupt, the message says that the operation continues, and how to cancel it.
-func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
+func TestInterruptEndsOnlyTheWait(t *testing.T) {
 	ready := func(name string) *corev1.Pod {
 		pod := aPod(name, "x")
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
@@ -162,7 +162,7 @@ func TestAnInterruptionEndsTheWaitingAlone(t *testing.T) {
 }
 
 // The client's rate limiter reports that it would exceed the deadline, with an untyped error.
-func TestAReadingThatComesTooLateIsTimeThatIsUp(t *testing.T) {
+func TestReadPastTheDeadlineIsATimeout(t *testing.T) {
 	for _, line := range []string{"promote c1 2", "fence on c1 2", "restart c1 --yes", "reinit c1 2 --yes"} {
 		w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"), aPod("c1-2", "x"), aPod("c1-3", "x"))
 		w.funcs.Get = func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

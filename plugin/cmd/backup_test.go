@@ -277,7 +277,7 @@ func TestBackupFindPrintsTheMatchAndAManifestThatStopsBeforeIt(t *testing.T) {
 	}
 }
 
-func TestRecoverDryRunPrintsPlanAndManifestWithoutWhatIsTheSourcesAlone(t *testing.T) {
+func TestRecoverDryRunOmitsSourceOnlyFields(t *testing.T) {
 	source := storedCluster()
 	source.Spec.Bootstrap = &api.BootstrapConfiguration{InitDB: &api.InitDBConfiguration{Database: "shop"}}
 	source.Spec.FailoverPolicy = &api.FailoverPolicy{PreferredPrimary: []string{"c1-2"}}

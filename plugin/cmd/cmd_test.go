@@ -118,7 +118,7 @@ func (w *world) operator(name string, decide func(*api.Cluster)) {
 	}
 }
 
-func TestPromoteAsksForTheInstanceByNameOrNumber(t *testing.T) {
+func TestPromoteAcceptsANameOrNumber(t *testing.T) {
 	for _, args := range [][]string{{"promote", "c1", "c1-2"}, {"promote", "c1", "2"}, {"promote", "2"}, {"promote", "c1-2"}} {
 		w := newWorld(t, cluster("a", "c1"), cluster("b", "c1"))
 		out, err := w.call(args...)
@@ -143,7 +143,7 @@ func TestPromoteOfThePrimaryDoesNothing(t *testing.T) {
 	}
 }
 
-func TestPromoteWhoseAnswerWasLostLooksWhetherItWasStored(t *testing.T) {
+func TestPromoteChecksTheStatusAfterALostResponse(t *testing.T) {
 	for _, stores := range []bool{true, false} {
 		w := newWorld(t, cluster("a", "c1"))
 		w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
@@ -161,7 +161,7 @@ func TestPromoteWhoseAnswerWasLostLooksWhetherItWasStored(t *testing.T) {
 	}
 }
 
-func TestPromoteOfThePresentPrimaryCancelsWhatWasAskedFor(t *testing.T) {
+func TestPromotingTheCurrentPrimaryCancelsTheRequest(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status.TargetPrimary = "c1-3"
 	w := newWorld(t, c)
@@ -198,7 +198,7 @@ func TestWrongNamesFailAndListWhatExists(t *testing.T) {
 	}
 }
 
-func TestPromoteTriesAgainWhileOthersWriteToTheStatus(t *testing.T) {
+func TestPromoteRetriesOnConflict(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	calls := 0
 	w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
@@ -229,7 +229,7 @@ func TestPromoteWaitsUntilItIsDone(t *testing.T) {
 }
 
 // A user who promotes another instance is often about to stop the former primary or its node.
-func TestPromoteTellsWhatStandsInTheWayOfMaintenance(t *testing.T) {
+func TestPromoteWarnsOfMaintenanceRisks(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(c *api.Cluster, pods []*corev1.Pod)
 		want   string
@@ -285,7 +285,7 @@ func TestPromoteWaitsUntilClientsCanWrite(t *testing.T) {
 	}
 }
 
-func TestPromoteTellsWhyItWasRefused(t *testing.T) {
+func TestPromoteReportsWhyItWasRefused(t *testing.T) {
 	event := &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: "a", Name: "e"},
 		InvolvedObject: corev1.ObjectReference{UID: "uid-c1"},
@@ -300,7 +300,7 @@ func TestPromoteTellsWhyItWasRefused(t *testing.T) {
 	}
 }
 
-func TestPromoteThatRunsOutOfTimeSaysHowItStands(t *testing.T) {
+func TestPromoteTimeoutReportsTheProgress(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "50ms")
 	if err == nil || !strings.Contains(err.Error(), "continues: waiting for the switchover to start") {
@@ -309,7 +309,7 @@ func TestPromoteThatRunsOutOfTimeSaysHowItStands(t *testing.T) {
 }
 
 // A final poll at the timeout sees what happened since the last one.
-func TestWhoeverWaitsLooksOnceMoreWhenTimeIsUp(t *testing.T) {
+func TestWaitPollsOnceMoreAtTheTimeout(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), primaryPod("c1-2"))
 	reads := 0
 	w.funcs.Get = func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

@@ -102,7 +102,7 @@ func (r *request) drop(ctx context.Context, d declaration, w waiting) error {
 
 // armDrop sets reclaimPolicy delete and waits for the operator's finalizer, without which a deletion drops nothing.
 func (r *request) armDrop(ctx context.Context, d declaration, w waiting) error {
-	err := retry.RetryOnConflict(whileOthersWrite, func() error {
+	err := retry.RetryOnConflict(conflictBackoff, func() error {
 		if err := r.reread(ctx, d); err != nil || *d.policy == api.DropPolicyDelete {
 			return err
 		}

@@ -104,7 +104,7 @@ func (d *destruction) claims(ctx context.Context, asked string) ([]corev1.Persis
 		name = d.cluster.Name + "-" + asked
 	}
 	if len(of[name]) == 0 {
-		return nil, fmt.Errorf("the Cluster %s has no PVCs of a removed instance %q; %s", d.cluster.Name, asked, thereAre(of))
+		return nil, fmt.Errorf("the Cluster %s has no PVCs of a removed instance %q; %s", d.cluster.Name, asked, alternatives(of))
 	}
 	pod := &corev1.Pod{}
 	switch err := d.c.Get(ctx, client.ObjectKey{Namespace: d.cluster.Namespace, Name: name}, pod); {
@@ -135,8 +135,8 @@ func (d *destruction) left(ctx context.Context) (map[string][]corev1.PersistentV
 	return of, nil
 }
 
-// thereAre lists the alternatives, for the end of an error message.
-func thereAre(of map[string][]corev1.PersistentVolumeClaim) string {
+// alternatives lists the alternatives, for the end of an error message.
+func alternatives(of map[string][]corev1.PersistentVolumeClaim) string {
 	if len(of) == 0 {
 		return "no removed instance has PVCs"
 	}

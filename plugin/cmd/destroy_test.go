@@ -19,7 +19,7 @@ func aClaim(c *api.Cluster, name, instance string) *corev1.PersistentVolumeClaim
 	}}
 }
 
-func TestDestroyDiscardsWhatARemovedInstanceLeftAndNothingElse(t *testing.T) {
+func TestDestroyDeletesOnlyARemovedInstancesPVCs(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Status.LatestGeneratedNode = 6
 	foreign := aClaim(c, "c1-5", "c1-5")

@@ -25,7 +25,7 @@ func newRequest(ctx context.Context, o Options, name string) (*request, *api.Clu
 
 // edit changes the Cluster's spec and returns the stored result. It writes nothing if change leaves the spec as it is.
 func (r *request) edit(ctx context.Context, change func(*api.Cluster) error) (edited *api.Cluster, err error) {
-	err = retry.RetryOnConflict(whileOthersWrite, func() error {
+	err = retry.RetryOnConflict(conflictBackoff, func() error {
 		c, err := r.read(ctx)
 		if err != nil {
 			return err

@@ -29,7 +29,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 // Every verb that waits distinguishes an operation that continues from one that failed.
-func TestTimeThatIsUpIsNoFailure(t *testing.T) {
+func TestTimeoutIsNotAFailure(t *testing.T) {
 	for _, args := range [][]string{
 		{"promote", "c1", "2"}, {"fence", "on", "c1", "2"}, {"fence", "off", "c1", "2"}, {"restart", "c1", "--yes"}, {"reinit", "c1", "2", "--yes"},
 	} {

@@ -186,7 +186,7 @@ func (l *live) explained(args ...string) view.Explained {
 	return e
 }
 
-func TestExplainTellsTheRuleAndTheSuccessorOfALiveClusterAndOnlyReads(t *testing.T) {
+func TestExplainShowsRuleAndSuccessorAndOnlyReads(t *testing.T) {
 	l := newLive(t)
 	text := l.must("explain", "c1")
 	for _, want := range []string{"the primary is healthy", "\nIf c1-1 ", "rule 9 PrimaryFailed (the primary has failed)", "c1-2       yes       0        elected"} {
@@ -199,7 +199,7 @@ func TestExplainTellsTheRuleAndTheSuccessorOfALiveClusterAndOnlyReads(t *testing
 	}
 }
 
-func TestWhatWouldFollowWithoutThePrimaryCanBeAskedAlone(t *testing.T) {
+func TestExplainFailoverShowsOnlyThePrediction(t *testing.T) {
 	l := newLive(t)
 	text := l.must("explain", "failover")
 	if !strings.Contains(text, "c1-2 would be promoted if c1-1 ") || strings.Contains(text, "Now:") || strings.Contains(text, "SWITCHOVER") {
@@ -241,7 +241,7 @@ func TestAClusterMayBeCalledFailover(t *testing.T) {
 	}
 }
 
-func TestInstanceThatDoesNotAnswerIsSilentToExplainAsToTheOperator(t *testing.T) {
+func TestExplainTreatsAnUnresponsiveInstanceAsUnreachable(t *testing.T) {
 	l := newLive(t)
 	l.reports["c1-3"] = nil
 	e := l.explained("c1")
@@ -253,7 +253,7 @@ func TestInstanceThatDoesNotAnswerIsSilentToExplainAsToTheOperator(t *testing.T)
 	}
 }
 
-func TestWhatAPersonMayNotReadIsNotedAndNeverHeldAgainstAnInstance(t *testing.T) {
+func TestMissingPermissionIsANoteNotAnInstanceFault(t *testing.T) {
 	l := newLive(t)
 	l.forbidden = []string{"Secret", "Node"}
 	e := l.explained("c1")
@@ -285,7 +285,7 @@ func TestASnapshotNeedsPodsPVCsAndTheLease(t *testing.T) {
 }
 
 // The primary's server and manager are gone, and the Lease is not renewed. The test runs in a synctest bubble.
-func TestLeaseIsWatchedForItsWholeTimeBeforeItCountsAsExpired(t *testing.T) {
+func TestLeaseIsWatchedForAWholeTTLBeforeItExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(t)
 		l.silence("c1-1")
@@ -331,7 +331,7 @@ func (l *live) renew() {
 	}
 }
 
-func TestInstancesAreAskedAnewWhenTheLeaseChangedMeanwhile(t *testing.T) {
+func TestInstancesAreQueriedAgainIfTheLeaseChanged(t *testing.T) {
 	l := newLive(t)
 	var once sync.Once
 	l.meanwhile = func() { once.Do(l.renew) }
@@ -366,7 +366,7 @@ func (l *live) silence(name string) {
 	}
 }
 
-func TestForHowLongAServerWasAwayIsTakenFromItsPod(t *testing.T) {
+func TestServerDowntimeIsTakenFromItsPod(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	pod := &corev1.Pod{}
 	if got := unready(pod, now); got != 0 {

@@ -55,7 +55,7 @@ func TestAFenceOfTheOnlyInstancePromisesNoOther(t *testing.T) {
 	}
 }
 
-func TestFenceOfWhatDoesNotExistSaysWhatDoes(t *testing.T) {
+func TestFenceOfAnUnknownInstanceListsTheExistingOnes(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	for _, args := range [][]string{{"on", "c1", "c1-9"}, {"on", "c1", "c2-1"}, {"off", "c1", "c1-9"}} {
 		if _, err := w.call(append([]string{"fence"}, args...)...); err == nil || !strings.Contains(err.Error(), "c1-1 (primary), c1-2, c1-3") {
@@ -68,7 +68,7 @@ func TestFenceOfWhatDoesNotExistSaysWhatDoes(t *testing.T) {
 }
 
 // The name was written by hand, or its instance has been removed since.
-func TestAFenceOfAnUnknownInstanceCanBeTakenOut(t *testing.T) {
+func TestUnknownInstanceCanBeUnfenced(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Annotations = map[string]string{api.AnnotationFencing: "c1-2, c1-7"}
 	w := newWorld(t, c)
@@ -89,7 +89,7 @@ func TestFenceOffEndsARequestThatIsStillOnThePod(t *testing.T) {
 	}
 }
 
-func TestFenceWithoutTheRightSaysWhichOneIsMissing(t *testing.T) {
+func TestFenceNamesTheMissingPermission(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	w.funcs.Patch = func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)

@@ -31,7 +31,7 @@ func instanceOf(ctx context.Context, o Options, args []string) (c client.WithWat
 	// A user who gave one name may have forgotten the other.
 	found := &api.Cluster{}
 	if c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: instance}, found) == nil {
-		return c, cluster, "", fmt.Errorf("specify an instance; %s", instancesThere(found))
+		return c, cluster, "", fmt.Errorf("specify an instance; %s", existingInstances(found))
 	}
 	return c, cluster, instance, nil
 }
@@ -61,11 +61,11 @@ func resolve(c *api.Cluster, asked string) (string, error) {
 	if slices.Contains(c.Status.InstanceNames, name) {
 		return name, nil
 	}
-	return "", fmt.Errorf("there is no instance %q; %s", asked, instancesThere(c))
+	return "", fmt.Errorf("there is no instance %q; %s", asked, existingInstances(c))
 }
 
-// instancesThere lists the existing instances, for the end of an error message.
-func instancesThere(c *api.Cluster) string {
+// existingInstances lists the existing instances, for the end of an error message.
+func existingInstances(c *api.Cluster) string {
 	if len(c.Status.InstanceNames) == 0 {
 		return fmt.Sprintf("the Cluster %s has no instances yet: see kubectl cnmsql status %s", c.Name, c.Name)
 	}

@@ -30,7 +30,7 @@ func each(cmd *cobra.Command, f func(*cobra.Command)) {
 	}
 }
 
-func TestHelpFitsTheTerminalAndLeavesRoomForItself(t *testing.T) {
+func TestHelpFitsTheTerminal(t *testing.T) {
 	each(New(Options{}), func(verb *cobra.Command) {
 		w := newWorld(t)
 		w.columns = 80

@@ -16,8 +16,8 @@ import (
 	"cnmsql.co/operator/plugin/logs"
 )
 
-// patience is how long a line waits for earlier lines of other instances while logs are followed.
-const patience = 200 * time.Millisecond
+// mergeDelay is how long a line waits for earlier lines of other instances while logs are followed.
+const mergeDelay = 200 * time.Millisecond
 
 func logsCommand(o Options) *cobra.Command {
 	l := logged{o: o}
@@ -94,7 +94,7 @@ func (l *logged) show(ctx context.Context) error {
 	m := logs.NewMerger(0)
 	var more chan func()
 	if l.follow {
-		m.Patience, more = patience, make(chan func())
+		m.Patience, more = mergeDelay, make(chan func())
 	}
 	begin := func(pods []corev1.Pod) {
 		for _, pod := range pods {

@@ -54,7 +54,7 @@ func (w *written) open(_ context.Context, pod client.ObjectKey, o *corev1.PodLog
 	return io.NopCloser(strings.NewReader(w.texts[pod.Name])), nil
 }
 
-func TestLogsOfAllInstancesComeInTheOrderOfTheirTimes(t *testing.T) {
+func TestLogsOfAllInstancesAreInTimestampOrder(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"), aPod("c1-2", "y"), aPod("c1-3", ""))
 	l := &written{texts: map[string]string{
 		"c1-1": "2026-01-02T03:04:05.1Z one\n2026-01-02T03:04:05.3Z three\n",
@@ -159,7 +159,7 @@ func (w *syncWriter) until(t *testing.T, text string) {
 	}
 }
 
-func TestFollowedLogsGoOnWithContainersThatComeLater(t *testing.T) {
+func TestFollowedLogsIncludeLaterContainers(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"))
 	l := &written{texts: map[string]string{"c1-1": "2026-01-02T03:04:05.1Z one\n", "c1-2": "2026-01-02T03:04:05.2Z two\n"}}
 	w.logs = l.open
@@ -252,7 +252,7 @@ func TestTheClientIsStartedInThePodAndNoPasswordLeavesIt(t *testing.T) {
 
 // Tests the script that runs inside the Pod. Passwords, arguments and the exit code pass unchanged, whatever they
 // contain.
-func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
+func TestLoginPassesItsInputUnchanged(t *testing.T) {
 	dir := t.TempDir()
 	write := func(path, content string, mode os.FileMode) {
 		t.Helper()
@@ -267,9 +267,9 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 	write("credentials/app/username", "shop's \"owner\"", 0o600)
 	script := strings.ReplaceAll(login(flavor.Default()), objects.PathCredentials, filepath.Join(dir, "credentials"))
 	script = strings.Replace(script, objects.PathRun+"/passwords", filepath.Join(dir, "passwords"), 1)
-	run := func(account, who string, arguments ...string) []string {
+	run := func(account, inputKind string, arguments ...string) []string {
 		t.Helper()
-		c := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "mysql", account, who}, arguments...)...)
+		c := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "mysql", account, inputKind}, arguments...)...)
 		c.Env = []string{"PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
 		out, err := c.Output()
 		ended := (*exec.ExitError)(nil)
@@ -296,9 +296,9 @@ func TestTheLoginHandsOverWhatItIsGiven(t *testing.T) {
 	}
 	// A client that accepts its own commands only with a flag.
 	write("bin/mysql.help", "  --commands          Enable client commands.\n", 0o600)
-	for who, want := range map[string]bool{"typed": true, "piped": false} {
-		if got := run("root", who, "-e", "SELECT 1\\G"); slices.Contains(got, "--commands") != want || got[len(got)-1] != "SELECT 1\\G" {
-			t.Errorf("%s: %q", who, got)
+	for inputKind, want := range map[string]bool{"typed": true, "piped": false} {
+		if got := run("root", inputKind, "-e", "SELECT 1\\G"); slices.Contains(got, "--commands") != want || got[len(got)-1] != "SELECT 1\\G" {
+			t.Errorf("%s: %q", inputKind, got)
 		}
 	}
 }

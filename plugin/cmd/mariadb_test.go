@@ -29,12 +29,12 @@ func TestTheLoginRunsMariaDBsClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for who, options := range map[string]string{"typed": "", "piped": " --sandbox"} {
-		c := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(login(d), objects.PathCredentials, dir), "mysql", "root", who, "-N")
+	for inputKind, options := range map[string]string{"typed": "", "piped": " --sandbox"} {
+		c := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(login(d), objects.PathCredentials, dir), "mysql", "root", inputKind, "-N")
 		c.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
 		want := "C.UTF-8 secret --no-defaults --skip-ssl --socket=" + objects.PathRun + "/mysql.sock --user=root --default-character-set=utf8mb4" + options + " -N\n"
 		if got, err := c.Output(); err != nil || string(got) != want {
-			t.Errorf("%s: %q, %v", who, got, err)
+			t.Errorf("%s: %q, %v", inputKind, got, err)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func printMetrics(ctx context.Context, o Options, args []string) error {
 	}
 	instance := cmp.Or(first(names), cluster.Status.CurrentPrimary)
 	if instance == "" {
-		return fmt.Errorf("there is no primary: specify an instance; %s", instancesThere(cluster))
+		return fmt.Errorf("there is no primary: specify an instance; %s", existingInstances(cluster))
 	}
 	var certificate *corev1.Secret
 	if name := cluster.MetricsTLSSecretName(); cluster.MetricsTLSEnabled() {

@@ -75,7 +75,7 @@ func TestStatusPollsWithoutTheRightToWatch(t *testing.T) {
 	}
 }
 
-func TestPromoteSuggestsALookOnlyWhenTheSwitchoverIsLate(t *testing.T) {
+func TestPromoteHintsOnlyWhenTheSwitchoverIsLate(t *testing.T) {
 	p := promotion{request: request{o: Options{Now: time.Now}, cluster: client.ObjectKey{Namespace: "a", Name: "c1"}}, instance: "c1-2"}
 	c := cluster("a", "c1")
 	c.Status.TargetPrimary = "c1-2"

@@ -112,7 +112,7 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 		kubectl = append(kubectl, "--tty")
 	}
 	kubectl = append(kubectl, instance, "--container", objects.ContainerMySQL, "--", "sh", "-c", login(d), "mysql", account)
-	kubectl = append(kubectl, who(o, rest))
+	kubectl = append(kubectl, inputKind(o, rest))
 	if o.Terminal || !reads {
 		return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
 	}
@@ -148,8 +148,8 @@ var executes = regexp.MustCompile(`^(--execute|-[ABCEGHILNTUVWXbcfgimnqrstvw]*e)
 
 func isStatement(arg string) bool { return executes.MatchString(arg) }
 
-// who reports whether the user typed the client's input, on a terminal or as an argument.
-func who(o Options, rest []string) string {
+// inputKind reports whether the user typed the client's input, on a terminal or as an argument.
+func inputKind(o Options, rest []string) string {
 	if o.Terminal || slices.ContainsFunc(rest, isStatement) {
 		return "typed"
 	}
@@ -167,7 +167,7 @@ func server(ctx context.Context, c client.Client, namespace string, args []strin
 		instance = names[0]
 	}
 	if instance == "" {
-		return nil, "", fmt.Errorf("there is no primary: specify an instance; %s", instancesThere(found))
+		return nil, "", fmt.Errorf("there is no primary: specify an instance; %s", existingInstances(found))
 	}
 	if slices.Contains(found.Status.FencedInstances, instance) {
 		return nil, "", fmt.Errorf("%s is fenced, so its mysqld is stopped: unfence it with kubectl cnmsql fence off %s %s", instance, found.Name, instance)

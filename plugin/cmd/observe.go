@@ -146,7 +146,7 @@ func (w *observer) objects(ctx context.Context, c *api.Cluster) (*facts.Facts, e
 		return nil, err
 	}
 	f := facts.Of(c, pods, claims)
-	f.Objects, f.Secrets, f.Cordoned = madeBy(pods), map[string]bool{}, map[string]bool{}
+	f.Objects, f.Secrets, f.Cordoned = newestPodOptions(pods), map[string]bool{}, map[string]bool{}
 	for _, name := range f.SecretNames() {
 		there, err := w.secretExists(ctx, c.Namespace, name)
 		if err != nil {
@@ -211,7 +211,7 @@ func (w *observer) ask(ctx context.Context, c *api.Cluster, pods map[string]*cor
 		}
 		group.Go(func() {
 			report, err := w.o.Ask(ctx, w.dial, identity, string(c.UID), pod)
-			asked := !refusedToAsk(err)
+			asked := !queryForbidden(err)
 			if err != nil {
 				w.note(fmt.Sprintf("%s could not be queried: %s", name, err))
 			}
@@ -250,13 +250,13 @@ func unready(pod *corev1.Pod, now time.Time) time.Duration {
 	return 0
 }
 
-// refusedToAsk reports whether the API server denied the user access, which proves nothing about the instance.
-func refusedToAsk(err error) bool {
+// queryForbidden reports whether the API server denied the user access, which proves nothing about the instance.
+func queryForbidden(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
 }
 
-// madeBy returns the options with which the newest Pod was built. The running operator's options are not visible.
-func madeBy(pods []corev1.Pod) objects.Options {
+// newestPodOptions returns the options with which the newest Pod was built. The running operator's options are not visible.
+func newestPodOptions(pods []corev1.Pod) objects.Options {
 	o, newest := objects.Options{}, time.Time{}
 	for _, pod := range pods {
 		for _, container := range pod.Spec.InitContainers {

@@ -106,7 +106,7 @@ func (p *rotation) submit(ctx context.Context, c *api.Cluster, yes bool) error {
 	if err := confirm(p.o, yes, fmt.Sprintf("Rotate the password of %s in %s?", p.account, c.Name)); err != nil {
 		return err
 	}
-	if err := retry.RetryOnConflict(whileOthersWrite, func() error { return p.write(ctx) }); err != nil {
+	if err := retry.RetryOnConflict(conflictBackoff, func() error { return p.write(ctx) }); err != nil {
 		return err
 	}
 	p.say("the Secret %s has a new password", secret.Name)

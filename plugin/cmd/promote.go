@@ -69,7 +69,7 @@ type promotion struct {
 // ask writes the target, unless there is nothing to do. done reports whether there is nothing to wait for.
 func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 	p.started = p.o.Now()
-	err = retry.RetryOnConflict(whileOthersWrite, func() error {
+	err = retry.RetryOnConflict(conflictBackoff, func() error {
 		c, err := p.read(ctx)
 		if err != nil {
 			return err
@@ -81,7 +81,7 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 		if done = settled(c, p.instance); done {
 			return nil
 		}
-		if why := unfit(c, p.instance); why != "" {
+		if why := ineligible(c, p.instance); why != "" {
 			return fmt.Errorf("%s cannot become the primary of %s: %s", p.instance, c.Name, why)
 		}
 		changed := c.DeepCopy()
@@ -109,9 +109,9 @@ func (p *promotion) stored(ctx context.Context) bool {
 	return err == nil && c.Status.TargetPrimary == p.instance
 }
 
-// unfit returns why the status alone rules out an instance as the next primary, or "". The operator checks again in
+// ineligible returns why the status alone rules out an instance as the next primary, or "". The operator checks again in
 // more detail.
-func unfit(c *api.Cluster, name string) string {
+func ineligible(c *api.Cluster, name string) string {
 	st := &c.Status
 	switch {
 	case name == st.CurrentPrimary:
@@ -178,7 +178,7 @@ func (p *promotion) warn(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	if text := onWhomWritesDepend(c, p.instance); text != "" {
+	if text := ackerWarning(c, p.instance); text != "" {
 		p.say("%s", text)
 	}
 	nodes := map[string]string{}
@@ -194,14 +194,14 @@ func (p *promotion) warn(ctx context.Context) {
 	}
 }
 
-// onWhomWritesDepend names the replicas whose loss would block commits once an instance is the primary, or reports that
+// ackerWarning names the replicas whose loss would block commits once an instance is the primary, or reports that
 // commits are already blocked. It is empty if any one replica may be lost.
-func onWhomWritesDepend(c *api.Cluster, primary string) string {
+func ackerWarning(c *api.Cluster, primary string) string {
 	var can, cannot []string
 	for _, name := range c.Status.InstanceNames {
 		switch {
 		case name == primary:
-		case unfit(c, name) != "" || slices.Contains(c.Status.FailedInstances, name):
+		case ineligible(c, name) != "" || slices.Contains(c.Status.FailedInstances, name):
 			cannot = append(cannot, name)
 		default:
 			can = append(can, name)

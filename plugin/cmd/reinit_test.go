@@ -84,7 +84,7 @@ func TestReinitShowsWhatIsLostAndAsks(t *testing.T) {
 }
 
 // A server that does not start was never compared with the primary that took its place.
-func TestReinitSaysWhatIsNotKnownOfAServerThatDoesNotRun(t *testing.T) {
+func TestReinitReportsTheUnknownLossOfAStoppedServer(t *testing.T) {
 	const uuid = "3e11fa47-71ca-11e1-9e33-c80aa9429562"
 	for held, says := range map[string]string{
 		uuid + ":1-100": "When last seen it had 5 errant transactions, which will be lost: " + uuid + ":96-100",
@@ -133,7 +133,7 @@ func TestReinitRefusesAtOnceWhatTheOperatorWouldRefuse(t *testing.T) {
 }
 
 // The prompt may be open for hours.
-func TestReinitLooksAgainAfterTheQuestion(t *testing.T) {
+func TestReinitChecksAgainAfterThePrompt(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	calls := 0
 	w.funcs.Patch = func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
@@ -151,7 +151,7 @@ func TestReinitLooksAgainAfterTheQuestion(t *testing.T) {
 	}
 }
 
-func TestReinitWithoutTheRightSaysWhichOneIsMissing(t *testing.T) {
+func TestReinitNamesTheMissingPermission(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	w.funcs.Patch = func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "clusters"}, "c1", nil)

@@ -80,7 +80,7 @@ func (r *request) reports(ctx context.Context, c *api.Cluster) (map[string]*prot
 	for n := range pods {
 		if pod := &pods[n]; serverRuns(pod) {
 			report, err := r.o.Ask(ctx, dial, identity, string(c.UID), pod)
-			if refusedToAsk(err) {
+			if queryForbidden(err) {
 				return nil, permitted(err, "forward ports")
 			}
 			if err == nil {

@@ -19,8 +19,8 @@ import (
 // "kubectl".
 const fieldOwner = client.FieldOwner("cnmsql-plugin")
 
-// whileOthersWrite retries for at least 3 s, which outlasts the status writes after a primary change.
-var whileOthersWrite = wait.Backoff{Steps: 12, Duration: 10 * time.Millisecond, Factor: 1.6, Jitter: 0.5}
+// conflictBackoff retries for at least 3 s, which outlasts the status writes after a primary change.
+var conflictBackoff = wait.Backoff{Steps: 12, Duration: 10 * time.Millisecond, Factor: 1.6, Jitter: 0.5}
 
 // request is a user's request to the operator.
 type request struct {
@@ -45,7 +45,7 @@ func (r *request) read(ctx context.Context) (*api.Cluster, error) {
 // annotate writes a request annotation. next computes the value from the current Cluster and the old value. An empty
 // value removes the annotation, and an unchanged one is not written.
 func (r *request) annotate(ctx context.Context, annotation string, next func(c *api.Cluster, before string) (string, error)) error {
-	return retry.RetryOnConflict(whileOthersWrite, func() error {
+	return retry.RetryOnConflict(conflictBackoff, func() error {
 		c, err := r.read(ctx)
 		if err != nil {
 			return err

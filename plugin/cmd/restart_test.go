@@ -16,7 +16,7 @@ func (w *world) restartOrder(name string) api.RestartOrder {
 	return api.ParseRestart(w.get(name).Annotations[api.AnnotationRestart])
 }
 
-func TestRestartIsAskedForByAnAnnotation(t *testing.T) {
+func TestRestartIsRequestedByAnAnnotation(t *testing.T) {
 	for _, tc := range []struct {
 		args, means []string
 	}{
@@ -63,7 +63,7 @@ func TestRestartAsksAndRefuses(t *testing.T) {
 	}
 }
 
-func TestRestartWaitsForEveryPodThatIsMeant(t *testing.T) {
+func TestRestartWaitsForEverySelectedPod(t *testing.T) {
 	c := cluster("a", "c1")
 	pods := map[string]*corev1.Pod{}
 	objects := []client.Object{c}

@@ -31,7 +31,7 @@ CREATE TABLE t (id INT);
 	without = dumped + "CREATE TABLE t (id INT);\nINSERT INTO t VALUES ('SET SQL_LOG_BIN = 0;');\nSET @OLD_SQL_LOG_BIN=1;\n"
 )
 
-func TestADumpThatWouldBeOnOneInstanceAloneIsNotLoaded(t *testing.T) {
+func TestDumpThatWouldNotReplicateIsNotLoaded(t *testing.T) {
 	pod := aPod("c1-1", "x")
 	pod.Status.Phase = corev1.PodRunning
 	w := newWorld(t, cluster("a", "c1"), pod)

@@ -59,7 +59,7 @@ func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see loo
 		switch {
 		case ctx.Err() != nil:
 			return interrupted(undo)
-		case err != nil && reading.Err() == nil && !passes(err):
+		case err != nil && reading.Err() == nil && !transient(err):
 			return err
 		case err != nil:
 			how = fmt.Sprintf("cannot read the progress, retrying (%s)", err)
@@ -82,8 +82,8 @@ func (w *waiting) until(ctx context.Context, out io.Writer, undo string, see loo
 	}
 }
 
-// passes reports whether an API error is transient, as during a restart, rather than a refusal.
-func passes(err error) bool {
+// transient reports whether an API error is transient, as during a restart, rather than a refusal.
+func transient(err error) bool {
 	if answer, is := errors.AsType[*apierrors.StatusError](err); is {
 		return answer.ErrStatus.Code == http.StatusTooManyRequests || answer.ErrStatus.Code >= http.StatusInternalServerError
 	}

@@ -35,7 +35,7 @@ func sights(all ...seen) look {
 	}
 }
 
-func TestWhoeverWaitsIsToldEachStepOnce(t *testing.T) {
+func TestWaitPrintsEachStepOnce(t *testing.T) {
 	unreachable := &url.Error{Op: "Get", URL: "https://api", Err: &net.OpError{Op: "dial", Err: errors.New("connection refused")}}
 	for _, tc := range []struct {
 		name  string
@@ -68,7 +68,7 @@ func TestWhoeverWaitsIsToldEachStepOnce(t *testing.T) {
 }
 
 // A one-second operation is seen within a second, and a one-hour operation does not load the API server.
-func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
+func TestLongWaitPollsLessOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := time.Now()
 		var at []time.Duration
@@ -84,7 +84,7 @@ func TestWhoeverWaitsForLongLooksSeldom(t *testing.T) {
 }
 
 // Each verb that waits reports its own progress messages.
-func TestEveryVerbThatWaitsTellsHowItStands(t *testing.T) {
+func TestEveryWaitingVerbReportsProgress(t *testing.T) {
 	for line, want := range map[string]string{
 		"promote c1 2":           "waiting for the switchover to start",
 		"fence on c1 2":          "waiting for the operator to fence c1-2",
@@ -103,7 +103,7 @@ func TestEveryVerbThatWaitsTellsHowItStands(t *testing.T) {
 	}
 }
 
-func TestPromoteTellsWhatTheOperatorSaysOfIt(t *testing.T) {
+func TestPromoteShowsTheOperatorsMessage(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 		err := c.SubResource(sub).Patch(ctx, o, p, opts...)
@@ -120,7 +120,7 @@ func TestPromoteTellsWhatTheOperatorSaysOfIt(t *testing.T) {
 }
 
 // A user who fences the primary wants to know whether another instance accepts writes.
-func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
+func TestFencingThePrimaryReportsItsSuccessor(t *testing.T) {
 	for primary, want := range map[string]string{"c1-1": "no replica has been promoted yet", "c1-3": "; the primary is c1-3"} {
 		w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"))
 		w.funcs.Patch = func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
@@ -139,7 +139,7 @@ func TestAFencedPrimaryIsToldWithItsSuccessor(t *testing.T) {
 }
 
 // A terminal delivers no input until Enter is pressed.
-func TestAQuestionCanBeInterrupted(t *testing.T) {
+func TestPromptCanBeInterrupted(t *testing.T) {
 	w := newWorld(t, diverged())
 	terminal, _ := io.Pipe()
 	ctx, interrupt := context.WithCancel(t.Context())
@@ -159,7 +159,7 @@ func TestAQuestionCanBeInterrupted(t *testing.T) {
 	}
 }
 
-func TestWhatIsTypedArrivesWhole(t *testing.T) {
+func TestTypedInputArrivesIntact(t *testing.T) {
 	got, err := io.ReadAll(Typed(t.Context(), strings.NewReader("y\nmore")))
 	if err != nil || string(got) != "y\nmore" {
 		t.Errorf("%q, %v", got, err)

@@ -12,7 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func TestAWatchedStatusIsDrawnAgainWhenItChanges(t *testing.T) {
+func TestWatchedStatusIsRedrawnOnChange(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"), aPod("c1-1", "x"))
 	var out syncWriter
 	ctx, stop := context.WithCancel(t.Context())
@@ -94,7 +94,7 @@ func TestCertificatesComeFromTheStatus(t *testing.T) {
 }
 
 // The output marks the certificates that the user provides.
-func TestCertificatesTellWhichAreYours(t *testing.T) {
+func TestUserProvidedCertificatesAreMarked(t *testing.T) {
 	c := cluster("a", "c1")
 	c.Spec.Certificates = &api.CertificatesConfiguration{
 		ServerCASecret: &corev1.LocalObjectReference{Name: "my-ca"}, ServerTLSSecret: &corev1.LocalObjectReference{Name: "my-server"},

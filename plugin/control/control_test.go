@@ -68,7 +68,7 @@ func report(r protocol.Report) http.HandlerFunc {
 	}
 }
 
-func TestAReportIsThatOfTheVeryPod(t *testing.T) {
+func TestReportMustComeFromTheSamePod(t *testing.T) {
 	a := pkitest.New(t, "ca")
 	right := protocol.Report{Instance: "c1-1", PodUID: "pod-1", ClusterUID: "uid"}
 	got, err := Ask(t.Context(), serve(t, a, "c1-1", report(right)), credentials(t, a), "uid", aPod())
@@ -89,7 +89,7 @@ func TestAReportIsThatOfTheVeryPod(t *testing.T) {
 }
 
 // The plugin's version often differs from that of the manager that it queries.
-func TestWhatAnotherVersionSaysIsReadOrSaidToBeNoReport(t *testing.T) {
+func TestAnotherVersionsReportIsParsedOrRejected(t *testing.T) {
 	a := pkitest.New(t, "ca")
 	const who = `"instance":"c1-1","podUID":"pod-1","clusterUID":"uid"`
 	for name, tc := range map[string]struct {
@@ -113,7 +113,7 @@ func TestWhatAnotherVersionSaysIsReadOrSaidToBeNoReport(t *testing.T) {
 	}
 }
 
-func TestWhoeverIsNotTheInstanceIsNotBelieved(t *testing.T) {
+func TestServerThatIsNotTheInstanceIsRejected(t *testing.T) {
 	a, b := pkitest.New(t, "ca"), pkitest.New(t, "ca")
 	right := report(protocol.Report{Instance: "c1-1", PodUID: "pod-1", ClusterUID: "uid"})
 	for name, dial := range map[string]Dialer{"a certificate of another name": serve(t, a, "c1-2", right), "of another CA": serve(t, b, "c1-1", right)} {
@@ -123,7 +123,7 @@ func TestWhoeverIsNotTheInstanceIsNotBelieved(t *testing.T) {
 	}
 }
 
-func TestWhatAnInstanceSaysInsteadOfAReportIsShown(t *testing.T) {
+func TestInstancesErrorResponseIsShown(t *testing.T) {
 	a := pkitest.New(t, "ca")
 	refuse := func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
@@ -137,7 +137,7 @@ func TestWhatAnInstanceSaysInsteadOfAReportIsShown(t *testing.T) {
 	}
 }
 
-func TestAQuestionEndsWithItsContext(t *testing.T) {
+func TestQueryEndsWithItsContext(t *testing.T) {
 	a := pkitest.New(t, "ca")
 	ctx, cancel := context.WithCancel(t.Context())
 	dial := serve(t, a, "c1-1", func(_ http.ResponseWriter, q *http.Request) { cancel(); <-q.Context().Done() })
@@ -176,7 +176,7 @@ func (w *way) Close() error { close(w.closed); return nil }
 
 func (w *way) Dial(...string) (httpstream.Connection, string, error) { return w, "", nil }
 
-func TestAWayIntoAPodIsOpenedForThePortAndClosedWhenTheNodeSaysThatItLeadsNowhere(t *testing.T) {
+func TestPortForwardClosesWhenTheNodeReportsAnError(t *testing.T) {
 	w := &way{closed: make(chan struct{}), fails: "nobody listens on 8443"}
 	conn, err := open(t.Context(), w, 8443)
 	if err != nil {
@@ -199,7 +199,7 @@ type refusing struct{ err error }
 
 func (r refusing) Dial(...string) (httpstream.Connection, string, error) { return nil, "", r.err }
 
-func TestRefusalOfTheAPIServerIsToldApartFromAnInstanceThatDoesNotAnswer(t *testing.T) {
+func TestAPIServerRefusalDiffersFromAnUnreachableInstance(t *testing.T) {
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "pods/portforward"}, "c1-1", errors.New("not you"))
 	dial := func(ctx context.Context, _, _ string, port int) (net.Conn, error) {
 		return open(ctx, refusing{&httpstream.UpgradeFailureError{Cause: forbidden}}, port)
@@ -216,7 +216,7 @@ func (s stuck) Dial(...string) (httpstream.Connection, string, error) {
 	return nil, "", errors.New("too late")
 }
 
-func TestAWayThatIsNotOpenedInTimeIsGivenUp(t *testing.T) {
+func TestPortForwardTimesOut(t *testing.T) {
 	until := make(chan struct{})
 	defer close(until)
 	ctx, cancel := context.WithCancel(t.Context())

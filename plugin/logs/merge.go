@@ -46,8 +46,8 @@ type source struct {
 }
 
 // NewMerger returns a Merger.
-func NewMerger(patience time.Duration) *Merger {
-	return &Merger{Patience: patience, arrived: make(chan arrival), sources: map[int]*source{}}
+func NewMerger(maxWait time.Duration) *Merger {
+	return &Merger{Patience: maxWait, arrived: make(chan arrival), sources: map[int]*source{}}
 }
 
 // Add reads a log whose lines begin with RFC 3339 timestamps, until it or ctx ends, and then closes it. While Run is

@@ -29,7 +29,7 @@ func merged(out *strings.Builder) func(Line) error {
 	}
 }
 
-func TestLinesComeInTheOrderOfTheirTimes(t *testing.T) {
+func TestLinesAreInTimestampOrder(t *testing.T) {
 	m := NewMerger(0)
 	m.Add(t.Context(), "a", log(at(1, "1"), at(5, "5"), at(6, "6")))
 	m.Add(t.Context(), "b", log(at(2, "2"), "no time\n", at(3, "3")))
@@ -45,7 +45,7 @@ func TestLinesComeInTheOrderOfTheirTimes(t *testing.T) {
 	}
 }
 
-func TestALogThatBreaksOffIsTold(t *testing.T) {
+func TestTruncatedLogIsReported(t *testing.T) {
 	m := NewMerger(0)
 	broken := errors.New("connection lost")
 	m.Add(t.Context(), "a", io.NopCloser(io.MultiReader(strings.NewReader(at(1, "1")), iotest.ErrReader(broken))))
@@ -90,7 +90,7 @@ func TestFollowedLogsHoldNothingBack(t *testing.T) {
 	})
 }
 
-func TestWhoCannotWriteStops(t *testing.T) {
+func TestWriteErrorStopsTheMerge(t *testing.T) {
 	m := NewMerger(0)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -51,7 +51,7 @@ func certificates(c *api.Cluster) []Certificate {
 	for secret, end := range c.Status.Certificates.Expirations {
 		at, err := time.Parse(time.RFC3339, end)
 		if err == nil {
-			out = append(out, Certificate{Secret: secret, For: purpose(c, secret), Expires: at, userProvided: yours(c, secret) != ""})
+			out = append(out, Certificate{Secret: secret, For: purpose(c, secret), Expires: at, userProvided: providedBy(c, secret) != ""})
 		}
 	}
 	slices.SortFunc(out, func(a, b Certificate) int {
@@ -76,20 +76,20 @@ func purpose(c *api.Cluster, secret string) string {
 		switch {
 		case secret == server && secret == api.ServerTLSSecretName(instance):
 			return "mysqld and instance manager of " + instance
-		case secret == server && yours(c, secret) == "":
+		case secret == server && providedBy(c, secret) == "":
 			return "mysqld of " + instance
 		case secret == api.ServerTLSSecretName(instance):
 			return "instance manager of " + instance
 		}
 	}
-	if field := yours(c, secret); field != "" {
+	if field := providedBy(c, secret); field != "" {
 		return "user-provided: spec.certificates." + field
 	}
 	return "a new or removed instance"
 }
 
-// yours is the spec field that names a user-provided Secret; empty for an issued one.
-func yours(c *api.Cluster, secret string) string {
+// providedBy is the spec field that names a user-provided Secret; empty for an issued one.
+func providedBy(c *api.Cluster, secret string) string {
 	s := c.Spec.Certificates
 	if s == nil {
 		return ""

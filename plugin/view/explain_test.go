@@ -34,7 +34,7 @@ func explained(t *testing.T, name string) Explained {
 	return Explained{explain.Explain(loadSnapshot(t, name)), []string{"you are not allowed to read nodes"}}
 }
 
-func TestExplanationsReadAsTheyDid(t *testing.T) {
+func TestExplanationsMatchTheGoldenFiles(t *testing.T) {
 	for _, name := range []string{"healthy", "server-killed", "all-too-far-behind", "second-failure-within-the-brake", "replica-with-transactions-of-its-own", "switchover-to-a-broken-replica"} {
 		t.Run(name, func(t *testing.T) {
 			e := explained(t, name)
@@ -48,7 +48,7 @@ func TestExplanationsReadAsTheyDid(t *testing.T) {
 	}
 }
 
-func TestWhereNobodyCanTellWhatWouldFollowNothingIsTold(t *testing.T) {
+func TestNoPredictionIsShownIfNoneIsPossible(t *testing.T) {
 	for want, e := range map[string]explain.Explanation{
 		"shop/c1 has no primary":                     {Cluster: "shop/c1"},
 		"c1-2 could not be queried (no certificate)": {Cluster: "shop/c1", Primary: "c1-1", NotAsked: []string{"c1-2"}},

@@ -237,7 +237,7 @@ func many() Input {
 	return in
 }
 
-func TestTextForPeople(t *testing.T) {
+func TestStatusText(t *testing.T) {
 	for name, in := range map[string]Input{
 		"healthy": healthy(), "failing-over": failingOver(), "after-failover": afterFailover(), "after-fence": afterFence(),
 		"reinitialising": reinitialising(), "not-replicating": notReplicating(),
@@ -332,7 +332,7 @@ func TestAPodThatIsBeingRemovedIsShown(t *testing.T) {
 	}
 }
 
-func TestJSONSaysFalseAndZeroAloud(t *testing.T) {
+func TestJSONIncludesFalseAndZero(t *testing.T) {
 	in := healthy()
 	in.Cluster.Status.SemiSync.Active = false
 	in.Cluster.Status.SemiSync.Ackers = nil
@@ -347,16 +347,16 @@ func TestJSONSaysFalseAndZeroAloud(t *testing.T) {
 	}
 }
 
-func TestWritesAreSaidToGoOnOnlyWhereTheyDo(t *testing.T) {
+func TestWritesAreShownAsWorkingOnlyIfTheyDo(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*Input)
 		goOn   bool
 	}{
-		"one replica does not replicate":   {func(*Input) {}, true},
-		"the primary has failed":           {func(in *Input) { in.Cluster.Status.PrimaryFailingSince = new(microAgo(time.Second)) }, false},
-		"the primary is not routed":        {func(in *Input) { in.Pods[0].Labels[api.LabelRole] = "" }, false},
-		"the routing is unknown": {func(in *Input) { in.Pods, in.PodsProblem = nil, "forbidden" }, false},
-		"no ackers":              {func(in *Input) { in.Cluster.Status.SemiSync.Ackers = nil }, false},
+		"one replica does not replicate": {func(*Input) {}, true},
+		"the primary has failed":         {func(in *Input) { in.Cluster.Status.PrimaryFailingSince = new(microAgo(time.Second)) }, false},
+		"the primary is not routed":      {func(in *Input) { in.Pods[0].Labels[api.LabelRole] = "" }, false},
+		"the routing is unknown":         {func(in *Input) { in.Pods, in.PodsProblem = nil, "forbidden" }, false},
+		"no ackers":                      {func(in *Input) { in.Cluster.Status.SemiSync.Ackers = nil }, false},
 		"commits wait": {func(in *Input) {
 			st := &in.Cluster.Status
 			st.Conditions = append(st.Conditions, metav1.Condition{Type: api.ConditionSemiSyncReady, Status: metav1.ConditionFalse, Reason: api.ReasonSemiSyncStalled})
@@ -379,7 +379,7 @@ func TestTheInputIsNotChanged(t *testing.T) {
 	}
 }
 
-func TestTheBrakeIsShownWhileItHolds(t *testing.T) {
+func TestCooldownIsShownWhileActive(t *testing.T) {
 	in := afterFailover()
 	in.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MinTimeBetweenFailovers: &metav1.Duration{Duration: time.Hour}}
 	in.Now = now

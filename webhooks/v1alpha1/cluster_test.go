@@ -92,7 +92,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 	return s
 }
 
-func TestWhatCannotBeCarriedOutIsRefusedWithItsFieldAndWhatToDo(t *testing.T) {
+func TestInvalidClusterIsRefusedWithFieldAndRemedy(t *testing.T) {
 	webhook := validation(scheme(t))
 	managed := parameter("Gtid-Mode", "OFF")
 	for _, tc := range []struct {
@@ -183,7 +183,7 @@ func TestDefaultsAreNeverNull(t *testing.T) {
 
 // The mutating webhook leaves an undecodable Cluster to the schema, which runs after it. The validating webhook refuses
 // it and names the field.
-func TestWhatCannotBeReadIsRefusedWithTheField(t *testing.T) {
+func TestUndecodableClusterIsRefusedWithTheField(t *testing.T) {
 	raw, err := json.Marshal(cluster())
 	if err != nil {
 		t.Fatal(err)

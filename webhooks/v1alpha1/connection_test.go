@@ -10,7 +10,7 @@ import (
 )
 
 // A stopping operator must not cut off a request, so the API server never has an open connection to reuse.
-func TestAConnectionEndsWithItsAnswer(t *testing.T) {
+func TestConnectionClosesAfterItsResponse(t *testing.T) {
 	hooks := webhook.NewServer(webhook.Options{})
 	register(hooks, scheme(t), twoClusters())
 	server := httptest.NewServer(hooks.WebhookMux())

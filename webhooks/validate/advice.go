@@ -27,7 +27,7 @@ var advice = []func(*api.Cluster) string{
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,
-	moreThanTheLimit,
+	bufferPoolOverLimit,
 	tooLittleMemory,
 	smallPackets,
 	smallVolume,
@@ -35,7 +35,7 @@ var advice = []func(*api.Cluster) string{
 	unwritablePaths,
 	overriddenVolumeSize,
 	openMaintenance,
-	nobodyToRunAs,
+	missingRunAsUser,
 	unsupervisedSidecar,
 	unscrapedMetrics,
 	ignoredName,
@@ -103,8 +103,8 @@ func sharedNode(c *api.Cluster) string {
 	return "spec.affinity.enablePodAntiAffinity: is false, so instances may share a node and fail together"
 }
 
-// moreThanTheLimit warns that a server is OOM-killed once it fills its buffer pool.
-func moreThanTheLimit(c *api.Cluster) string {
+// bufferPoolOverLimit warns that a server is OOM-killed once it fills its buffer pool.
+func bufferPoolOverLimit(c *api.Cluster) string {
 	limit := c.Spec.Resources.Limits.Memory()
 	key, bytes := mycnf.Size(c.Spec.MySQL.Parameters, "innodb_buffer_pool_size")
 	if limit.IsZero() || bytes < uint64(max(limit.Value(), 0)) { // #nosec G115 -- not negative
@@ -168,9 +168,9 @@ func unknownOptions(c *api.Cluster) string {
 		"option; prefix options of plugins and components with loose_"
 }
 
-// nobodyToRunAs warns about a missing runAsUser. The container must not run as root, which mysqld also refuses. It is
+// missingRunAsUser warns about a missing runAsUser. The container must not run as root, which mysqld also refuses. It is
 // rejected if the image sets no user, or sets one by name.
-func nobodyToRunAs(c *api.Cluster) string {
+func missingRunAsUser(c *api.Cluster) string {
 	pod, container := c.Spec.PodSecurityContext, c.Spec.SecurityContext
 	if pod == nil || pod.RunAsUser != nil || container != nil && container.RunAsUser != nil {
 		return ""

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-func TestWhatIsSeldomMeantIsSaidOnce(t *testing.T) {
+func TestSurprisingSettingsWarnOnce(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*api.ClusterSpec)

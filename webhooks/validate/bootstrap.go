@@ -100,8 +100,8 @@ func name(path *field.Path, value string, most int) field.ErrorList {
 	if n := utf8.RuneCountInString(value); n > most {
 		errs = append(errs, field.Invalid(path, value, fmt.Sprintf("has %d characters: use at most %d", n, most)))
 	}
-	unfit := func(r rune) bool { return r > 0xFFFF || strings.ContainsRune("\x00\n\r", r) }
-	if strings.ContainsFunc(value, unfit) || !utf8.ValidString(value) || strings.HasSuffix(value, " ") {
+	invalidRune := func(r rune) bool { return r > 0xFFFF || strings.ContainsRune("\x00\n\r", r) }
+	if strings.ContainsFunc(value, invalidRune) || !utf8.ValidString(value) || strings.HasSuffix(value, " ") {
 		errs = append(errs, field.Invalid(path, value, "must be valid UTF-8 without line breaks, NUL bytes, trailing "+
 			"spaces or characters above U+FFFF (such as emoji): use another name"))
 	}

@@ -18,11 +18,11 @@ var dangers = []func(*api.Cluster) field.ErrorList{
 	primaryLease,
 }
 
-// demands are all other checks. Admission refuses their errors, and nothing new is created from such a spec. An
+// otherChecks are all other checks. Admission refuses their errors, and nothing new is created from such a spec. An
 // instance with data is still recreated: a later version may be stricter than the one that admitted the spec, and must
 // not keep a working instance down. The API server itself rejects an invalid Pod, and the instance manager a
 // configuration that no server starts with.
-var demands = []func(*api.Cluster) field.ErrorList{
+var otherChecks = []func(*api.Cluster) field.ErrorList{
 	clusterName,
 	instanceCount,
 	syncReplicas,
@@ -57,7 +57,7 @@ var demands = []func(*api.Cluster) field.ErrorList{
 }
 
 // Cluster returns what is wrong with a Cluster by itself; nothing if it is valid.
-func Cluster(c *api.Cluster) field.ErrorList { return find(c, slices.Concat(dangers, demands)) }
+func Cluster(c *api.Cluster) field.ErrorList { return find(c, slices.Concat(dangers, otherChecks)) }
 
 // Dangers returns only the errors that would endanger existing data.
 func Dangers(c *api.Cluster) field.ErrorList { return find(c, dangers) }

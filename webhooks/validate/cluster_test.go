@@ -23,7 +23,7 @@ func valid() *api.Cluster {
 	return c
 }
 
-func TestClusterThatIsGoodPasses(t *testing.T) {
+func TestValidClusterPasses(t *testing.T) {
 	for name, change := range map[string]func(*api.Cluster){
 		"minimal":   func(*api.Cluster) {},
 		"defaulted": func(c *api.Cluster) { c.Default() },
@@ -111,7 +111,7 @@ func initdb(database, owner string) *api.BootstrapConfiguration {
 	return &api.BootstrapConfiguration{InitDB: &api.InitDBConfiguration{Database: database, Owner: owner}}
 }
 
-func TestClusterThatIsBadIsRefusedWithTheField(t *testing.T) {
+func TestInvalidClusterIsRefusedWithTheField(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		change func(*api.Cluster)
@@ -261,7 +261,7 @@ func ready(class string, port int32) func(*api.Cluster) {
 	}
 }
 
-func TestUpdateRefusesWhatCannotChange(t *testing.T) {
+func TestUpdateRefusesImmutableFields(t *testing.T) {
 	for _, tc := range []struct {
 		name          string
 		before, after func(*api.Cluster)
@@ -324,10 +324,10 @@ func TestUpdateAllowsTheRest(t *testing.T) {
 	}
 }
 
-func TestServicesChangeWhatTheyCan(t *testing.T) {
+func TestOnlyMutableServiceFieldsChange(t *testing.T) {
 	for name, change := range map[string]func(before, after *api.Cluster){
 		"no balancer any more":              func(_, after *api.Cluster) { after.Spec.Managed = nil },
-		"the current port":            func(_, after *api.Cluster) { ready("fast", 0)(after) },
+		"the current port":                  func(_, after *api.Cluster) { ready("fast", 0)(after) },
 		"another class for what is missing": func(before, after *api.Cluster) { before.Status.Conditions = nil; ready("slow", 31001)(after) },
 		"what a cloud may have chosen":      func(before, after *api.Cluster) { ready("", 0)(before); ready("fast", 31000)(after) },
 	} {
@@ -342,7 +342,7 @@ func TestServicesChangeWhatTheyCan(t *testing.T) {
 }
 
 // The operator writes the status and an event whenever the message changes.
-func TestTheSameFaultsAreAlwaysToldInTheSameWords(t *testing.T) {
+func TestErrorMessagesAreDeterministic(t *testing.T) {
 	wrong := &metav1.LabelSelector{MatchLabels: map[string]string{"a": "not ok!", "b": "not ok!", "c": "not ok!"}}
 	c := valid()
 	c.Spec.FailoverPolicy = &api.FailoverPolicy{MinTimeBetweenFailovers: &metav1.Duration{Duration: -1}, PrimaryStabilityWindow: &metav1.Duration{Duration: -1}}
@@ -359,7 +359,7 @@ func TestTheSameFaultsAreAlwaysToldInTheSameWords(t *testing.T) {
 }
 
 // The version of the data decides: an image that no server has started yet may be reverted.
-func TestAnImageIsRefusedWhoseServerDoesNotTakeTheData(t *testing.T) {
+func TestImageThatCannotRunOnTheDataIsRefused(t *testing.T) {
 	for _, tc := range []struct{ data, before, after, says string }{
 		{"9.7.1", "mysql:9.7", "mysql:8.4", "use 9.7.1 or newer"},
 		{"8.0.42", "mysql:8.0", "mysql:9.7", "upgrade to 8.4 first"},
@@ -380,7 +380,7 @@ func TestAnImageIsRefusedWhoseServerDoesNotTakeTheData(t *testing.T) {
 }
 
 // A missing storage class or an unavailable size can be corrected like any other mistake.
-func TestStorageIsCorrectedAsLongAsThereAreNoData(t *testing.T) {
+func TestStorageIsMutableUntilThereIsData(t *testing.T) {
 	before := valid()
 	before.Spec.Storage.StorageClass = new("fsat")
 	after := valid()
@@ -410,7 +410,7 @@ func TestAnImageThatLacksAParameterIsRefusedWithIt(t *testing.T) {
 }
 
 // A Cluster that was stored invalid may be changed elsewhere, and fixed one error at a time. A new error is refused.
-func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
+func TestChangeIsRefusedOnlyForNewErrors(t *testing.T) {
 	names := func(names ...string) *api.Cluster {
 		c := valid()
 		c.Spec.Certificates = &api.CertificatesConfiguration{ServerAltDNSNames: names}
@@ -425,15 +425,15 @@ func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 		before, after  *api.Cluster
 		refused, known string
 	}{
-		"nothing":              {names("ok"), names("ok"), "", ""},
-		"it was there":         {names("not ok"), names("not ok"), "", "[0]"},
-		"it stands elsewhere":  {names("not ok"), names("first", "not ok"), "", "[1]"},
-		"it is there twice":    {names("not ok"), names("not ok", "not ok"), "[1]", "[0]"},
-		"it is another":        {names("not ok"), names("nor this"), "[0]", ""},
+		"nothing":             {names("ok"), names("ok"), "", ""},
+		"it was there":        {names("not ok"), names("not ok"), "", "[0]"},
+		"it stands elsewhere": {names("not ok"), names("first", "not ok"), "", "[1]"},
+		"it is there twice":   {names("not ok"), names("not ok", "not ok"), "[1]", "[0]"},
+		"it is another":       {names("not ok"), names("nor this"), "[0]", ""},
 		"one of two is fixed": {names("not ok", "nor this"), names("nor this"), "", "[0]"},
 		"it is fixed":         {names("not ok"), names("ok"), "", ""},
-		"its line has moved":   {file("port=1"), file("# ours\n\nport=1"), "", "[a.cnf]"},
-		"a line is added":      {file("port=1"), file("socket=/x\nport=1"), "[a.cnf]", "[a.cnf]"},
+		"its line has moved":  {file("port=1"), file("# ours\n\nport=1"), "", "[a.cnf]"},
+		"a line is added":     {file("port=1"), file("socket=/x\nport=1"), "[a.cnf]", "[a.cnf]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			refused, known := validate.Change(tc.before, tc.after)
@@ -455,7 +455,7 @@ func TestAChangeIsRefusedForWhatItBringsAlone(t *testing.T) {
 }
 
 // The user must be able to undo a mistake during a primary change.
-func TestUpdateIsAllowedWhileThePrimaryMoves(t *testing.T) {
+func TestUpdateIsAllowedDuringAPrimaryChange(t *testing.T) {
 	before := valid()
 	before.Status.CurrentPrimary, before.Status.TargetPrimary = "c1-1", "c1-2"
 	before.Status.PrimaryTransition = &api.PrimaryTransition{Attempt: "a", Kind: api.TransitionSwitchover, From: "c1-1", To: "c1-2", Generation: 2}
