@@ -137,7 +137,7 @@ func TestOperatorHasEveryPermissionThatItGrants(t *testing.T) {
 					if !slices.ContainsFunc(own, func(r rbacv1.PolicyRule) bool {
 						return len(r.ResourceNames) == 0 && slices.Contains(r.APIGroups, group) && slices.Contains(r.Resources, resource) && slices.Contains(r.Verbs, verb)
 					}) {
-						t.Errorf("the operator gives %s of %s in %q to instances and does not have it", verb, resource, group)
+						t.Errorf("the operator grants %s of %s in %q to instances and does not have it", verb, resource, group)
 					}
 				}
 			}

@@ -9,7 +9,7 @@ works:
     imageName: mysql:9.7
     storage: {size: 10Gi}
 changes:
-- {name: no specification at all, change: {spec: null}, says: [spec]}
+- {name: no spec at all, change: {spec: null}, says: [spec]}
 - {name: a kind of server that there is not, change: {spec: {flavor: oracle}}, says: [spec.flavor, mysql]}
 - {name: another spelling of a flavor, change: {spec: {flavor: MySQL}}, says: [spec.flavor]}
 - {name: an unknown field, change: {spec: {replicas: 3}}, says: [replicas]}
@@ -35,11 +35,11 @@ changes:
 - {name: instances as a text, change: {spec: {instances: "3"}}, says: [spec.instances, integer]}
 - {name: more instances than a number holds, change: {spec: {instances: 99999999999}}, says: [spec.instances]}
 
-- {name: everybody is to acknowledge, change: {spec: {minSyncReplicas: 3}}, says: [minSyncReplicas must be below instances]}
-- {name: fewer than nobody, change: {spec: {minSyncReplicas: -1}}, says: [spec.minSyncReplicas]}
+- {name: every instance must acknowledge, change: {spec: {minSyncReplicas: 3}}, says: [minSyncReplicas must be below instances]}
+- {name: a negative number of ackers, change: {spec: {minSyncReplicas: -1}}, says: [spec.minSyncReplicas]}
 - {name: the least above the most, change: {spec: {minSyncReplicas: 2, maxSyncReplicas: 1}}, says: [minSyncReplicas must not exceed maxSyncReplicas]}
 - {name: as many as there are, change: {spec: {maxSyncReplicas: 3}}, says: [maxSyncReplicas must be below instances]}
-- {name: semi-sync that waits for nobody, change: {spec: {mysql: {semiSync: {enabled: true}}}}, says: [minSyncReplicas]}
+- {name: semi-sync without ackers, change: {spec: {mysql: {semiSync: {enabled: true}}}}, says: [minSyncReplicas]}
 - {name: semi-sync in a Cluster of one, change: {spec: {instances: 1, minSyncReplicas: 1, mysql: {semiSync: {enabled: true}}}}, says: [minSyncReplicas must be below instances]}
 - {name: a durability that there is not, change: {spec: {minSyncReplicas: 1, mysql: {semiSync: {enabled: true, dataDurability: always}}}}, says: [spec.mysql.semiSync.dataDurability, preferred]}
 - {name: a wait of a moment, change: {spec: {minSyncReplicas: 1, mysql: {semiSync: {enabled: true, timeoutMillis: 1}}}}, says: [spec.mysql.semiSync.timeoutMillis, "100"]}
@@ -100,7 +100,7 @@ changes:
 - {name: a size in another unit, change: {spec: {storage: {size: 10GB}}}, says: [spec.storage.size]}
 - {name: a size that is no text, change: {spec: {storage: {size: [10Gi]}}}, says: [spec.storage.size]}
 - {name: a volume of ten bytes, change: {spec: {storage: {size: "10"}}}, says: [spec.storage.size, "add a unit"]}
-- {name: a volume that nobody writes to, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadOnlyMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, use ReadWriteOnce]}
+- {name: a read-only volume, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadOnlyMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, use ReadWriteOnce]}
 - {name: a volume for one and for many, change: {spec: {storage: {pvcTemplate: {accessModes: [ReadWriteOncePod, ReadWriteMany]}}}}, says: [spec.storage.pvcTemplate.accessModes, cannot be combined]}
 - {name: a volume for all, change: {spec: {storage: {pvcTemplate: {volumeName: pv1}}}}, says: [spec.storage.pvcTemplate.volumeName]}
 - {name: a volume without a file system, change: {spec: {storage: {pvcTemplate: {volumeMode: Block}}}}, says: [spec.storage.pvcTemplate.volumeMode]}
@@ -153,7 +153,7 @@ changes:
 - {name: nodes that are not chosen by a word, change: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: in, values: [ssd]}]}]}}}}}, says: ["spec.affinity.nodeAffinity", operator, In]}
 - {name: no node to choose from, change: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: []}}}}}, says: ["spec.affinity.nodeAffinity", nodeSelectorTerms]}
 - {name: a preference without weight, change: {spec: {affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 0, preference: {matchExpressions: [{key: disk, operator: Exists}]}}]}}}}, says: ["spec.affinity.nodeAffinity", weight, "1 to 100"]}
-- {name: neighbours nobody knows where, change: {spec: {affinity: {additionalPodAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {matchLabels: {app: shop}}, topologyKey: ""}]}}}}, says: ["spec.affinity.additionalPodAffinity", topologyKey]}
+- {name: Pod affinity without a topology key, change: {spec: {affinity: {additionalPodAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {matchLabels: {app: shop}}, topologyKey: ""}]}}}}, says: ["spec.affinity.additionalPodAffinity", topologyKey]}
 - {name: neighbours by a word, change: {spec: {affinity: {additionalPodAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 5, podAffinityTerm: {labelSelector: {matchExpressions: [{key: app, operator: Is, values: [a]}]}, topologyKey: zone}}]}}}}, says: ["spec.affinity.additionalPodAntiAffinity", operator]}
 - {name: neighbours by a label alone, change: {spec: {affinity: {additionalPodAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{matchLabelKeys: [app], topologyKey: zone}]}}}}, says: ["spec.affinity.additionalPodAffinity", matchLabelKeys, add one]}
 - {name: neighbours of the same and of another value, change: {spec: {affinity: {additionalPodAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {}, matchLabelKeys: [app], mismatchLabelKeys: [app], topologyKey: zone}]}}}}, says: ["matchLabelKeys[0]", remove one of them]}
@@ -202,14 +202,14 @@ changes:
 - {name: a delay that no number holds, change: {spec: {maxStartDelay: 99999999999}}, says: [spec.maxStartDelay]}
 - {name: a level of logs that there is not, change: {spec: {logLevel: verbose}}, says: [spec.logLevel, debug]}
 
-- {name: a brake without a unit, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: "10"}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers]}
-- {name: a brake of a number, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: 600}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers, string]}
-- {name: a brake in the past, change: {spec: {failoverPolicy: {primaryStabilityWindow: -1m}}}, says: [spec.failoverPolicy.primaryStabilityWindow]}
-- {name: a brake in days, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: 1d}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers]}
+- {name: a cooldown without a unit, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: "10"}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers]}
+- {name: a cooldown as a number, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: 600}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers, string]}
+- {name: a negative stability window, change: {spec: {failoverPolicy: {primaryStabilityWindow: -1m}}}, says: [spec.failoverPolicy.primaryStabilityWindow]}
+- {name: a cooldown in days, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: 1d}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers]}
 - {name: a loss of less than nothing, change: {spec: {failoverPolicy: {maxTransactionsBehind: -1}}}, says: [spec.failoverPolicy.maxTransactionsBehind]}
 - {name: another Cluster's instance preferred, change: {spec: {failoverPolicy: {preferredPrimary: [cart-1]}}}, says: ["spec.failoverPolicy.preferredPrimary[0]", shop-1]}
 - {name: one instance preferred twice, change: {spec: {failoverPolicy: {preferredPrimary: [shop-1, shop-1]}}}, says: ["spec.failoverPolicy.preferredPrimary[1]"]}
-- {name: a bound on the lag that no stamp can tell, change: {spec: {replication: {maxReadyLag: 1s}}}, says: [maxReadyLag must be at least three intervals of the heartbeat]}
+- {name: a bound on the lag below three heartbeats, change: {spec: {replication: {maxReadyLag: 1s}}}, says: [maxReadyLag must be at least three intervals of the heartbeat]}
 - {name: a bound on the lag without the heartbeat, change: {spec: {replication: {maxReadyLag: 1m, heartbeat: {enabled: false}}}}, says: [maxReadyLag needs the heartbeat]}
 - {name: a heartbeat too quick, change: {spec: {replication: {heartbeat: {interval: 10ms}}}}, says: [interval must be from 500ms to 1m]}
 - {name: a heartbeat too slow, change: {spec: {replication: {heartbeat: {interval: 1h}}}}, says: [interval must be from 500ms to 1m]}
@@ -219,7 +219,7 @@ changes:
 - {name: a Service of a default name, change: {spec: {managed: {services: {additional: [{name: ro, selectorType: ro}]}}}}, says: [choose another name]}
 - {name: a Service that may be an instance's, change: {spec: {managed: {services: {additional: [{name: "2", selectorType: ro}]}}}}, says: ["spec.managed.services.additional[0].name"]}
 - {name: one Service twice, change: {spec: {managed: {services: {additional: [{name: a, selectorType: ro}, {name: a, selectorType: rw}]}}}}, says: ["spec.managed.services.additional[1]", Duplicate]}
-- {name: a Service of nobody, change: {spec: {managed: {services: {additional: [{name: a, selectorType: primary}]}}}}, says: ["spec.managed.services.additional[0].selectorType"]}
+- {name: a Service with an unknown selector, change: {spec: {managed: {services: {additional: [{name: a, selectorType: primary}]}}}}, says: ["spec.managed.services.additional[0].selectorType"]}
 - {name: default Services that lead elsewhere, change: {spec: {managed: {services: {template: {spec: {type: ExternalName, externalName: db.example.com}}}}}}, says: [use ExternalName only for an additional Service]}
 - {name: one port of the nodes for all Services, change: {spec: {managed: {services: {template: {spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 31000}}}}}}, says: [spec.managed.services.template, additional Service]}
 - {name: ranges for a Service without a balancer, change: {spec: {managed: {services: {template: {spec: {type: LoadBalancer}}, additional: [{name: a, selectorType: ro, serviceTemplate: {spec: {type: ClusterIP, loadBalancerSourceRanges: [10.0.0.0/8]}}}]}}}}, says: ["spec.managed.services.additional[0].serviceTemplate.spec.loadBalancerSourceRanges", ClusterIP]}
@@ -229,13 +229,13 @@ changes:
 - {name: a selector of the user's, change: {spec: {managed: {services: {template: {spec: {selector: {app: x}}}}}}}, says: [selector]}
 - {name: a label of the Services without a name, change: {spec: {managed: {services: {template: {metadata: {labels: {"": x}}}}}}}, says: [spec.managed.services.template.metadata.labels]}
 - {name: a label of a Service that is none, change: {spec: {managed: {services: {additional: [{name: a, selectorType: rw, serviceTemplate: {metadata: {labels: {team: "not ok!"}}}}]}}}}, says: ["spec.managed.services.additional[0].serviceTemplate.metadata.labels[team]"]}
-- {name: a certificate whose authority nobody knows, change: {spec: {certificates: {serverTLSSecret: {name: mine}}}}, says: [spec.certificates, serverCASecret]}
-- {name: a replica's certificate whose authority nobody knows, change: {spec: {certificates: {replicationTLSSecret: {name: mine}}}}, says: [spec.certificates, clientCASecret]}
+- {name: a certificate without its CA, change: {spec: {certificates: {serverTLSSecret: {name: mine}}}}, says: [spec.certificates, serverCASecret]}
+- {name: a replica's certificate without its CA, change: {spec: {certificates: {replicationTLSSecret: {name: mine}}}}, says: [spec.certificates, clientCASecret]}
 - {name: a certificate that is given and issued, change: {spec: {certificates: {serverTLSSecret: {name: mine}, serverCASecret: {name: ca}, issuerRef: {name: vault}}}}, says: [spec.certificates, mutually exclusive]}
-- {name: an authority without a name, change: {spec: {certificates: {serverCASecret: {}}}}, says: [spec.certificates.serverCASecret.name, name the Secret]}
-- {name: an authority that no Secret can be called, change: {spec: {certificates: {clientCASecret: {name: Mine}}}}, says: [spec.certificates.clientCASecret.name]}
-- {name: the Cluster's authority as one of the user's, change: {spec: {certificates: {serverCASecret: {name: shop-ca}}}}, says: [spec.certificates.serverCASecret.name, issues for this Cluster]}
-- {name: an instance's certificate as everybody's, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-1-server-tls}}}}, says: [spec.certificates.serverTLSSecret.name, issues for this Cluster]}
+- {name: a CA Secret without a name, change: {spec: {certificates: {serverCASecret: {}}}}, says: [spec.certificates.serverCASecret.name, name the Secret]}
+- {name: a CA Secret with an invalid name, change: {spec: {certificates: {clientCASecret: {name: Mine}}}}, says: [spec.certificates.clientCASecret.name]}
+- {name: the Cluster's CA as one of the user's, change: {spec: {certificates: {serverCASecret: {name: shop-ca}}}}, says: [spec.certificates.serverCASecret.name, issues for this Cluster]}
+- {name: an instance's certificate for all instances, change: {spec: {certificates: {serverCASecret: {name: ca}, serverTLSSecret: {name: shop-1-server-tls}}}}, says: [spec.certificates.serverTLSSecret.name, issues for this Cluster]}
 - {name: a password beside what is trusted, change: {spec: {rootPasswordSecret: {name: shop-trust}}}, says: [spec.rootPasswordSecret.name, certificate Secret of this Cluster]}
 - {name: an issuer without a name, change: {spec: {certificates: {issuerRef: {name: ""}}}}, says: [spec.certificates.issuerRef.name]}
 - {name: an issuer of a kind that there is not, change: {spec: {certificates: {issuerRef: {name: vault, kind: GlobalIssuer}}}}, says: [spec.certificates.issuerRef.kind, ClusterIssuer]}
@@ -262,7 +262,7 @@ later:
 - {name: another database for what has one, change: {spec: {bootstrap: {initdb: {database: other}}}}, says: [spec.bootstrap]}
 - {name: statements for what is initialised, change: {spec: {bootstrap: {initdb: {postInitSQL: [SELECT 1]}}}}, says: [spec.bootstrap]}
 - {name: no volume any more, change: {spec: {storage: null}}, says: [spec.storage]}
-- {name: nobody left, change: {spec: {instances: 0}}, says: [spec.instances, "1"]}
+- {name: no instances left, change: {spec: {instances: 0}}, says: [spec.instances, "1"]}
 - {name: a managed parameter later, change: {spec: {mysql: {parameters: {server_id: "7"}}}}, says: ["spec.mysql.parameters[server_id]"]}
 - {name: other table names for what is initialised, change: {spec: {mysql: {parameters: {lower-case-table-names: "1"}}}}, says: ["spec.mysql.parameters[lower-case-table-names]", the data directory was initialized with 0]}
 - {name: another page size for what is initialised, change: {spec: {mysql: {parameters: {innodb_page_size: 8k}}}}, says: ["spec.mysql.parameters[innodb_page_size]", the data directory was initialized with 16384]}

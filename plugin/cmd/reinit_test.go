@@ -185,7 +185,7 @@ func TestReinitWaitsUntilTheInstanceIsReadyAgain(t *testing.T) {
 		{"it is refused", condition(api.ReasonReinitRefused, "any wording"), newPod("old", ready), "the operator refused the request: any wording", true},
 		{"another was refused", condition(api.ReasonReinitRefused, "c1-9 is not re-cloned: there is no such instance"), newPod("new", ready), "c1-2 is ready again", false},
 		{"the request was withdrawn", done, newPod("old", ready), "c1-2 was not re-cloned", true},
-		{"its data go", func(c *api.Cluster) { c.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, newPod("old"), "deleting the Pod and PVCs of c1-2", true},
+		{"its data is being deleted", func(c *api.Cluster) { c.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, newPod("old"), "deleting the Pod and PVCs of c1-2", true},
 		{"it has no Pod yet", done, nil, "c1-2 is being re-cloned", true},
 		{"it is cloned", func(c *api.Cluster) {
 			done(c)

@@ -116,8 +116,8 @@ func TestInvalidClusterIsRefusedWithFieldAndRemedy(t *testing.T) {
 		},
 		{name: "the error is fixed", before: cluster(managed), after: cluster()},
 		{name: "root access is disabled before there is data", before: cluster(rootEverywhere), after: cluster()},
-		{name: "root is to be kept out later", before: cluster(established, rootEverywhere), after: cluster(established)},
-		{name: "root is to be let in later", before: cluster(established), after: cluster(established, rootEverywhere)},
+		{name: "root access is disabled later", before: cluster(established, rootEverywhere), after: cluster(established)},
+		{name: "root access is enabled later", before: cluster(established), after: cluster(established, rootEverywhere)},
 		{
 			name: "another password of root's later", before: cluster(established),
 			after: cluster(established, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }),

@@ -39,13 +39,13 @@ func TestSurprisingSettingsWarnOnce(t *testing.T) {
 		{"a limit in which no server starts", func(s *api.ClusterSpec) {
 			s.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("256Mi")}
 		}, "spec.resources.limits[memory]: "},
-		{"replicas that take less than clients may write", func(s *api.ClusterSpec) {
+		{"replicas accept smaller packets than clients may write", func(s *api.ClusterSpec) {
 			s.MySQL.Parameters = map[string]string{"slave_max_allowed_packet": "512M", "max_allowed_packet": "1G"}
 		}, "spec.mysql.parameters[slave_max_allowed_packet]: "},
 		{"less than the default", func(s *api.ClusterSpec) {
 			s.MySQL.Parameters = map[string]string{"replica_max_allowed_packet": "32M"}
 		}, "spec.mysql.parameters[replica_max_allowed_packet]: "},
-		{"replicas that take more", func(s *api.ClusterSpec) {
+		{"replicas accept larger packets", func(s *api.ClusterSpec) {
 			s.MySQL.Parameters = map[string]string{"slave_max_allowed_packet": "512M", "max_allowed_packet": "64M"}
 		}, ""},
 		{"a volume that is soon full", func(s *api.ClusterSpec) { s.Storage.Size = resource.MustParse("256Mi") }, "spec.storage.size: "},

@@ -62,11 +62,11 @@ func TestValidClusterPasses(t *testing.T) {
 		"a name that is refused today, and was used": func(c *api.Cluster) {
 			c.Status.CurrentPrimary, c.Spec.Bootstrap = "c1-1", initdb("shop😀", "owner")
 		},
-		"characters by their older name": func(c *api.Cluster) {
+		"a character set by its older name": func(c *api.Cluster) {
 			c.Spec.Bootstrap = initdb("", "")
 			c.Spec.Bootstrap.InitDB.CharacterSet, c.Spec.Bootstrap.InitDB.Collation = "UTF8", "utf8mb3_general_ci"
 		},
-		"bytes as characters": func(c *api.Cluster) {
+		"the binary character set": func(c *api.Cluster) {
 			c.Spec.Bootstrap = initdb("", "")
 			c.Spec.Bootstrap.InitDB.CharacterSet, c.Spec.Bootstrap.InitDB.Collation = "binary", "binary"
 		},
@@ -185,10 +185,10 @@ func TestInvalidClusterIsRefusedWithTheField(t *testing.T) {
 		{"a balancer's field without one", func(c *api.Cluster) {
 			c.Spec.Managed = managed(api.ManagedServices{Template: &api.ServiceTemplate{Spec: api.ServiceTemplateSpec{LoadBalancerClass: new("x")}}})
 		}, "spec.managed.services.template.spec.loadBalancerClass", "LoadBalancer"},
-		{"one port of the nodes for all Services", func(c *api.Cluster) {
+		{"one node port for all Services", func(c *api.Cluster) {
 			c.Spec.Managed = managed(api.ManagedServices{Template: &api.ServiceTemplate{Spec: api.ServiceTemplateSpec{Type: "LoadBalancer", ExternalTrafficPolicy: "Local", HealthCheckNodePort: 31000}}})
 		}, "spec.managed.services.template.spec.healthCheckNodePort", "additional Service"},
-		{"one port of the nodes for two Services", func(c *api.Cluster) {
+		{"one node port for two Services", func(c *api.Cluster) {
 			own := api.ServiceTemplate{Spec: api.ServiceTemplateSpec{Type: "LoadBalancer", ExternalTrafficPolicy: "Local", HealthCheckNodePort: 31000}}
 			c.Spec.Managed = additional(api.ManagedService{Name: "a", SelectorType: "rw", ServiceTemplate: own}, api.ManagedService{Name: "b", SelectorType: "ro", ServiceTemplate: own})
 		}, "spec.managed.services.additional[1].serviceTemplate.spec.healthCheckNodePort", "Duplicate"},
@@ -278,7 +278,7 @@ func TestUpdateRefusesImmutableFields(t *testing.T) {
 		{"the class of one Service", ready("slow", 0), func(c *api.Cluster) {
 			c.Spec.Managed.Services.Additional[0].ServiceTemplate.Spec.LoadBalancerClass = new("fast")
 		}, "spec.managed.services.additional[0].serviceTemplate.spec.loadBalancerClass"},
-		{"a port of the nodes", ready("", 31000), ready("", 31001), "spec.managed.services.additional[0].serviceTemplate.spec.healthCheckNodePort"},
+		{"a node port", ready("", 31000), ready("", 31001), "spec.managed.services.additional[0].serviceTemplate.spec.healthCheckNodePort"},
 		{"bootstrap once established", func(c *api.Cluster) { c.Status.CurrentPrimary = "c1-1" }, func(c *api.Cluster) { c.Spec.Bootstrap = initdb("other", "") }, "spec.bootstrap"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

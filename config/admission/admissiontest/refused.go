@@ -146,7 +146,7 @@ var claims = []Write{
 		Before: []string{`{status: {primaryTransition: null, targetPrimary: c1-3}}`}, Refused: "no change of primary is in progress", Rule: decided,
 	},
 	{
-		Name: "the role is going to another", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
+		Name: "the target is another instance", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion},
 		Before: []string{`{status: {primaryTransition: {to: c1-3}}}`}, Refused: "the instance to promote is c1-3, not c1-2", Rule: decided,
 	},
 	{
@@ -210,7 +210,7 @@ var beyondTheStatus = []Write{
 	{Name: "an image, with the status", By: Pod("c1-2", "u2"), To: ClusterStatus, Change: []string{promotion, otherImage}, Refused: neitherSpecNor, Dropped: true},
 	{Name: "a label of the Cluster", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{ownLabels}, Refused: promotionAlone},
 	{Name: "an annotation of the Cluster", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{ownAnnotation}, Refused: promotionAlone},
-	{Name: "an order to discard the data of another", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/reinit: c1-3}}}`}, Refused: promotionAlone},
+	{Name: "a request to re-clone another instance", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{`{metadata: {annotations: {mysql.cnmsql.co/reinit: c1-3}}}`}, Refused: promotionAlone},
 	{Name: "a finalizer of the Cluster", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{ownFinalizer}, Refused: promotionAlone},
 	{Name: "an owner of the Cluster", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{owner}, Refused: promotionAlone},
 	{Name: "an image of the Cluster", By: Pod("c1-2", "u2"), To: Cluster, Change: []string{otherImage}, Refused: promotionAlone},
@@ -234,7 +234,7 @@ var leases = []Write{
 	{Name: "a finalizer of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, ownFinalizer}, Refused: "an instance may not change metadata"},
 	{Name: "an owner of the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, owner}, Refused: "an instance may not change metadata"},
 	{Name: "a foreign annotation", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {example.com/note: x}}}`}, Refused: "metadata.annotations: an instance may not change example.com/note"},
-	{Name: "a handoff without giving the Lease back", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/handoff-attempt: a5}}}`}, Refused: "only the holder may write a handoff"},
+	{Name: "a handoff without releasing the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/handoff-attempt: a5}}}`}, Refused: "only the holder may write a handoff"},
 	{Name: "another's handoff, written while acquiring the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/handoff-gtid: ""}}}`}, Refused: "only the holder may write a handoff"},
 	{Name: "a handoff is removed", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking, `{metadata: {annotations: null}}`}, Refused: "only the holder may write a handoff"},
 	{Name: "a re-assertion is recorded while acquiring the Lease", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{metadata: {annotations: {mysql.cnmsql.co/reasserted: x}}}`}, Refused: "mysql.cnmsql.co/reasserted may be written only by the holder"},
@@ -242,7 +242,7 @@ var leases = []Write{
 	{Name: "a Lease without a duration", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: null}}`}, Refused: "spec.leaseDurationSeconds: must be 15"},
 	{Name: "the Lease is acquired without counting the transition", By: Pod("c1-2", "u2"), To: PrimaryLease, Change: []string{taking, `{spec: {leaseTransitions: 3}}`}, Refused: "spec.leaseTransitions: must count changes of holder: expected 4"},
 	{Name: "the transition count is reset", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseTransitions: 0}}`}, Refused: "expected 3"},
-	{Name: "the holder moves the time at which it took the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {acquireTime: "2026-01-02T03:30:05.000001Z"}}`}, Refused: "spec.acquireTime: may change only when the holder changes"},
+	{Name: "the holder changes the time at which it acquired the Lease", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {acquireTime: "2026-01-02T03:30:05.000001Z"}}`}, Refused: "spec.acquireTime: may change only when the holder changes"},
 	{Name: "a coordinated election", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {strategy: OldestEmulationVersion}}`}, Refused: "spec.strategy: an instance may not change this", Dropped: true},
 	{Name: "the Lease is deleted", By: Pod("c1-1", "u1"), To: PrimaryLease, Verb: Delete, Refused: "an instance may not create or delete a Lease"},
 }
@@ -256,7 +256,7 @@ var pods = []Write{
 	{Name: "an owner of its own Pod", By: Pod("c1-2", "u2"), To: ReplicaPod, Change: []string{owner}, Refused: nothingOfAPod},
 	{Name: "a finalizer of its own Pod", By: Pod("c1-2", "u2"), To: ReplicaPod, Change: []string{ownFinalizer}, Refused: nothingOfAPod},
 	{Name: "another image in its own Pod", By: Pod("c1-2", "u2"), To: ReplicaPod, Change: []string{`{spec: {containers: [{name: mysql, image: "mysql:8.4"}]}}`}, Refused: nothingOfAPod},
-	{Name: "a deletion of its own Pod", By: Pod("c1-2", "u2"), To: ReplicaPod, Change: []string{`{spec: {activeDeadlineSeconds: 1}}`}, Refused: nothingOfAPod},
+	{Name: "a deadline that stops its own Pod", By: Pod("c1-2", "u2"), To: ReplicaPod, Change: []string{`{spec: {activeDeadlineSeconds: 1}}`}, Refused: nothingOfAPod},
 	{Name: "the status of its own Pod", By: Pod("c1-2", "u2"), To: ReplicaStatus, Change: []string{`{status: {message: ready}}`}, Refused: nothingOfAPod},
 	{
 		Name: "an ephemeral container in its own Pod", By: Pod("c1-2", "u2"), To: ReplicaDebugged,

@@ -57,7 +57,7 @@ var leasing = []Write{
 		Before: []string{`{spec: {leaseDurationSeconds: 30}}`},
 	},
 	{
-		Name: "the duration is set right", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: 15}}`},
+		Name: "the duration is corrected", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: 15}}`},
 		Before: []string{`{spec: {leaseDurationSeconds: 30}}`},
 	},
 	{Name: "the Lease is released", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, free}},
@@ -86,7 +86,7 @@ var leasing = []Write{
 		Change: []string{renewal, free, `{metadata: {annotations: {mysql.cnmsql.co/kept: null, mysql.cnmsql.co/handoff-gtid: "11111111-1111-1111-1111-111111111111:1-99", mysql.cnmsql.co/handoff-attempt: a5}}}`},
 	},
 	{
-		Name: "the holder records that it opened its server again", By: Pod("c1-1", "u1"), To: PrimaryLease,
+		Name: "the holder records that it made its server writable again", By: Pod("c1-1", "u1"), To: PrimaryLease,
 		Change: []string{renewal, `{metadata: {annotations: {mysql.cnmsql.co/reasserted: "2026-01-02T03:30:05Z"}}}`},
 	},
 }
