@@ -30,9 +30,9 @@ type provided struct {
 	// key and private are the Secret keys to use: those of a certificate and its private key, or that of CA
 	// certificates.
 	key, private string
-	// authority is the Secret with a certificate's CAs; empty if this is a CA.
-	authority string
-	usage     x509.ExtKeyUsage
+	// ca is the Secret with a certificate's CAs; empty if this is a CA.
+	ca    string
+	usage x509.ExtKeyUsage
 	// hosts are the names that a server certificate must cover. subject is the exact subject of a client certificate.
 	hosts   []string
 	subject string
@@ -45,7 +45,7 @@ func providedSecrets(c *api.Cluster, instances []string) []provided {
 		return nil
 	}
 	// A CA that issues certificates needs its private key. One that is only trusted does not.
-	authority := func(field string, ref *corev1.LocalObjectReference, signs bool) provided {
+	ca := func(field string, ref *corev1.LocalObjectReference, signs bool) provided {
 		if signs {
 			return provided{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey}
 		}
@@ -54,13 +54,13 @@ func providedSecrets(c *api.Cluster, instances []string) []provided {
 	certificate := func(field string, ref, signer *corev1.LocalObjectReference, usage x509.ExtKeyUsage) provided {
 		g := provided{field: field, secret: ref.Name, key: corev1.TLSCertKey, private: corev1.TLSPrivateKeyKey, usage: usage}
 		if signer != nil {
-			g.authority = signer.Name
+			g.ca = signer.Name
 		}
 		return g
 	}
 	var list []provided
 	if s.ServerCASecret != nil {
-		list = append(list, authority("serverCASecret", s.ServerCASecret, s.ServerTLSSecret == nil && s.IssuerRef == nil))
+		list = append(list, ca("serverCASecret", s.ServerCASecret, s.ServerTLSSecret == nil && s.IssuerRef == nil))
 	}
 	if s.ServerTLSSecret != nil {
 		g := certificate("serverTLSSecret", s.ServerTLSSecret, s.ServerCASecret, x509.ExtKeyUsageServerAuth)
@@ -71,7 +71,7 @@ func providedSecrets(c *api.Cluster, instances []string) []provided {
 		list = append(list, g)
 	}
 	if s.ClientCASecret != nil {
-		list = append(list, authority("clientCASecret", s.ClientCASecret, s.ReplicationTLSSecret == nil))
+		list = append(list, ca("clientCASecret", s.ClientCASecret, s.ReplicationTLSSecret == nil))
 	}
 	if s.ReplicationTLSSecret != nil {
 		g := certificate("replicationTLSSecret", s.ReplicationTLSSecret, s.ClientCASecret, x509.ExtKeyUsageClientAuth)
@@ -191,13 +191,13 @@ func (g provided) problem(s *corev1.Secret, caCertificates func(secret, key stri
 	if end := g.last(list).NotAfter; !now.Before(end) {
 		return fmt.Sprintf("%s expired at %s: replace it", g.key, end.UTC().Format(time.RFC3339))
 	}
-	if g.authority == "" {
+	if g.ca == "" {
 		if len(caCertificates(g.secret, g.key)) == 0 || g.private != "" && !list[0].IsCA {
 			return g.key + " is not a CA certificate (CA:TRUE): name the Secret with the CA"
 		}
 		return ""
 	}
-	return g.rejection(list, caCertificates(g.authority, api.SecretKeyCA), now)
+	return g.rejection(list, caCertificates(g.ca, api.SecretKeyCA), now)
 }
 
 // last returns the certificate that determines the Secret's expiry. In a chain, that is the leaf. Among several CAs it
@@ -232,7 +232,7 @@ func (g provided) rejection(chain, caCertificates []*x509.Certificate, now time.
 	}
 	if err := verifyChain(chain, caCertificates, g.usage, now); err != nil {
 		return fmt.Sprintf("it cannot be verified with the CA in Secret %s (%s): replace the certificate or the CA; ca.crt "+
-			"must contain the chain up to a self-signed root", g.authority, err)
+			"must contain the chain up to a self-signed root", g.ca, err)
 	}
 	return ""
 }

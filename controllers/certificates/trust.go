@@ -61,7 +61,7 @@ func (f *facts) trust() trusted {
 	}
 	for _, g := range providedSecrets(f.cluster, nil) {
 		switch {
-		case g.authority != "":
+		case g.ca != "":
 		case strings.HasPrefix(g.field, "server"):
 			servers = append(servers, f.provided(g)...)
 		default:
@@ -212,11 +212,11 @@ func (f *facts) outdated(t trusted) []reissue {
 
 // superseded returns the issued certificate if its current CA did not sign it; nil if it did, or if that is unknown.
 func (f *facts) superseded(i int) *x509.Certificate {
-	authority, cert := f.secrets[objects.Authority(f.cluster, f.wanted[i])], f.secrets[f.wanted[i].Spec.SecretName]
-	if authority == nil || cert == nil || f.seen[i] == nil {
+	ca, cert := f.secrets[objects.Authority(f.cluster, f.wanted[i])], f.secrets[f.wanted[i].Spec.SecretName]
+	if ca == nil || cert == nil || f.seen[i] == nil {
 		return nil
 	}
-	signers, err := pki.Parse(authority.Data[corev1.TLSCertKey])
+	signers, err := pki.Parse(ca.Data[corev1.TLSCertKey])
 	if err != nil || !signers[0].IsCA || !f.now.Before(signers[0].NotAfter) {
 		return nil // problems reports an unusable CA of the user; nothing is requested from it
 	}

@@ -589,9 +589,9 @@ func TestShortLivedUserCertificateIsNotAlwaysExpiring(t *testing.T) {
 	i := newIssuer(t, func(s *api.CertificatesConfiguration) {
 		s.ServerCASecret, s.ServerTLSSecret = &corev1.LocalObjectReference{Name: "ca"}, &corev1.LocalObjectReference{Name: "server"}
 	})
-	authority := pkitest.New(t, "servers")
-	i.put(t, "ca", map[string][]byte{"ca.crt": authority.Certificate}, nil)
-	i.put(t, "server", data(authority.Issue(t, pkitest.Leaf{Hosts: []string{"*.shop.svc"}, NotBefore: end.Add(-7 * day), NotAfter: end})), nil)
+	ca := pkitest.New(t, "servers")
+	i.put(t, "ca", map[string][]byte{"ca.crt": ca.Certificate}, nil)
+	i.put(t, "server", data(ca.Issue(t, pkitest.Leaf{Hosts: []string{"*.shop.svc"}, NotBefore: end.Add(-7 * day), NotAfter: end})), nil)
 	for left, warned := range map[time.Duration]bool{7 * day: false, 2 * day: false, day: true} {
 		i.now = end.Add(-left)
 		i.settle(t)

@@ -19,12 +19,12 @@ func failoverPolicy(c *api.Cluster) field.ErrorList {
 	if n := f.MaxTransactionsBehind; n != nil && *n < 0 {
 		errs = append(errs, field.Invalid(path.Child("maxTransactionsBehind"), *n, "use 0 or more, or remove it for no limit"))
 	}
-	for _, brake := range []struct {
+	for _, setting := range []struct {
 		name string
 		time *metav1.Duration
 	}{{"minTimeBetweenFailovers", f.MinTimeBetweenFailovers}, {"primaryStabilityWindow", f.PrimaryStabilityWindow}} {
-		if brake.time != nil && brake.time.Duration < 0 {
-			errs = append(errs, field.Invalid(path.Child(brake.name), brake.time.Duration.String(), "use a duration such as 10m, or remove it"))
+		if setting.time != nil && setting.time.Duration < 0 {
+			errs = append(errs, field.Invalid(path.Child(setting.name), setting.time.Duration.String(), "use a duration such as 10m, or remove it"))
 		}
 	}
 	for n, name := range f.PreferredPrimary {
