@@ -183,7 +183,7 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 	if ready := meta.FindStatusCondition(f.Cluster.Status.Conditions, api.ConditionCertificatesReady); ready != nil && ready.Reason == api.ReasonCertificateUnusable {
 		s.UnfitCertificates = ready.Message
 	}
-	waiting, classes := &patience{now: f.Now}, classesOf(f.Classes)
+	waiting, classes := &timeouts{now: f.Now}, classesOf(f.Classes)
 	for _, name := range f.Names() {
 		s.Instances = append(s.Instances, f.instance(name, classes, waiting))
 	}
@@ -219,7 +219,7 @@ func (f *Facts) notReadyYet() string {
 }
 
 // instance builds the snapshot of one instance.
-func (f *Facts) instance(name string, classes *storageClasses, w *patience) snapshot.Instance {
+func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snapshot.Instance {
 	ordinal, _ := f.Cluster.InstanceOrdinal(name)
 	refused := f.Refusals[name]
 	i := snapshot.Instance{

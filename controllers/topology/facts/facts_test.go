@@ -204,10 +204,10 @@ func TestPodIsStuckIfItsServerNeverRanOrHasLongBeenDown(t *testing.T) {
 	}{
 		"it runs":               {aPod("c1-1"), time.Hour, false},
 		"it never ran":          {never, 0, true},
-		"it was killed":         {killed, restartPatience - time.Second, false},
-		"it does not come back": {killed, restartPatience, true},
+		"it was killed":         {killed, restartTimeout - time.Second, false},
+		"it does not come back": {killed, restartTimeout, true},
 	} {
-		w := &patience{now: start.Add(tc.after)}
+		w := &timeouts{now: start.Add(tc.after)}
 		if got := podFacts(tc.pod, "", w); got.Stuck != tc.want {
 			t.Errorf("%s: stuck %t", name, got.Stuck)
 		}
@@ -234,7 +234,7 @@ func TestTerminationMessagesIdentifyExitedManagers(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			pod := aPod("c1-1")
 			pod.Status.ContainerStatuses[0].State, pod.Status.ContainerStatuses[0].LastTerminationState = tc.state, tc.last
-			if got := podFacts(pod, "", &patience{}).EndedBoots; !slices.Equal(got, tc.want) {
+			if got := podFacts(pod, "", &timeouts{}).EndedBoots; !slices.Equal(got, tc.want) {
 				t.Errorf("%q, want %q", got, tc.want)
 			}
 		})
@@ -247,11 +247,11 @@ func TestReadinessIgnoresContainersReady(t *testing.T) {
 	pod.Status.Conditions = []corev1.PodCondition{
 		{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: corev1.ConditionFalse},
 	}
-	if podFacts(pod, "", &patience{now: start}).Ready {
+	if podFacts(pod, "", &timeouts{now: start}).Ready {
 		t.Error("Ready by its containers")
 	}
 	pod.Status.Conditions[0].Status, pod.Status.Conditions[1].Status = corev1.ConditionFalse, corev1.ConditionTrue
-	if !podFacts(pod, "", &patience{now: start}).Ready {
+	if !podFacts(pod, "", &timeouts{now: start}).Ready {
 		t.Error("not Ready by its containers")
 	}
 }
@@ -260,7 +260,7 @@ func TestSucceededPodHasEnded(t *testing.T) {
 	pod := aPod("c1-1")
 	pod.Status.Phase = corev1.PodSucceeded
 	pod.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 0}}
-	if got := podFacts(pod, "", &patience{now: start}); got.Ended != "Succeeded" || got.Running {
+	if got := podFacts(pod, "", &timeouts{now: start}); got.Ended != "Succeeded" || got.Running {
 		t.Errorf("%+v", got)
 	}
 }

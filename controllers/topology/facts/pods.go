@@ -14,7 +14,7 @@ import (
 )
 
 // podFacts extracts the relevant state of a Pod. template is the hash of the Pod that would be created now.
-func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
+func podFacts(pod *corev1.Pod, template string, w *timeouts) *snapshot.Pod {
 	p := &snapshot.Pod{
 		UID:         string(pod.UID),
 		Terminating: pod.DeletionTimestamp != nil,
@@ -44,7 +44,7 @@ func podFacts(pod *corev1.Pod, template string, w *patience) *snapshot.Pod {
 		p.Trouble, p.TroubleReason = podTrouble(pod, w)
 		p.SidecarUnstable = sidecarUnstable(pod, w.now)
 		p.Overdue = p.Trouble != "" && underWay(pod)
-		p.Stuck = !p.Running && (unstarted(pod) || away(pod, w))
+		p.Stuck = !p.Running && (unstarted(pod) || downTooLong(pod, w))
 	}
 	return p
 }
@@ -64,11 +64,11 @@ func endedBoots(s *corev1.ContainerStatus) []string {
 	return all
 }
 
-// away reports whether a Pod whose server ran before has not been Ready for longer than the kubelet takes to restart a
+// downTooLong reports whether a Pod whose server ran before has not been Ready for longer than the kubelet takes to restart a
 // killed container, even several times in a row.
-func away(pod *corev1.Pod, w *patience) bool {
+func downTooLong(pod *corev1.Pod, w *timeouts) bool {
 	c := podCondition(pod, corev1.PodReady)
-	return c != nil && c.Status != corev1.ConditionTrue && w.over(c.LastTransitionTime.Time, restartPatience)
+	return c != nil && c.Status != corev1.ConditionTrue && w.over(c.LastTransitionTime.Time, restartTimeout)
 }
 
 func podCondition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {
@@ -82,13 +82,13 @@ func podCondition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCond
 
 // underWay reports whether a Pod's only known problem is that it is slow to start.
 func underWay(pod *corev1.Pod) bool {
-	message, _ := podTrouble(pod, &patience{now: pod.CreationTimestamp.Time})
+	message, _ := podTrouble(pod, &timeouts{now: pod.CreationTimestamp.Time})
 	c := podCondition(pod, corev1.PodScheduled)
 	return message == "" && (c == nil || c.Status != corev1.ConditionFalse)
 }
 
 // podTrouble returns why a Pod is not running, with the remedy. The text stays the same while nothing changes.
-func podTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
+func podTrouble(pod *corev1.Pod, w *timeouts) (message, reason string) {
 	if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 		return unscheduled(pod, c, w)
 	}
@@ -121,17 +121,17 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 	}
 	switch w.Reason {
 	case "CreateContainerConfigError":
-		return unmade(pod, s.Name, w.Message)
+		return configError(pod, s.Name, w.Message)
 	case "CreateContainerError", "RunContainerError":
 		return fmt.Sprintf("the container cannot be created: %s", w.Message), api.ReasonServerDoesNotStart
 	case "CrashLoopBackOff":
-		return "the container is crash-looping: " + lastEnd(pod, s), api.ReasonServerDoesNotStart
+		return "the container is crash-looping: " + lastExit(pod, s), api.ReasonServerDoesNotStart
 	}
 	return "", ""
 }
 
-// lastEnd describes how a container exited, using its termination message if it has one.
-func lastEnd(pod *corev1.Pod, s *corev1.ContainerStatus) string {
+// lastExit describes how a container exited, using its termination message if it has one.
+func lastExit(pod *corev1.Pod, s *corev1.ContainerStatus) string {
 	t := s.LastTerminationState.Terminated
 	if t == nil {
 		return "no termination message"

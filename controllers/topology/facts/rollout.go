@@ -36,5 +36,5 @@ func MarkRollout(c *api.Cluster, instance, revision string, pod *snapshot.Pod) {
 // PodTrouble returns why a Pod with the containers of an instance does not run, and a condition reason. Both are empty
 // if nothing is wrong yet.
 func PodTrouble(pod *corev1.Pod, now time.Time) (message, reason string) {
-	return podTrouble(pod, &patience{now: now})
+	return podTrouble(pod, &timeouts{now: now})
 }

@@ -14,9 +14,9 @@ import (
 // A sidecar is any container that is not the operator's: one of spec.sidecars, or one that a webhook has injected.
 
 const (
-	// sidecarPatience is how long a sidecar may take to start or restart. It is shorter than the time after which an
+	// sidecarTimeout is how long a sidecar may take to start or restart. It is shorter than the time after which an
 	// unroutable primary is replaced, so that the status names the cause first.
-	sidecarPatience = 10 * time.Second
+	sidecarTimeout = 10 * time.Second
 	// sidecarMemory is how long a Pod counts as unstable after one of its sidecars has exited.
 	sidecarMemory = time.Hour
 )
@@ -31,7 +31,7 @@ func containerStatuses(pod *corev1.Pod) []corev1.ContainerStatus {
 
 // sidecarTrouble names a sidecar that keeps the server from starting, or is all that keeps the Pod from being Ready.
 // Otherwise the server's own state matters more.
-func sidecarTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
+func sidecarTrouble(pod *corev1.Pod, w *timeouts) (message, reason string) {
 	var candidates []corev1.ContainerStatus
 	serverReady := slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
 		return s.Name == objects.ContainerMySQL && s.Ready
@@ -47,7 +47,7 @@ func sidecarTrouble(pod *corev1.Pod, w *patience) (message, reason string) {
 			continue
 		}
 		what := sidecarFault(pod, s)
-		if c := podCondition(pod, corev1.PodReady); what == "" && serverReady && c != nil && w.over(c.LastTransitionTime.Time, sidecarPatience) {
+		if c := podCondition(pod, corev1.PodReady); what == "" && serverReady && c != nil && w.over(c.LastTransitionTime.Time, sidecarTimeout) {
 			what = "is not ready; see kubectl describe pod " + pod.Name
 		}
 		if what != "" {

@@ -31,8 +31,8 @@ func TestSidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 		"a missing Secret":   {nil, statuses{waits("agent", "CreateContainerConfigError"), server}, 0, "cannot be created: no key", api.ReasonSidecarNotReady, false},
 		"a crash loop":       {nil, statuses{waits("agent", "CrashLoopBackOff"), server}, 0, "keeps exiting; see kubectl logs c1-1 -c agent", api.ReasonSidecarNotReady, false},
 		"a native one":       {statuses{waits("agent", "CrashLoopBackOff")}, statuses{server}, 0, "keeps exiting", api.ReasonSidecarNotReady, false},
-		"still starting":     {nil, statuses{{Name: "agent", State: running}, server}, sidecarPatience - time.Second, "", "", false},
-		"a failing probe":    {nil, statuses{{Name: "agent", State: running}, server}, sidecarPatience, "sidecar agent is not ready", api.ReasonSidecarNotReady, false},
+		"still starting":     {nil, statuses{{Name: "agent", State: running}, server}, sidecarTimeout - time.Second, "", "", false},
+		"a failing probe":    {nil, statuses{{Name: "agent", State: running}, server}, sidecarTimeout, "sidecar agent is not ready", api.ReasonSidecarNotReady, false},
 		"it blocks mysqld":   {statuses{waits("agent", "ErrImagePull")}, statuses{waits("mysql", "PodInitializing")}, 0, "sidecar agent cannot pull", api.ReasonSidecarNotReady, false},
 		"mysqld fails too":   {nil, statuses{waits("agent", "ErrImagePull"), waits("mysql", "CrashLoopBackOff")}, 0, "the container is crash-looping", api.ReasonServerDoesNotStart, false},
 		"mysqld is starting": {nil, statuses{waits("agent", "CrashLoopBackOff"), {Name: "mysql", State: running}}, time.Hour, "", "", false},
@@ -42,7 +42,7 @@ func TestSidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 	} {
 		pod := unstartedPod(corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse})
 		pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses = tc.init, tc.containers
-		got := podFacts(pod, "", &patience{now: start.Add(tc.after)})
+		got := podFacts(pod, "", &timeouts{now: start.Add(tc.after)})
 		if !strings.Contains(got.Trouble, tc.text) || got.TroubleReason != tc.reason || got.SidecarUnstable != tc.unstable {
 			t.Errorf("%s: %q, reason %q, unstable %t", name, got.Trouble, got.TroubleReason, got.SidecarUnstable)
 		}

@@ -11,8 +11,8 @@ import (
 )
 
 // unscheduled is why a Pod has no node.
-func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *patience) (message, reason string) {
-	if !p.over(c.LastTransitionTime.Time, unscheduledShown) {
+func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *timeouts) (message, reason string) {
+	if !p.over(c.LastTransitionTime.Time, unscheduledTimeout) {
 		return "", ""
 	}
 	text := strings.TrimSuffix(c.Message, ".")
@@ -23,20 +23,20 @@ func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *patience) (message,
 }
 
 // stuck describes a Pod that has never run its server and whose container statuses give no reason.
-func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
+func stuck(pod *corev1.Pod, p *timeouts) (message, reason string) {
 	if !unstarted(pod) {
 		return "", ""
 	}
 	describe := "see kubectl describe pod " + pod.Name
 	if c := podCondition(pod, corev1.PodScheduled); c == nil {
-		if !p.over(pod.CreationTimestamp.Time, podPatience) {
+		if !p.over(pod.CreationTimestamp.Time, podTimeout) {
 			return "", ""
 		}
 		if name := pod.Spec.SchedulerName; name != "" && name != corev1.DefaultSchedulerName {
 			return fmt.Sprintf("the scheduler %s has not processed the Pod: check that it is running, or correct spec.schedulerName; %s", name, describe), api.ReasonPodUnschedulable
 		}
 		return "no scheduler has processed the Pod; " + describe, api.ReasonPodUnschedulable
-	} else if !p.over(c.LastTransitionTime.Time, podPatience) {
+	} else if !p.over(c.LastTransitionTime.Time, podTimeout) {
 		return "", ""
 	}
 	sandbox := podCondition(pod, corev1.PodReadyToStartContainers)
@@ -45,7 +45,7 @@ func stuck(pod *corev1.Pod, p *patience) (message, reason string) {
 		return fmt.Sprintf("the Pod has not started on the node %s; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	case sandbox.Status != corev1.ConditionTrue:
 		return fmt.Sprintf("the node %s has not set up the Pod's volumes or network; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
-	case p.over(sandbox.LastTransitionTime.Time, pullPatience):
+	case p.over(sandbox.LastTransitionTime.Time, pullTimeout):
 		return fmt.Sprintf("the node %s is still pulling an image of the Pod, or its init container has not finished; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	}
 	return "", ""
@@ -61,8 +61,8 @@ func unstarted(pod *corev1.Pod) bool {
 	return true
 }
 
-// unmade returns why a container cannot be created, with the spec field that references the missing object.
-func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
+// configError returns why a container cannot be created, with the spec field that references the missing object.
+func configError(pod *corev1.Pod, container, text string) (message, reason string) {
 	if strings.Contains(text, "runAsNonRoot") || strings.Contains(text, "non-root") {
 		return fmt.Sprintf("the container cannot be created: %s; correct spec.podSecurityContext or spec.securityContext: set runAsUser to a non-root ID", text), api.ReasonServerDoesNotStart
 	}
@@ -70,15 +70,15 @@ func unmade(pod *corev1.Pod, container, text string) (message, reason string) {
 	if strings.Contains(strings.ToLower(text), "secret") {
 		reason = api.ReasonSecretMissing
 	}
-	if field := asksFor(pod, container, text); field != "" {
+	if field := referencingField(pod, container, text); field != "" {
 		return fmt.Sprintf("the container cannot be created: %s (%s); create it, or correct that field", text, field), reason
 	}
 	return fmt.Sprintf("the container cannot be created: %s; create the missing object", text), reason
 }
 
-// asksFor returns the spec field through which a container references the Secret or ConfigMap named in text; empty if
+// referencingField returns the spec field through which a container references the Secret or ConfigMap named in text; empty if
 // the reference is not from the Cluster's spec.
-func asksFor(pod *corev1.Pod, container, text string) string {
+func referencingField(pod *corev1.Pod, container, text string) string {
 	names := func(name string) bool {
 		return name != "" && (strings.Contains(text, `"`+name+`"`) || strings.HasSuffix(text, "/"+name))
 	}

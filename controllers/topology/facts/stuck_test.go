@@ -43,20 +43,20 @@ func TestPodThatDoesNotStartIsReportedAfterATimeout(t *testing.T) {
 		after        time.Duration
 		text, reason string
 	}{
-		"no node":                         {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledShown, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
-		"no node, for another reason":     {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledShown, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a scheduler that is not running": {own, podPatience, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
-		"no scheduler":                    {unstartedPod(), podPatience, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a volume that is not mounted":    {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podPatience, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
-		"a node that reports nothing":     {unstartedPod(scheduled), podPatience, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
-		"an image that takes long":        {unstartedPod(scheduled, sandbox(corev1.ConditionTrue)), pullPatience, "still pulling an image", api.ReasonServerDoesNotStart},
+		"no node":                         {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledTimeout, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
+		"no node, for another reason":     {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledTimeout, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a scheduler that is not running": {own, podTimeout, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
+		"no scheduler":                    {unstartedPod(), podTimeout, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
+		"a volume that is not mounted":    {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podTimeout, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
+		"a node that reports nothing":     {unstartedPod(scheduled), podTimeout, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
+		"an image that takes long":        {unstartedPod(scheduled, sandbox(corev1.ConditionTrue)), pullTimeout, "still pulling an image", api.ReasonServerDoesNotStart},
 	} {
 		t.Run(name, func(t *testing.T) {
-			early := &patience{now: start.Add(tc.after - time.Second)}
+			early := &timeouts{now: start.Add(tc.after - time.Second)}
 			if got := podFacts(tc.pod, "", early); got.Trouble != "" || early.again != time.Second {
 				t.Errorf("a second too early: %q, recheck after %s", got.Trouble, early.again)
 			}
-			if got := podFacts(tc.pod, "", &patience{now: start.Add(tc.after)}); !strings.Contains(got.Trouble, tc.text) || got.TroubleReason != tc.reason || got.Overdue != (tc.after > unscheduledShown) {
+			if got := podFacts(tc.pod, "", &timeouts{now: start.Add(tc.after)}); !strings.Contains(got.Trouble, tc.text) || got.TroubleReason != tc.reason || got.Overdue != (tc.after > unscheduledTimeout) {
 				t.Errorf("trouble %q, %q, overdue %v", got.Trouble, got.TroubleReason, got.Overdue)
 			}
 		})
@@ -73,7 +73,7 @@ func TestServerThatHasRunIsNotReportedAsNeverStarting(t *testing.T) {
 		pod := unstartedPod(scheduled)
 		state.Name = objects.ContainerMySQL
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{state}
-		if got := podFacts(pod, "", &patience{now: start.Add(time.Hour)}); got.Trouble != "" {
+		if got := podFacts(pod, "", &timeouts{now: start.Add(time.Hour)}); got.Trouble != "" {
 			t.Errorf("%s: %q", name, got.Trouble)
 		}
 	}
@@ -99,7 +99,7 @@ func TestWhatAContainerLacksIsNamedWithItsField(t *testing.T) {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerMySQL, State: corev1.ContainerState{
 			Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text},
 		}}}
-		got := podFacts(pod, "", &patience{now: start})
+		got := podFacts(pod, "", &timeouts{now: start})
 		if !strings.Contains(got.Trouble, text) || !strings.Contains(got.Trouble, want.text) || got.TroubleReason != want.reason {
 			t.Errorf("trouble %q, %q", got.Trouble, got.TroubleReason)
 		}
@@ -115,11 +115,11 @@ func TestClaimThatNoProvisionerServesNamesClassAndProvisioner(t *testing.T) {
 		since time.Duration
 		text  bool
 	}{
-		"at once, too early":         {storagev1.VolumeBindingImmediate, "", volumePatience - time.Second, false},
-		"at once":                    {storagev1.VolumeBindingImmediate, "", volumePatience, true},
+		"at once, too early":         {storagev1.VolumeBindingImmediate, "", volumeTimeout - time.Second, false},
+		"at once":                    {storagev1.VolumeBindingImmediate, "", volumeTimeout, true},
 		"waits for its Pod's node":   {storagev1.VolumeBindingWaitForFirstConsumer, "", time.Hour, false},
-		"the node's turn, too early": {storagev1.VolumeBindingWaitForFirstConsumer, "node-3", time.Minute + volumePatience - time.Second, false},
-		"the node's turn":            {storagev1.VolumeBindingWaitForFirstConsumer, "node-3", time.Minute + volumePatience, true},
+		"the node's turn, too early": {storagev1.VolumeBindingWaitForFirstConsumer, "node-3", time.Minute + volumeTimeout - time.Second, false},
+		"the node's turn":            {storagev1.VolumeBindingWaitForFirstConsumer, "node-3", time.Minute + volumeTimeout, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}, Provisioner: "nobody.example/disk", VolumeBindingMode: &tc.mode}
@@ -204,7 +204,7 @@ func TestPodTrouble(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			pod := aPod("c1-1")
 			tc.change(pod)
-			got := podFacts(pod, "", &patience{now: start})
+			got := podFacts(pod, "", &timeouts{now: start})
 			if !strings.Contains(got.Trouble, tc.text) || (tc.text == "") != (got.Trouble == "") || got.TroubleReason != tc.reason {
 				t.Errorf("trouble %q, %q", got.Trouble, got.TroubleReason)
 			}
@@ -212,7 +212,7 @@ func TestPodTrouble(t *testing.T) {
 	}
 	pod := aPod("c1-1")
 	pod.Status.Phase, pod.Status.Reason = corev1.PodFailed, "Evicted"
-	if got := podFacts(pod, "", &patience{now: start}); got.Ended != "Failed (Evicted)" {
+	if got := podFacts(pod, "", &timeouts{now: start}); got.Ended != "Failed (Evicted)" {
 		t.Errorf("ended %q", got.Ended)
 	}
 }

@@ -73,7 +73,7 @@ func former(c *api.Cluster, claim *corev1.PersistentVolumeClaim) bool {
 }
 
 // volumeFacts extracts the relevant state of an instance's data or binary log PVC. pod is the instance's Pod, or nil.
-func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *patience) snapshot.Volume {
+func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVolumeClaim, pod *corev1.Pod, w *timeouts) snapshot.Volume {
 	v := snapshot.Volume{
 		Name: claim.Name, UID: string(claim.UID), Ours: objects.BelongsTo(claim, c), Terminating: claim.DeletionTimestamp != nil,
 		Former: former(c, claim), Misfit: misfit(c, claim),
@@ -88,7 +88,7 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 	if waits(claim) && s != nil && !v.Terminating {
 		field := classField(c, claim)
 		if v.Trouble = s.missing(c, claim, field); v.Trouble == "" {
-			v.Trouble = s.unserved(claim, field, pod, w)
+			v.Trouble = s.unprovisioned(claim, field, pod, w)
 		}
 	}
 	return v
@@ -131,9 +131,9 @@ func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeC
 	return ""
 }
 
-// unserved explains that a requested volume was not provisioned. With WaitForFirstConsumer, the Pod reports the problem
+// unprovisioned explains that a requested volume was not provisioned. With WaitForFirstConsumer, the Pod reports the problem
 // until it has a node.
-func (s *storageClasses) unserved(claim *corev1.PersistentVolumeClaim, field string, pod *corev1.Pod, w *patience) string {
+func (s *storageClasses) unprovisioned(claim *corev1.PersistentVolumeClaim, field string, pod *corev1.Pod, w *timeouts) string {
 	name := s.standard
 	if claim.Spec.StorageClassName != nil {
 		name = *claim.Spec.StorageClassName
@@ -152,7 +152,7 @@ func (s *storageClasses) unserved(claim *corev1.PersistentVolumeClaim, field str
 			since = made
 		}
 	}
-	if !w.over(since, volumePatience) {
+	if !w.over(since, volumeTimeout) {
 		return ""
 	}
 	return fmt.Sprintf("the provisioner %s of the storage class %s (%s) has not created its volume: check that it is running, and see kubectl describe pvc %s",
