@@ -1,7 +1,7 @@
-// Package ask asks instance managers over their control API, from outside their Pods.
+// Package ask is the client of the instance managers' control API, for use outside their Pods.
 //
-// What must stay true: only the named instance's own certificate is believed, and a report of another Pod or another
-// Cluster is none. No connection is kept for later: one to a node that was lost would swallow the next question.
+// It trusts only the named instance's own certificate, and rejects a report from another Pod or Cluster. It reuses no
+// connection, because one to a lost node would make the next request hang.
 package ask
 
 import (
@@ -18,19 +18,19 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// handshakeTimeout ends a connection that nobody waits for any more; a question ends with its context.
+// handshakeTimeout closes a connection whose request was abandoned. The request itself ends with its context.
 const handshakeTimeout = 5 * time.Second
 
-// maxRest bounds what is read of an answer besides a report, in bytes.
+// maxRest limits how many bytes are read of a response other than a report.
 const maxRest = 64 << 10
 
 // Dialer opens a connection to an instance's control API.
 type Dialer func(ctx context.Context, instance string) (net.Conn, error)
 
-// Client asks the instances of one Cluster.
+// Client queries the instances of one Cluster.
 type Client struct{ http http.Client }
 
-// NewClient makes a Client that proves itself by an identity.
+// NewClient returns a Client that authenticates with an identity.
 func NewClient(identity pki.Identity, dial Dialer) (*Client, error) {
 	config, err := identity.Client()
 	if err != nil {
@@ -52,9 +52,9 @@ func NewClient(identity pki.Identity, dial Dialer) (*Client, error) {
 	}}, nil
 }
 
-// Do sends one request. An answer that is not a success is an error with what the instance says.
+// Do sends one request. It returns an error response as an error with the instance's message.
 func (c *Client) Do(ctx context.Context, instance, method, path string, body []byte) (*http.Response, error) {
-	// The host is what TLS verifies; where it is, the Dialer knows.
+	// TLS verifies the host name. The Dialer resolves it.
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+instance+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("querying %s: %w", instance, err)
@@ -68,11 +68,11 @@ func (c *Client) Do(ctx context.Context, instance, method, path string, body []b
 	}
 	defer func() { _ = response.Body.Close() }()
 	problem := protocol.Problem{}
-	_ = json.NewDecoder(io.LimitReader(response.Body, maxRest)).Decode(&problem) // without one the status says enough
+	_ = json.NewDecoder(io.LimitReader(response.Body, maxRest)).Decode(&problem) // without a body the status is enough
 	return nil, &statusError{instance, response.Status, problem.Error}
 }
 
-// Report asks a Pod for a fresh report.
+// Report requests a fresh report from a Pod.
 func (c *Client) Report(ctx context.Context, pod Pod) (*protocol.Report, error) {
 	response, err := c.Do(ctx, pod.Instance, http.MethodGet, protocol.PathStatus, nil)
 	if err != nil {
@@ -86,10 +86,10 @@ func (c *Client) Report(ctx context.Context, pod Pod) (*protocol.Report, error) 
 	return pod.Parse(body)
 }
 
-// Pod is an instance's, of one Cluster.
+// Pod identifies an instance's Pod and its Cluster.
 type Pod struct{ Instance, UID, ClusterUID string }
 
-// Parse accepts a report of this very Pod.
+// Parse parses a report, and rejects it unless it is from this Pod.
 func (p Pod) Parse(raw []byte) (*protocol.Report, error) {
 	r, err := protocol.ParseReport(raw)
 	if err != nil {

@@ -9,21 +9,21 @@ import (
 	"syscall"
 )
 
-// maxCause bounds what Cause repeats of an instance's own words, in characters.
+// maxCause limits how many characters of an instance's message Cause quotes.
 const maxCause = 200
 
-// statusError is an answer that is not a success.
+// statusError is an error response.
 type statusError struct{ instance, status, words string }
 
 func (e *statusError) Error() string { return e.instance + " returned " + e.answer() }
 
 func (e *statusError) answer() string { return strings.TrimSuffix(e.status+": "+e.words, ": ") }
 
-// errBadReport marks an answer that is no report of the Pod that was asked.
+// errBadReport marks a response that is not a report from the queried Pod.
 var errBadReport = errors.New("unusable report")
 
-// Cause says why a question to an instance failed, for a condition: without the addresses and times that differ from one attempt
-// to the next. It is empty for nil.
+// Cause describes a failed request for a condition, without the addresses and times that differ between attempts. It
+// returns "" for nil.
 func Cause(err error) string {
 	if err == nil {
 		return ""
@@ -34,7 +34,7 @@ func Cause(err error) string {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return "its certificate is not trusted, has expired, or belongs to another instance"
 	}
-	// So crypto/tls reports an alert of the other side.
+	// This is how crypto/tls reports an alert from the peer.
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "remote error" {
 		return "its instance manager refuses the TLS connection (" + e.Err.Error() + ")"
 	}

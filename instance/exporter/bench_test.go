@@ -11,16 +11,16 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// discarded is an answer that costs nothing to keep.
+// discarded is a ResponseWriter that discards the body.
 type discarded struct{ header http.Header }
 
 func (d discarded) Header() http.Header       { return d.header }
 func (discarded) WriteHeader(int)             {}
 func (discarded) Write(b []byte) (int, error) { return len(b), nil }
 
-// BenchmarkScrape is the whole of a scrape of a replica, what single collectors cost, and what mysqld_exporter needs for the
-// same. Beside the time it tells what the processors do for it, here and in the server. It needs a real server:
-// CNMSQL_MYSQL_ROOT=$(e2e/lab/lab mysql-root) make bench.
+// BenchmarkScrape measures a full scrape of a replica, each collector, and mysqld_exporter doing the same. It also
+// reports the CPU time of this process and of the server. It needs a real server: CNMSQL_MYSQL_ROOT=$(e2e/lab/lab
+// mysql-root) make bench.
 func BenchmarkScrape(b *testing.B) {
 	_, replica := pair(b)
 	b.Run("whole", func(b *testing.B) {

@@ -1,18 +1,18 @@
-// Package exporter serves mysqld's own metrics, under the names that dashboards and alerts for MySQL expect: those of
-// github.com/prometheus/mysqld_exporter. A test holds them against what that makes of the same servers.
+// Package exporter serves mysqld's own metrics under the names that MySQL dashboards and alerts expect: those of
+// github.com/prometheus/mysqld_exporter. A test compares both exporters on the same servers.
 //
-// What must stay true:
+// Invariants:
 //
-//   - A scrape ends. A server that hangs, is down or fenced costs it no more than Options.Deadline, and what was
-//     collected by then is served: mysql_up is 0, and nobody else's metrics are missing.
-//   - Connections do not pile up. There is one scrape at a time, with one connection. When it was cut off, what it left
-//     behind in the server is ended before the next one begins; as long as something of it is left, none begins.
-//   - It costs little: one statement for each collector, on a connection that stays; what changes seldom is asked for once a
-//     minute; no table of a user is looked at; and what takes long on a large server is left out. That is why the collectors are
-//     not those of mysqld_exporter itself, which take twice the time: the benchmark in this package compares them.
+//   - Every scrape finishes. A server that hangs, is down or is fenced delays it by at most Options.Deadline. The
+//     metrics collected by then are served with mysql_up 0, and other collectors are unaffected.
+//   - Connections do not pile up. One scrape runs at a time, on one connection. After a timeout, its leftover sessions
+//     are killed, and no scrape starts until they are gone.
+//   - A scrape is cheap. Each collector runs one statement on a persistent connection. Values that rarely change are
+//     read once a minute. No user table is read, and queries that are slow on a large server are omitted. The
+//     collectors of mysqld_exporter take twice the time, which is why they are not used; see BenchmarkScrape.
 //
-// When clients have used up all connections a scrape that must connect anew takes the one that is kept for administrators.
-// That is worth it: how many connections there are is what one then wants to know.
+// If clients have used up all connections, a scrape that must reconnect takes the one reserved for administrators. That
+// is worth it, because the connection count is exactly what the user then needs to see.
 //
 // The queries come from instance/flavor; package mysql runs them.
 package exporter

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Number is what a value of the server is as a number.
+// Number exposes number.
 var Number = number
 
 // Single is one collector of an exporter.

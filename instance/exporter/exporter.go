@@ -14,27 +14,27 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// DefaultDeadline is how long the server has to answer all statements of a scrape. Prometheus waits 10 s by default, and
-// what does not need the server is to be served after that.
+// DefaultDeadline bounds all statements of a scrape. Prometheus waits 10 s by default, and the metrics that do not need
+// the server must still be served in that time.
 const DefaultDeadline = 3 * time.Second
 
-// Server is whom to ask; see mysql.Server.
+// Server is the server to query; see mysql.Server.
 type Server interface {
-	// Ask runs a statement and hands over its rows. The values are good until row returns.
+	// Ask runs a query and calls row for each row. The values are valid until row returns.
 	Ask(ctx context.Context, query string, row func(columns []string, values []sql.RawBytes)) error
-	// EndScrapes ends what Ask has left behind in the server, and returns how many sessions are left nevertheless.
+	// EndScrapes kills the sessions that Ask left in the server, and returns how many remain.
 	EndScrapes(ctx context.Context) (left int, err error)
 }
 
-// Options are what an Exporter works with.
+// Options configures an Exporter.
 type Options struct {
 	Server Server
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
-	// Heartbeat tells that there is a heartbeat to read; nil for never.
+	// Heartbeat reports whether there is a heartbeat to read. Nil means never.
 	Heartbeat func() bool
-	// Configured tells one configuration of the running server from another: what changes seldom is read anew when it does, and
-	// once a minute. The value is comparable.
+	// Configured returns a comparable value that identifies the running server's configuration. Values that rarely
+	// change are reread when it changes, and once a minute.
 	Configured func() any
 	// OnlyUp reports whether to leave out every metric but mysql_up; nil for never.
 	OnlyUp func() bool
@@ -43,16 +43,16 @@ type Options struct {
 	Log      logr.Logger
 }
 
-// Exporter is a prometheus.Collector of what the server tells of itself.
+// Exporter is a prometheus.Collector of the server's own metrics.
 type Exporter struct {
 	o Options
 
 	scraping sync.Mutex // held during a scrape
-	// cut tells that the last scrape was not over at its deadline: a statement of it may go on.
+	// cut is true if the last scrape timed out, so one of its statements may still be running.
 	cut bool
-	// known are the series by what the server calls them, for each collector.
+	// known caches the series by collector and by the server's name for the value.
 	known map[string]map[string]*series
-	// kept is what collectors have read that are asked seldom, of the server as it was configured then.
+	// kept caches the results of the collectors that run rarely, for the server's configuration at that time.
 	kept       map[string]kept
 	configured any
 }
@@ -63,10 +63,10 @@ type kept struct {
 	metrics []prometheus.Metric
 }
 
-// seldom is how long the metrics of a collector are kept that is asked seldom.
+// seldom is how long the results of a rarely run collector are cached.
 const seldom = time.Minute
 
-// New makes an Exporter.
+// New returns an Exporter.
 func New(o Options) *Exporter {
 	o.Deadline, o.Dialect = cmp.Or(o.Deadline, DefaultDeadline), o.Dialect.OrDefault()
 	if o.Configured == nil {
@@ -81,7 +81,7 @@ var (
 	duration = prometheus.NewDesc("mysql_exporter_collector_duration_seconds", "Duration of the collector's last run, in seconds.", []string{"collector"}, nil)
 )
 
-// Describe implements prometheus.Collector. Which metrics there are only the server knows.
+// Describe implements prometheus.Collector. It describes nothing, because the metrics depend on the server.
 func (*Exporter) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -120,7 +120,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 	e.cut = time.Since(began) >= e.o.Deadline
 }
 
-// prepare makes sure that nothing is left of the last scrape, and that the server answers.
+// prepare checks that no session of the last scrape remains, and that the server responds.
 func (e *Exporter) prepare(ctx context.Context) error {
 	if e.cut {
 		left, err := e.o.Server.EndScrapes(ctx)
@@ -135,7 +135,7 @@ func (e *Exporter) prepare(ctx context.Context) error {
 	return e.o.Server.Ask(ctx, e.o.Dialect.Metrics.Ping, func([]string, []sql.RawBytes) {})
 }
 
-// run asks for what one collector wants to know.
+// run runs one collector.
 func (e *Exporter) run(ctx context.Context, c collector, ch chan<- prometheus.Metric) {
 	began := time.Now()
 	if e.known[c.name] == nil {

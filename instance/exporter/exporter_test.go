@@ -21,14 +21,14 @@ import (
 	"cnmsql.co/operator/instance/server"
 )
 
-// fakeServer answers as it is told.
+// fakeServer returns scripted results.
 type fakeServer struct {
 	err   error // of every statement
-	hangs bool  // until the scrape gives up
-	left  int   // what EndScrapes says
+	hangs bool  // until the scrape times out
+	left  int   // the result of EndScrapes
 	asked []string
-	ended int                   // how often EndScrapes was asked
-	rows  map[string][][]string // by what the statement begins with
+	ended int                   // how often EndScrapes was called
+	rows  map[string][][]string // by statement prefix
 }
 
 func (f *fakeServer) Ask(ctx context.Context, query string, row func([]string, []sql.RawBytes)) error {
@@ -75,7 +75,7 @@ func serve(s exporter.Server, log logr.Logger) http.Handler {
 
 func endpoint(e *exporter.Exporter) http.Handler { return server.Metrics(instance{}, e) }
 
-// scrape is what the endpoint answers, which is to be in time and no error whatever the server does.
+// scrape returns the endpoint's response, which must be timely and successful whatever the server does.
 func scrape(t testing.TB, h http.Handler) string {
 	t.Helper()
 	began := time.Now()
@@ -125,7 +125,7 @@ func TestTheHeartbeatIsReadOnlyWhereThereIsOne(t *testing.T) {
 	}
 }
 
-// Alerts look at how old a stamp is, and a former primary's stays for ever.
+// Alerts use the heartbeat's age, and a former primary's row stays forever.
 func TestTheHeartbeatIsThatOfTheLatestPrimary(t *testing.T) {
 	f := &fakeServer{rows: map[string][][]string{"SELECT server_id": {
 		{"1", "1000.5", "100.25"}, {"3", "1000.5", "999.5"}, {"2", "1000.5", "500"},
@@ -137,7 +137,7 @@ func TestTheHeartbeatIsThatOfTheLatestPrimary(t *testing.T) {
 	}
 }
 
-// They are most of what a server tells, and change when a person or the manager changes them.
+// Variables are most of the server's output, and change only when the user or the manager sets them.
 func TestVariablesAreAskedForOnceAMinuteAndAnewWhenTheServerIsConfiguredOtherwise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const line = "mysql_global_variables_max_connections 100"
@@ -164,7 +164,8 @@ func TestVariablesAreAskedForOnceAMinuteAndAnewWhenTheServerIsConfiguredOtherwis
 	})
 }
 
-// Else a server that hangs for an hour would have a hundred sessions that wait, and none left for the manager.
+// Otherwise a server that hangs for an hour would have a hundred waiting sessions, and no connection left for the
+// manager.
 func TestNoScrapeBeginsWhileThereIsSomethingLeftOfTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeServer{hangs: true, left: 1}

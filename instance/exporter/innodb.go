@@ -24,7 +24,7 @@ func readInnoDB(s *sink) reading {
 	}}
 }
 
-// innodbSeries is where a metric of InnoDB goes; nil for nowhere.
+// innodbSeries returns the series of an InnoDB metric, or nil to drop it.
 func innodbSeries(name, subsystem string, counts bool) *series {
 	const prefix = "info_schema_innodb_metrics_"
 	if subsystem == "buffer_page_io" {

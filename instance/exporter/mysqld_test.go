@@ -22,7 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/names.txt")
 
-// namesFile has the names of all metrics that the server of the tests gives; the alerts and the dashboard are held against it.
+// namesFile lists all metrics of the test server. The alerts and the dashboard are checked against it.
 const namesFile = "testdata/names.txt"
 
 // of is the endpoint of a server of the tests.
@@ -48,7 +48,8 @@ func namesOf(bodies ...string) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// pair is a primary that waits for one acknowledgement and has stamped, and a replica that has applied the stamp.
+// pair returns a primary that waits for one acknowledgement and has written a heartbeat, and a replica that has applied
+// it.
 func pair(t testing.TB) (primary, replica *mysqltest.Server) {
 	t.Helper()
 	pki := mysqltest.NewPKI(t)
@@ -111,7 +112,7 @@ func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
 		Should(gomega.Equal(strings.Fields(string(raw))), "%s is not what the server gives: go test ./instance/exporter -update", namesFile)
 	theSeriesAreThoseOfMysqldExporter(t, primary, replica)
 
-	// FLUSH and its like are logged even by a server that is read-only, which has diverged then.
+	// Even a read-only server logs FLUSH and similar statements, which would make it diverge.
 	m, err := replica.SQL.Read(t.Context())
 	must(t, err)
 	if own := m.Executed.BySource(m.ServerUUID); !own.IsEmpty() {
@@ -135,7 +136,7 @@ func TestAServerThatHangsEndsNoScrape(t *testing.T) {
 	answers()
 }
 
-// A statement that waits goes on waiting when its client has hung up.
+// A blocked statement keeps waiting after its client has disconnected.
 func TestStatementsThatWaitDoNotPileUp(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "collector that reads a table")
 	primary, _ := pair(t)
@@ -145,14 +146,14 @@ func TestStatementsThatWaitDoNotPileUp(t *testing.T) {
 	defer conn.Close()
 	_, err = conn.ExecContext(t.Context(), "LOCK TABLES heartbeat.heartbeat WRITE")
 	must(t, err)
-	h := of(primary, exporter.Options{Deadline: 800 * time.Millisecond}) // less than a statement waits for a lock
+	h := of(primary, exporter.Options{Deadline: 800 * time.Millisecond}) // shorter than the lock wait timeout
 	inARow := 0
 	gomega.NewWithT(t).Eventually(func() int {
 		body := scrape(t, h)
 		if n := sessions(t, db); n > 1 {
 			t.Fatalf("%d sessions of scrapes", n)
 		}
-		if strings.Contains(body, "\nmysql_up 0\n") { // as when the server is slow to tell its sessions
+		if strings.Contains(body, "\nmysql_up 0\n") { // the server may be slow to list its sessions
 			inARow = 0
 			return inARow
 		}
@@ -169,7 +170,7 @@ func TestStatementsThatWaitDoNotPileUp(t *testing.T) {
 	}
 }
 
-// sessions is how many there are that belong to scrapes.
+// sessions counts the sessions of scrapes.
 func sessions(t *testing.T, db *sql.DB) (n int) {
 	t.Helper()
 	must(t, db.QueryRowContext(t.Context(),

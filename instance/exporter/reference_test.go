@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// reference is what mysqld_exporter makes of a server.
+// reference returns mysqld_exporter's collector for a server.
 func reference(t testing.TB, s *mysqltest.Server) prometheus.Collector {
 	t.Helper()
 	// Its collectors take their settings from flags: those of an empty command line are the defaults.
@@ -30,7 +30,7 @@ func reference(t testing.TB, s *mysqltest.Server) prometheus.Collector {
 	}, slog.New(slog.DiscardHandler))
 }
 
-// shape is the series of a collector, each with its type, and with its value where that stays as it is.
+// shape returns a collector's series with their types, and with their values if those are constant.
 func shape(t *testing.T, c prometheus.Collector) map[string]float64 {
 	t.Helper()
 	registry := prometheus.NewRegistry()

@@ -29,7 +29,7 @@ func readReplica(s *sink) reading {
 	}}
 }
 
-// named is the value of a column.
+// named returns the value of a column.
 func named(columns []string, values []sql.RawBytes, name string) string {
 	for i, c := range columns {
 		if c == name {
@@ -71,8 +71,8 @@ var (
 	heartbeatStored = prometheus.NewDesc("mysql_heartbeat_stored_timestamp_seconds", "Timestamp stored in the heartbeat table.", []string{"server_id"}, nil)
 )
 
-// readHeartbeat tells of the latest primary alone. The rows of those before it stay as they are, and would look like a replica that
-// falls behind for ever.
+// readHeartbeat exports only the latest primary's row. The rows of former primaries never change, and would look like
+// ever-growing lag.
 func readHeartbeat(s *sink) reading {
 	var server string
 	var now, stored float64

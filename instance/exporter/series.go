@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// series is where a value of the server goes.
+// series is the metric that a server value maps to.
 type series struct {
 	desc   *prometheus.Desc
 	kind   prometheus.ValueType
@@ -29,7 +29,8 @@ func generic(name, help string, kind prometheus.ValueType) *series {
 	return newSeries(prometheus.NewDesc("mysql_"+name, help, nil, nil), kind)
 }
 
-// sample is a value of a series, as a prometheus.Metric. Those of package prometheus make their labels anew each time.
+// sample is a value of a series, as a prometheus.Metric. The metrics of package prometheus would rebuild their labels
+// each time.
 type sample struct {
 	*series
 	value float64
@@ -52,14 +53,14 @@ func (s sample) Write(out *dto.Metric) error {
 	return nil
 }
 
-// sink takes what one collector reads.
+// sink receives the values that one collector reads.
 type sink struct {
 	dialect *flavor.Dialect
 	take    func(prometheus.Metric)
 	known   map[string]*series
 }
 
-// put takes a value of a series. Which one it is, is found out once: what the server calls it does not change.
+// put emits a value. It looks up the series once per name and caches it.
 func (s *sink) put(called []byte, v float64, find func(called string) *series) {
 	to, known := s.known[string(called)]
 	if !known {
@@ -93,22 +94,23 @@ func (s *sink) alias(called string) string {
 	return s.dialect.MetricNames.Alias(metricName(called))
 }
 
-// collector is one statement and what becomes of its rows.
+// collector is one statement and the conversion of its rows.
 type collector struct {
 	name, query string
-	// heartbeat tells that it needs the heartbeat's table, seldom that what it reads changes seldom: see Options.Configured.
+	// heartbeat is true if it needs the heartbeat table, and seldom if its values rarely change; see
+	// Options.Configured.
 	heartbeat, seldom bool
 	read              func(s *sink) reading
 }
 
-// reading is one run of a collector: what is done with each row, and after the last one.
+// reading is one run of a collector: a callback for each row, and one after the last.
 type reading struct {
 	row func(columns []string, values []sql.RawBytes)
 	end func()
 }
 
-// collectors are those whose cost depends on neither the size of the data nor the number of clients, but for the list of
-// binary logs, which is short.
+// collectors returns the collectors. Their cost depends on neither the data size nor the number of clients, except for
+// the list of binary logs, which is short.
 func collectors(q flavor.MetricsSQL) []collector {
 	return []collector{
 		{name: "global_status", query: q.Status, read: readStatus},
@@ -120,7 +122,7 @@ func collectors(q flavor.MetricsSQL) []collector {
 	}
 }
 
-// metricName is a name of the server as a part of a metric's.
+// metricName converts a server's name for a value to part of a metric name.
 func metricName(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -133,7 +135,7 @@ func metricName(name string) string {
 	}, name)
 }
 
-// words are the texts of the server that say yes or no.
+// words lists the server's spellings of booleans.
 var words = []struct {
 	text  []byte
 	value float64
@@ -149,7 +151,7 @@ var words = []struct {
 	{[]byte("disconnected"), 0},
 }
 
-// number is what a value of the server is as a number; false for a text.
+// number parses a server value as a number. It returns false for other text.
 func number(raw []byte) (float64, bool) {
 	if len(raw) == 0 {
 		return 0, false
@@ -177,7 +179,7 @@ func number(raw []byte) (float64, bool) {
 	return 0, false
 }
 
-// digits is a whole number that a float64 holds exactly, as most are: without an allocation.
+// digits parses, without allocating, an integer that a float64 holds exactly. Most values are such.
 func digits(raw []byte) (float64, bool) {
 	if len(raw) > 15 {
 		return 0, false

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// labelled are the groups of status variables that are one metric each, by what their names begin with.
+// labelled lists, by name prefix, the groups of status variables that each become one labeled metric.
 var labelled = []struct{ prefix, name, help, label string }{
 	{"com_", "commands_total", "Executed statements by command.", "command"},
 	{"handler_", "handlers_total", "Storage engine handler calls by type.", "handler"},
@@ -18,7 +18,7 @@ var labelled = []struct{ prefix, name, help, label string }{
 
 const poolPages = "innodb_buffer_pool_pages_"
 
-// statusSeries is where a status variable goes; nil for nowhere.
+// statusSeries returns the series of a status variable, or nil to drop it.
 func statusSeries(called string) *series {
 	name := metricName(called)
 	for _, g := range labelled {

@@ -5,14 +5,15 @@ import (
 	"strings"
 )
 
-// Scheduled events. What a replica is sent of an event it takes as disabled in a way of its own, whether the event is enabled
-// or disabled on its source. So the primary keeps a table with one row: which events are disabled, and on which server.
+// Scheduled events. A replica marks every replicated event as disabled on the replica side, whether or not it is
+// enabled on the source. So the primary keeps a one-row table that records the disabled events and the server that
+// wrote it.
 const (
 	ReadEvents = "SELECT EVENT_SCHEMA, EVENT_NAME, STATUS FROM information_schema.EVENTS ORDER BY EVENT_SCHEMA, EVENT_NAME"
-	// FindDisabledEvents tells whether there is the table.
+	// FindDisabledEvents returns whether the table exists.
 	FindDisabledEvents = "SELECT COUNT(*) > 0 FROM information_schema.TABLES" +
 		" WHERE TABLE_SCHEMA = '" + HeartbeatDatabase + "' AND TABLE_NAME = 'disabled_events'"
-	// ReadDisabledEvents returns the row, with whether this server is the one.
+	// ReadDisabledEvents returns the row, and whether this server wrote it.
 	ReadDisabledEvents        = "SELECT server_uuid = @@global.server_uuid, events FROM heartbeat.disabled_events"
 	CreateDisabledEventsTable = "CREATE TABLE IF NOT EXISTS heartbeat.disabled_events (id tinyint NOT NULL PRIMARY KEY," +
 		" server_uuid char(36) CHARACTER SET ascii NOT NULL, events longtext CHARACTER SET utf8mb4 NOT NULL) ENGINE=InnoDB"
@@ -23,29 +24,30 @@ func WriteDisabledEvents(serverUUID, events string) string {
 	return "REPLACE INTO heartbeat.disabled_events (id, server_uuid, events) VALUES (1, " + Quote(serverUUID) + ", " + Quote(events) + ")"
 }
 
-// EventEnabled tells whether an event of this status runs.
+// EventEnabled reports whether an event with this status runs.
 func EventEnabled(status string) bool { return status == "ENABLED" }
 
-// EventReplicated tells whether an event has this status because it came from a source: REPLICA_SIDE_DISABLED, in older
-// versions SLAVESIDE_DISABLED.
+// EventReplicated reports whether a status means that the event was replicated: REPLICA_SIDE_DISABLED, or
+// SLAVESIDE_DISABLED in older versions.
 func EventReplicated(status string) bool { return strings.HasSuffix(status, "SIDE_DISABLED") }
 
-// ReadEvent returns the query for what EnableEvent needs of an event that came from a source. It has no row for another one.
+// ReadEvent returns the query for the attributes that EnableEvent needs. It finds no row unless the event was
+// replicated.
 func ReadEvent(schema, name string) string {
 	return "SELECT DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION FROM information_schema.EVENTS" +
 		" WHERE STATUS LIKE '%SIDE\\_DISABLED' AND EVENT_SCHEMA = " + Quote(schema) + " AND EVENT_NAME = " + Quote(name)
 }
 
-// EnableEvent returns the statement that enables an event and leaves its definer, given as user@host, as it is. An event takes
-// on the character sets of the session: see EventSession.
+// EnableEvent returns the statement that enables an event and keeps its definer, given as user@host. The event takes on
+// the session's character sets; see EventSession.
 func EnableEvent(schema, name, definer string) string {
 	at := max(strings.LastIndex(definer, "@"), 0)
 	return "ALTER DEFINER = " + Quote(definer[:at]) + "@" + Quote(strings.TrimPrefix(definer[at:], "@")) +
 		" EVENT " + Identifier(schema) + "." + Identifier(name) + " ENABLE"
 }
 
-// EventSession returns the statement after which a session has the character sets of an event. It then reads statements in the
-// first of them: InCharacterSet.
+// EventSession returns the statement that gives a session an event's character sets. Later statements must be encoded
+// in the client character set; see InCharacterSet.
 func EventSession(client, collation string) string {
 	return "SET SESSION character_set_client = " + Quote(client) + ", collation_connection = " + Quote(collation)
 }

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// HeartbeatSource is the source under which the stamps of the heartbeat are numbered, in every Cluster: the UUID of the
-// name https://cnmsql.co/heartbeat. It is no server's. See package mysql on why they have one of their own.
+// HeartbeatSource is the source UUID of the heartbeat GTIDs in every Cluster. It is derived from the name
+// https://cnmsql.co/heartbeat and belongs to no server. Package mysql explains why heartbeats have their own source.
 const HeartbeatSource = "29097d16-3f4e-5a7c-9eab-aac8df9156a3"
 
-// The table has the name and the columns that pt-heartbeat gives it, so that tools which know that one read ours, and
-// one more: in which generation of the primary role the stamp was written. The columns between stay empty, since a
-// position is a GTID here.
+// The table has pt-heartbeat's name and columns, so that tools for that table can read it. One more column holds the
+// primary generation of the write. The position columns stay empty, because positions are GTIDs here.
 const (
 	HeartbeatDatabase    = "heartbeat"
 	CreateHeartbeatTable = "CREATE TABLE IF NOT EXISTS heartbeat.heartbeat (" +
@@ -20,36 +19,36 @@ const (
 		" file varchar(255) CHARACTER SET ascii DEFAULT NULL, position bigint unsigned DEFAULT NULL," +
 		" relay_master_log_file varchar(255) CHARACTER SET ascii DEFAULT NULL, exec_master_log_pos bigint unsigned DEFAULT NULL," +
 		" generation bigint DEFAULT NULL) ENGINE=InnoDB"
-	// AddHeartbeatGeneration completes a table that pt-heartbeat made.
+	// AddHeartbeatGeneration adds that column to a table that pt-heartbeat created.
 	AddHeartbeatGeneration  = "ALTER TABLE heartbeat.heartbeat ADD COLUMN generation bigint DEFAULT NULL"
 	CreateHeartbeatDatabase = "CREATE DATABASE IF NOT EXISTS " + HeartbeatDatabase
-	// TryHeartbeatTable succeeds when the table has the columns that pt-heartbeat gives it.
+	// TryHeartbeatTable succeeds if the table has pt-heartbeat's columns.
 	TryHeartbeatTable = "SELECT ts, server_id, file, position FROM heartbeat.heartbeat LIMIT 0"
 	ReadHeartbeats    = "SELECT server_id, ts, COALESCE(generation, 0) FROM heartbeat.heartbeat"
-	// NumberAutomatically and Rollback end what NumberStamp began.
+	// NumberAutomatically and Rollback undo NumberStamp.
 	NumberAutomatically = "SET SESSION gtid_next = 'AUTOMATIC'"
 	Rollback            = "ROLLBACK"
 )
 
-// HeartbeatSession are the session variables of a connection that stamps. A stamp is written to the binary log as a
-// statement with nothing but constants in it: it does the same on a server that has another row, or none.
+// HeartbeatSession holds the session variables for heartbeat writes. A write is logged as a statement with only
+// constants, so it has the same effect on a server whose row differs or is missing.
 var HeartbeatSession = map[string]string{"binlog_format": "'STATEMENT'", "transaction_isolation": "'REPEATABLE-READ'"}
 
-// stampLayout is the time of a stamp, in UTC, as pt-heartbeat --utc writes it.
+// stampLayout is the format of a heartbeat's UTC time, as pt-heartbeat --utc writes it.
 const stampLayout = "2006-01-02T15:04:05.000000"
 
-// NumberStamp returns the statement that gives the session's next transaction this number.
+// NumberStamp returns the statement that assigns the heartbeat GTID with this number to the session's next transaction.
 func NumberStamp(number uint64) string {
 	return "SET SESSION gtid_next = '" + HeartbeatSource + ":" + strconv.FormatUint(number, 10) + "'"
 }
 
-// Stamp returns the statement that writes a stamp.
+// Stamp returns the statement that writes a heartbeat.
 func Stamp(serverID uint32, generation int64, at time.Time) string {
 	return fmt.Sprintf("REPLACE INTO heartbeat.heartbeat (ts, server_id, generation) VALUES ('%s', %d, %d)",
 		at.UTC().Format(stampLayout), serverID, generation)
 }
 
-// ParseStamp reads the time of a stamp, of pt-heartbeat's as well when it was told to write UTC.
+// ParseStamp parses a heartbeat's time, including one that pt-heartbeat --utc wrote.
 func ParseStamp(text string) (time.Time, error) {
 	at, err := time.Parse("2006-01-02T15:04:05", text) // a fraction of a second is accepted
 	if err != nil {

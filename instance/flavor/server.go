@@ -19,13 +19,13 @@ const (
 // oldest is the first version of MySQL that is supported.
 var oldest = Version{8, 0, 26}
 
-// ErrNotSupported is in every error about a server that this operator cannot run.
+// ErrNotSupported is wrapped by every error about a server that this operator cannot run.
 var ErrNotSupported = errors.New("not supported")
 
-// ErrUnknownVersion is the error for an image whose name does not tell the version of its server.
+// ErrUnknownVersion means that an image's name does not show its server version.
 var ErrUnknownVersion = errors.New("cannot determine the server version from the image name")
 
-// HeartbeatPeriod is how often a source that has nothing to send tells its replicas that it is alive.
+// HeartbeatPeriod is how often an idle source sends a replication heartbeat to its replicas.
 const HeartbeatPeriod = 2 * time.Second
 
 // Server is a supported flavor in one version. The fields depend on the version; [Server.Dialect] has the rest.
@@ -40,15 +40,15 @@ type Server struct {
 
 	// TaggedGTIDs: transactions may carry a tag, and GTID sets then have a form that older servers cannot read.
 	TaggedGTIDs bool
-	// CommitOrderPreserved: the applier commits in the source's order and in parallel unless told otherwise. Where it
-	// is false, both have to be configured.
+	// CommitOrderPreserved: by default the applier works in parallel and commits in the source's order. If false, both
+	// must be configured.
 	CommitOrderPreserved bool
 	// GroupReplication: the operator can run a replication group of such servers.
 	GroupReplication bool
 	// NativePassword: accounts with the old mysql_native_password can log in without further settings.
 	NativePassword bool
 
-	// ShowBinaryLogStatus returns the own binary log position and executed set.
+	// ShowBinaryLogStatus returns the server's binary log position and executed set.
 	ShowBinaryLogStatus string
 	// ResetBinaryLogs deletes all binary logs and empties the executed set.
 	ResetBinaryLogs string
@@ -57,14 +57,14 @@ type Server struct {
 // SemiSync names the two sides of semi-synchronous replication.
 type SemiSync struct {
 	SourcePlugin, ReplicaPlugin string // libraries; empty if semi-sync is built in
-	// Variables of the source: switched on, milliseconds until a commit goes on without acknowledgements, how many
-	// acknowledgements it needs, whether it waits while fewer replicas than that are there, and at which point.
-	// WaitForReplicaCount is empty if the server always waits for one.
+	// Variables of the source: whether it is enabled, the acknowledgement timeout in milliseconds, the number of
+	// acknowledgements, whether it still waits with fewer replicas connected, and the wait point. WaitForReplicaCount
+	// is empty if the server always waits for one.
 	SourceEnabled, SourceTimeout, WaitForReplicaCount, WaitNoReplica, WaitPoint string
 	// ReplicaEnabled is the variable of the replica. A change takes effect when the receiver thread starts.
 	ReplicaEnabled string
-	// Status variables: replicas connected, whether it is in effect on either side, commits with and without
-	// acknowledgement, sessions that wait for one, and how often the source side went off.
+	// Status variables: connected replicas, whether each side is active, commits with and without an acknowledgement,
+	// waiting sessions, and how often the source side turned off.
 	StatusClients, StatusSource, StatusReplica, StatusYes, StatusNo, StatusWaiting, StatusOff string
 }
 
@@ -119,10 +119,10 @@ var images = map[string]Flavor{
 	"mariadb":          MariaDB,
 }
 
-// ForImage guesses the server from the name of an image, for advice before anything runs. A tag with fewer than three
-// numbers stands for the newest release of its series. The error is ErrUnknownVersion for a repository whose tags mean
-// nothing to us, and for a tag or digest without a version, or with one that the flavor never had: who builds images of their
-// own may count them as they like. It wraps ErrNotSupported for what For refuses.
+// ForImage guesses the server from an image name, for warnings before anything runs. A tag with fewer than three
+// numbers means the newest release of its series. It returns ErrUnknownVersion for an unknown repository, for a tag or
+// digest without a version, and for a version that the flavor never had, because custom images may use any numbering.
+// If For refuses the version, the error wraps ErrNotSupported.
 func ForImage(image string) (Server, error) {
 	d, tag := splitImage(image)
 	if d == nil {

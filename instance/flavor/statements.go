@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Thread is a part of a replica that can be started and stopped by itself.
+// Thread is a replication thread that can be started and stopped on its own.
 type Thread string
 
 // The threads of a replica.
@@ -26,17 +26,17 @@ const (
 	CloseForWrites = "SET GLOBAL super_read_only = ON"
 	// OpenForWrites clears both: super_read_only = OFF alone leaves read_only as it is.
 	OpenForWrites = "SET GLOBAL super_read_only = OFF, GLOBAL read_only = OFF"
-	// RefuseClients ends the sessions of accounts without the privilege CONNECTION_ADMIN and lets none begin.
+	// RefuseClients disconnects and refuses all accounts without the privilege CONNECTION_ADMIN.
 	RefuseClients = "SET GLOBAL offline_mode = ON"
 	AdmitClients  = "SET GLOBAL offline_mode = OFF"
-	// StartStranger starts a receiver with an account that no source has, until it is stopped.
+	// StartStranger starts a receiver with an account that no source has. It retries until it is stopped.
 	StartStranger = "START REPLICA IO_THREAD USER = 'cnmsql_nobody' PASSWORD = 'none'"
 	// EndDelay is for a stopped applier. The relay log stays if the receiver runs.
 	EndDelay = "CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 0"
 )
 
-// What the server accepts in a replication account, in bytes of UTF-8. Longer passwords are possible for an account, but
-// no replica could use them.
+// The server's limits for a replication login, in bytes of UTF-8. An account can have a longer password, but no replica
+// could use it.
 const (
 	MaxReplicationUser     = 96
 	MaxReplicationPassword = 32
@@ -53,15 +53,15 @@ type Source struct {
 	CA, Cert, Key  string
 }
 
-// ChangeSource returns the statement that points a stopped replica at a source, by GTID. What was received and is not
-// applied is deleted with the relay log. It retries each second and, as good as forever, does not give up: a receiver that has given up
-// reports a stopped replica for a source that is long back.
+// ChangeSource returns the statement that points a stopped replica at a source, with GTID auto-positioning. It deletes
+// the relay log, including unapplied transactions. The receiver retries every second, practically forever: one that
+// gave up would leave the replica stopped long after its source has returned.
 func (s Server) ChangeSource(to Source) (string, error) {
 	return s.changeSource(to, true)
 }
 
-// MoveSource is ChangeSource for a replica by GTID whose receiver is stopped and whose applier runs. The relay log stays,
-// and the applier forgets a transaction of which the former source had sent a part.
+// MoveSource is ChangeSource for a GTID replica whose receiver is stopped and whose applier runs. The relay log stays,
+// and the applier discards a transaction that the former source sent only in part.
 func (s Server) MoveSource(to Source) (string, error) { return s.changeSource(to, false) }
 
 func (s Server) changeSource(to Source, reposition bool) (string, error) {
@@ -86,7 +86,7 @@ func (s Server) changeSource(to Source, reposition bool) (string, error) {
 	return s.Dialect().Replication.ChangeSource(to, reposition), nil
 }
 
-// checkText does not repeat the text: it may be a password.
+// checkText does not quote the text in its error, because it may be a password.
 func checkText(text string, limit int) error {
 	switch {
 	case text == "":
@@ -105,8 +105,8 @@ func (s Server) StartReplica(t Thread) string { return s.Dialect().Replication.S
 // StopReplica returns the statement that stops threads.
 func (s Server) StopReplica(t Thread) string { return s.Dialect().Replication.Stop + string(t) }
 
-// ResetReplica returns the statement that deletes all relay logs, received transactions that were not applied included.
-// With all set it forgets the source of the default channel, the only one that is ours, as well. The replica must be stopped.
+// ResetReplica returns the statement that deletes all relay logs, including unapplied transactions. With all, it also
+// removes the source of the default channel, the only channel that the operator manages. The replica must be stopped.
 func (s Server) ResetReplica(all bool) string {
 	if all {
 		return s.Dialect().Replication.ResetAll

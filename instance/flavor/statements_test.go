@@ -91,7 +91,7 @@ func TestReplicaStatements(t *testing.T) {
 	}
 }
 
-// read is how the server reads a string literal without NO_BACKSLASH_ESCAPES. It reports false for text behind the
+// read parses a string literal as the server does without NO_BACKSLASH_ESCAPES. It returns false if text follows the
 // closing quote.
 func read(literal string) (string, bool) {
 	var out strings.Builder

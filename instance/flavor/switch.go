@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// IsOn reads the value of a variable that is on or off. An error comes with true: for read_only and its like that is the
-// answer that does no harm.
+// IsOn parses the value of a boolean variable. With an error it returns true, which is the safe answer for read_only
+// and similar variables.
 func IsOn(text string) (bool, error) {
 	switch strings.ToUpper(text) {
 	case "0", "OFF":

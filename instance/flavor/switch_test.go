@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// Whatever is not known for certain to be writable is not.
+// A server counts as writable only if that is certain.
 func TestOnlyZeroAndOffAreWritable(t *testing.T) {
 	const (
 		writable = "writable"

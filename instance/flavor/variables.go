@@ -1,6 +1,6 @@
 package flavor
 
-// Removed is a variable that servers had once. One that has it in its option file does not start.
+// Removed is a variable that earlier servers had. A server with it in its option file does not start.
 type Removed struct {
 	Name string // in underscores
 	// In is the first version known to be without it.
@@ -18,8 +18,8 @@ var (
 	v97 = Version{9, 7, 0} // gone somewhere in 9.x
 )
 
-// removed lists the variables that people carry along in their settings. For those that left in one of the short-lived
-// releases before a long-term one, In is the long-term release.
+// removed lists the removed variables that are common in old configurations. For those that an innovation release
+// removed, In is the next long-term release.
 var removed = []Removed{
 	{"expire_logs_days", v84, "use binlog_expire_logs_seconds"},
 	{"default_authentication_plugin", v84, "use authentication_policy"},
@@ -67,8 +67,8 @@ var removed = []Removed{
 	{"internal_tmp_disk_storage_engine", v80, dropIt},
 }
 
-// Lacks reports that this server does not know the variable any more, with what to use instead. The name is written with
-// underscores and without prefixes. A variable that is not in the table is not judged.
+// Lacks reports whether this server has removed a variable, and what to use instead. The name must have underscores and
+// no prefix. It returns false for any variable that is not in the table.
 func (s Server) Lacks(variable string) (Removed, bool) {
 	if s.Dialect().Flavor != MySQL {
 		return Removed{}, false // MariaDB accepts its removed options with a warning

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// newest is the part of a Version that is not known and taken for the highest there is: a tag like "8.4" stands for the
-// newest release of that series.
+// newest stands for an unknown part of a Version, which sorts highest: a tag like "8.4" means the newest release of
+// that series.
 const newest = 1 << 20
 
 // Version is a release such as 8.4.3. What a distributor appends (the "-3" of Percona Server, "-log") is no part of it.
@@ -37,11 +37,11 @@ type versionRules struct {
 	onDataOf func(server, data Version) string
 }
 
-// lines are MySQL's major versions, each with its last series, which has long-term support. What came after them is called by the
-// year and the month, from 26.7 on.
+// lines lists MySQL's major versions, each with its last series, which has long-term support. Later releases are
+// numbered by year and month, from 26.7 on.
 var lines = []struct{ major, last int }{{8, 4}, {9, 7}}
 
-// line is the number of the line that a version is of.
+// line returns the index in lines of a version's major version.
 func (v Version) line() int {
 	for i, l := range lines {
 		if v.Major <= l.major {
@@ -51,9 +51,9 @@ func (v Version) line() int {
 	return len(lines)
 }
 
-// released tells that MySQL has such a series, or is about to.
+// released reports whether MySQL has such a series, or soon will.
 func (v Version) released() bool {
-	last := 7 // of 5
+	last := 7 // the last series of MySQL 5
 	switch i := v.line(); {
 	case i == len(lines):
 		return v.Major >= 26 && v.Major < 36 && v.Minor >= 1 && (v.Minor <= 12 || v.Minor == newest)
@@ -65,9 +65,10 @@ func (v Version) released() bool {
 	return v.Minor <= last || v.Minor == newest
 }
 
-// OnDataOf says what keeps a MySQL server of this version from starting on the data of another one, and what to do; empty when
-// nothing does, or nobody knows. A server takes the data of whatever came before in its own line, and of the last series of the
-// line before. Of what is later it takes none, but for another patch of a series with long-term support.
+// OnDataOf returns why a MySQL server of this version cannot start on the data of another, with the remedy. It returns
+// "" if it can, or if that is unknown. A server accepts data from any earlier version of its own major version, and
+// from the last series of the previous one. It accepts no later data, except from another patch release of a long-term
+// series.
 func (v Version) OnDataOf(data Version) string {
 	for i := data.line(); i < v.line(); i++ {
 		if l := lines[i]; i > data.line() || data.Minor < l.last {
@@ -82,7 +83,8 @@ func (v Version) OnDataOf(data Version) string {
 	return ""
 }
 
-// ClonesFrom tells that a server of this version can be made as a clone of one of another, or that nobody knows: both are of one series.
+// ClonesFrom reports whether a server of this version can be cloned from the donor: both are of one series, or a series
+// is unknown.
 func (v Version) ClonesFrom(donor Version) bool {
 	return v.Major == donor.Major && (v.Minor == donor.Minor || v.Minor == newest || donor.Minor == newest)
 }
@@ -109,7 +111,7 @@ func Parse(text string) (Flavor, Version, error) {
 	kind := MySQL
 	if strings.Contains(lower, "mariadb") {
 		kind = MariaDB
-		// MariaDB up to 10.x puts this before its version, for replicas that would not believe a 10.
+		// MariaDB up to 10.x adds this prefix for old replicas that reject a major version of 10.
 		number = strings.TrimPrefix(number, "5.5.5-")
 	}
 	if strings.Contains(lower, "tidb") {

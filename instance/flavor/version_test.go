@@ -126,7 +126,7 @@ func TestImagesTellTheirVersion(t *testing.T) {
 	}
 	for _, image := range []string{
 		"", "mysql", "mysql:latest", "mysql:lts", "team/db:5.7", "registry.example:5000/mysql", "mysql-custom:1.2.3", "mysql@sha256:" + strings.Repeat("0", 64),
-		// Numbers of somebody's own.
+		// Custom version numbers.
 		"registry.corp/db/mysql:1.4", "registry.corp/db/mysql:2026.1", "mysql:20260102", "mysql:8.17", "mysql:7", "mysql:42",
 	} {
 		if s, err := flavor.ForImage(image); !errors.Is(err, flavor.ErrUnknownVersion) {

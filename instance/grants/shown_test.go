@@ -50,7 +50,6 @@ var shownRows = []struct {
 	{flavor: flavor.MariaDB, row: "GRANT USAGE ON *.* TO `u`@`%` REQUIRE SUBJECT 'WITH GRANT OPTION' WITH MAX_USER_CONNECTIONS 3"},
 }
 
-// SE-06
 func TestParseShown(t *testing.T) {
 	for _, c := range shownRows {
 		for _, set := range []*grants.Set{&c.want.Grants, &c.want.Revokes, &c.want.Columns, &c.want.Grantable} {

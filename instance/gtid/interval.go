@@ -23,8 +23,8 @@ func containsIntervals(a, b []interval) bool {
 	return true
 }
 
-// appendInterval adds iv behind list, whose intervals start no later than iv, and joins the two ends where they
-// overlap or touch.
+// appendInterval appends iv to list, whose intervals start no later than iv. It merges iv with the last interval if
+// they overlap or are adjacent.
 func appendInterval(list []interval, iv interval) []interval {
 	if n := len(list); n > 0 && iv.first <= list[n-1].last+1 {
 		list[n-1].last = max(list[n-1].last, iv.last)

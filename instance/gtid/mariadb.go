@@ -25,8 +25,8 @@ func ParseMariaDB(text string) (Set, error) {
 	return Set{positions: slices.DeleteFunc(list, func(p position) bool { return p.number == 0 })}, nil
 }
 
-// parseUnion reads what MarshalText wrote. Unlike a position it may hold the ends of histories that have diverged:
-// one domain, one number, different servers.
+// parseUnion parses the output of MarshalText. Unlike a position, that may hold the ends of diverged histories: the
+// same domain and number with different servers.
 func parseUnion(text string) (Set, error) {
 	list, err := parsePositions(text)
 	if err != nil {

@@ -8,12 +8,13 @@ import (
 	"strings"
 )
 
-// mariaDBBackupFiles is where mariadb-backup writes the position of a backup: the present name, and that of MariaDB 10.
+// mariaDBBackupFiles are the files in which mariadb-backup records a backup's position: the current name, and that of
+// MariaDB 10.
 var mariaDBBackupFiles = []string{"mariadb_backup_binlog_info", "xtrabackup_binlog_info"}
 
-// MariaDBBackup returns what the data in dir hold, the directory of a backup by mariadb-backup. It is empty where the server had
-// no transaction yet. A directory without the file gives an error that is fs.ErrNotExist: those data have to say it themselves,
-// once a server runs on them.
+// MariaDBBackup returns the position of the mariadb-backup copy in dir. It is empty if the server had no transactions.
+// If the file is missing, the error is fs.ErrNotExist, and the position must be read from a server that runs on the
+// data.
 func MariaDBBackup(dir fs.FS) (Set, error) {
 	for _, name := range mariaDBBackupFiles {
 		text, err := fs.ReadFile(dir, name)
@@ -32,8 +33,8 @@ func MariaDBBackup(dir fs.FS) (Set, error) {
 	return Set{}, fmt.Errorf("the backup has no file %s: %w", strings.Join(mariaDBBackupFiles, " or "), fs.ErrNotExist)
 }
 
-// parseMariaDBBackup reads lines of a binary log's name, the offset in it and, if there is one, the MariaDB position, which goes on
-// in the next line after a comma. The last entry counts.
+// parseMariaDBBackup parses lines with a binary log name, an offset and an optional MariaDB position. After a comma the
+// position continues on the next line. The last entry wins.
 func parseMariaDBBackup(text string) (Set, error) {
 	found, position := false, ""
 	for line := range strings.Lines(text) {

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// randomText writes a set the way nobody would, with a chance of tags, repetitions, overlaps and blanks.
+// randomText writes a set in a deliberately messy form, with random tags, repetitions, overlaps and blanks.
 func randomText(r *rand.Rand, tagged bool) string {
 	sources := []string{a, b, strings.ToUpper(a), "ffffffff-0000-11ee-be56-0242ac120002"}
 	tags := []string{"", "", ":x", ":_y2", ":X"}
@@ -30,7 +30,7 @@ func randomText(r *rand.Rand, tagged bool) string {
 	return strings.Join(elements, []string{",", ",\n", " , "}[r.IntN(3)])
 }
 
-// algebra is what a server says of two sets.
+// algebra holds a server's results for two sets.
 type algebra struct {
 	one, minus, both, union string
 	subset                  bool
@@ -77,7 +77,7 @@ func TestSetsAgreeWithARealServer(t *testing.T) {
 		for n := range pairs {
 			pairs[n] = [2]string{randomText(r, hasTags), randomText(r, hasTags)}
 			if one := pairs[n][0]; n%4 == 0 {
-				// Chance alone hardly ever makes one a part of the other.
+				// Random sets are rarely subsets of each other, so force some.
 				pairs[n][1] = one[:max(0, strings.LastIndex(one, ","))]
 			}
 		}
@@ -98,8 +98,9 @@ func TestSetsAgreeWithARealServer(t *testing.T) {
 	t.Logf("%d pairs; %d have tagged transactions in common, and in %d the second is a part of the first and not empty", statements*each, tagged, subsets)
 }
 
-// TestMalformedTextIsMalformedToARealServer holds the parser to the server's grammar. It is stricter in what no server
-// prints: a reversed interval, or a source or tag without one, is nothing to the server and more likely damage.
+// TestMalformedTextIsMalformedToARealServer compares the parser with the server's grammar. The parser is stricter about
+// text that no server prints. The server reads a reversed interval, or a source or tag without an interval, as empty,
+// but such text is more likely corrupt.
 func TestMalformedTextIsMalformedToARealServer(t *testing.T) {
 	if v := mysqltest.Flavor(t).Version; !v.AtLeast(9, 7, 0) {
 		t.Skipf("the grammar is that of 9.7: %s differs in texts that no server prints, such as 1- and +1", v)

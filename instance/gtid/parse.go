@@ -68,7 +68,7 @@ func parseElement(list []sequence, element string) ([]sequence, error) {
 	return append(list, current), nil
 }
 
-// normalise brings sequences and intervals in order and joins what belongs together, in place.
+// normalise sorts and merges sequences and intervals in place.
 func normalise(list []sequence) []sequence {
 	slices.SortStableFunc(list, compareSequences)
 	out := list[:0]
@@ -166,7 +166,7 @@ func parseNumber(text string, limit uint64) (uint64, error) {
 	return n, nil
 }
 
-// excerpt quotes text for an error, cut to a bearable length.
+// excerpt quotes text for an error, and truncates it if it is long.
 func excerpt(text string) string {
 	if len(text) > quoted {
 		return fmt.Sprintf("%q...", text[:quoted])

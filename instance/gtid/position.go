@@ -17,9 +17,9 @@ func comparePositions(a, b position) int {
 	return cmp.Or(cmp.Compare(a.domain, b.domain), cmp.Compare(a.server, b.server))
 }
 
-// covers reports whether a history that ends in p holds q. Two servers that gave the same number to different
-// transactions have diverged, and neither covers the other. A domain's history is taken to be one line otherwise: that
-// is what gtid_strict_mode enforces, and it is all that a position can tell.
+// covers reports whether a history that ends in p contains q. Two servers that gave the same number to different
+// transactions have diverged, and neither covers the other. Otherwise a domain's history is assumed to be linear:
+// gtid_strict_mode enforces that, and a position cannot show more.
 func (p position) covers(q position) bool {
 	return p.domain == q.domain && (p.number > q.number || p == q)
 }
@@ -62,8 +62,8 @@ func minusPositions(a, b []position) []position {
 	return filter(a, func(p position) bool { return !coversAny(b, p) })
 }
 
-// intersectPositions keeps each position that the other side covers. Of two diverged ends nothing is kept: who wrote
-// the number before them is not known.
+// intersectPositions keeps each position that the other side covers. It keeps nothing of two diverged ends, because the
+// author of the preceding number is unknown.
 func intersectPositions(a, b []position) []position {
 	return unionPositions(
 		filter(a, func(p position) bool { return coversAny(b, p) }),

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// oracle is the dumb twin of a set: one bit for each of the numbers 1 to 64 of a few sequences.
+// oracle is a naive model of a set: one bit for each of the numbers 1 to 64 of a few sequences.
 type oracle [6]uint64
 
 var sequenceNames = [len(oracle{})]string{a, a + ":x", a + ":y_2", b, b + ":x", "ffffffff-ffff-ffff-ffff-ffffffffffff"}

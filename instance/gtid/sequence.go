@@ -9,7 +9,8 @@ import (
 // uuid is a server uuid in binary form. Its byte order is the order in which servers print their sets.
 type uuid [16]byte
 
-// sequence is what one server numbered under one tag. The empty tag is the untagged sequence; a tag is in lower case.
+// sequence holds the transaction numbers of one source UUID and tag. Tags are in lower case, and the empty tag is the
+// untagged sequence.
 type sequence struct {
 	source    uuid
 	tag       string
@@ -43,7 +44,8 @@ func equalSequences(a, b []sequence) bool {
 	})
 }
 
-// unionSequences allocates nothing where one holds all of the other, as what a replica has executed and received mostly do.
+// unionSequences does not allocate if one list contains the other, as is usual for a replica's executed and received
+// sets.
 func unionSequences(a, b []sequence) []sequence {
 	switch {
 	case containsSequences(a, b):

@@ -60,9 +60,8 @@ func (s Set) Intersect(other Set) Set {
 	}
 }
 
-// BySource returns the transactions that the MySQL server with this server_uuid numbered, under all tags. Text that is
-// no uuid names no server, so the result is empty. It is empty for MariaDB as well: a position names the author of the
-// last transaction only.
+// BySource returns the transactions with this source UUID, under all tags. The result is empty if the text is not a
+// UUID. It is also empty for MariaDB, because a position names only the author of the last transaction.
 func (s Set) BySource(serverUUID string) Set {
 	source, err := parseUUID(serverUUID)
 	if err != nil {
@@ -77,8 +76,8 @@ func (s Set) BySource(serverUUID string) Set {
 	return out
 }
 
-// WithoutSource returns the transactions that other servers than this one numbered. Text that is no uuid names no server,
-// so the set is returned as it is; so is a MariaDB position.
+// WithoutSource returns the transactions with any other source UUID. The set is unchanged if the text is not a UUID,
+// and so is a MariaDB position.
 func (s Set) WithoutSource(serverUUID string) Set {
 	source, err := parseUUID(serverUUID)
 	if err != nil || !slices.ContainsFunc(s.sequences, func(q sequence) bool { return q.source == source }) {
@@ -93,7 +92,7 @@ func (s Set) WithoutSource(serverUUID string) Set {
 	return out
 }
 
-// Last returns the highest number that the MySQL server with this server_uuid gave without a tag; 0 when there is none.
+// Last returns the highest untagged number of this source UUID, or 0.
 func (s Set) Last(serverUUID string) uint64 {
 	list := s.untagged(serverUUID)
 	if len(list) == 0 {
@@ -114,7 +113,7 @@ func (s Set) FirstGap(serverUUID string) uint64 {
 	return 0
 }
 
-// untagged are the intervals that a source numbered without a tag.
+// untagged returns a source's untagged intervals.
 func (s Set) untagged(serverUUID string) []interval {
 	source, err := parseUUID(serverUUID)
 	if err != nil {

@@ -19,7 +19,7 @@ func (s Set) String() string {
 // MarshalText returns String. It never fails.
 func (s Set) MarshalText() ([]byte, error) { return s.appendText([]byte{}), nil }
 
-// UnmarshalText reads what MarshalText wrote, of either kind. It is the one method that changes its receiver.
+// UnmarshalText parses the output of MarshalText, for either flavor. It is the only method that changes its receiver.
 func (s *Set) UnmarshalText(text []byte) error {
 	parsed, err := ParseAny(string(text))
 	if err != nil {

@@ -17,7 +17,7 @@ type written struct {
 	server     uint32
 }
 
-// history is the explicit twin of a position: every transaction of two domains.
+// history is the explicit model of a position: every transaction of two domains.
 type history [2][]written
 
 func (h history) position(t *rapid.T) gtid.Set {

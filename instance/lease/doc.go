@@ -1,20 +1,20 @@
-// Package lease is the judging of the primary lease: when its holder renews it, asks the other instances to
-// vouch for it, makes its server read-only and kills it, and when somebody else may take it.
+// Package lease holds the logic of the primary lease. It decides when the holder renews the lease, asks its peers to
+// confirm it, makes its server read-only or kills it, and when another instance may acquire it. Identifiers call peer
+// lease confirmation "vouching".
 //
-// Everything is a function of values: a State and a moment of the owner's own clock go in, a State comes out.
-// The clock may start anywhere and must go on while the machine is suspended; moments of two clocks are never
-// compared. instance/internal/async/holder runs the requests and timers.
+// Every function maps a State and a reading of the owner's clock to a new State. The clock may have any origin, and
+// must keep running while the machine is suspended. Readings of different clocks are never compared.
+// instance/internal/async/holder runs the requests and timers.
 //
-// What must stay true, whatever calls fail, hang or are answered late:
+// Invariants, even if calls fail, hang or return late:
+//   - A holder whose calls return in time never appears expired to another instance.
+//   - A server is read-only or dead Times.Kill after the start of the last call or round that confirmed its lease. No
+//     other instance acquires the lease until Times.TTL after that start. This holds while clock rates differ by less
+//     than the ratio of the two durations.
+//   - A peer that confirms the lease does not acquire it for Times.Promise. Only an observed release ends that promise
+//     early.
+//   - An instance that holds the lease does not confirm it for another.
 //
-//   - A holder whose calls are answered in time never looks expired to anybody.
-//   - A server is read-only or dead at Times.Kill after the start of the last call or round that confirmed its
-//     manager, and nobody else takes the lease before Times.TTL after it, on any clock whose rate differs from
-//     the holder's by less than the ratio of the two.
-//   - Whoever vouched does not take the lease for Times.Promise. Only a lease that was seen to be given back
-//     ends a promise.
-//   - Who holds the lease does not vouch.
-//
-// A State is comparable, and copying it is a snapshot. The package imports the API's constants and the
-// standard library.
+// A State is comparable, and a copy is a snapshot. The package imports only the API's constants and the standard
+// library.
 package lease

@@ -2,21 +2,21 @@ package lease
 
 import "time"
 
-// Due is what has to be done now.
+// Due lists the actions that are due.
 type Due struct {
-	// Renew and Vouch are calls to begin: one of each at a time, and neither waits for the other.
+	// Renew and Vouch are calls to start. At most one of each runs at a time, and neither waits for the other.
 	Renew, Vouch bool
-	// Fence is a fence to begin now; Why is its reason. Kill is a server to kill now.
+	// Fence starts self-fencing, for the reason Why. Kill kills the server.
 	Fence, Kill bool
 	Why         string
 	// Missed reports that the fence is due because the renewal deadline has passed, not because the lease was lost.
 	Missed bool
-	// Next is when something else becomes due, if nothing happens before; Never when nothing will.
+	// Next is when the next action becomes due if nothing else happens, or Never.
 	Next time.Duration
 }
 
-// Due is what has to be done now, and when to look next. What is due stays due until the caller tells what
-// came of it: Renewed or NotRenewed, Agreed, Doubted or Displaced, FenceBegun, Harmless.
+// Due returns the actions that are due and the time of the next check. An action stays due until the caller records its
+// outcome with Renewed, NotRenewed, Agreed, Doubted, Displaced, FenceBegun or Harmless.
 func (s State) Due(now time.Duration) Due {
 	d := Due{Next: Never}
 	at := func(moment time.Duration, due *bool) {
@@ -48,8 +48,8 @@ func (s State) Due(now time.Duration) Due {
 	return d
 }
 
-// RenewalAt is when the next renewal is due: after the last success, after a failure soon. A call that has
-// timed out is tried again at once.
+// RenewalAt returns when the next renewal is due: Times.Renew after the last success, and no sooner than
+// Times.RenewRetry after the start of a failure. A call that timed out is therefore retried at once.
 func (s State) RenewalAt() time.Duration {
 	at := s.renewed + s.times.Renew
 	if s.failing {
@@ -58,7 +58,7 @@ func (s State) RenewalAt() time.Duration {
 	return at
 }
 
-// VouchAt is when the others are asked next to vouch.
+// VouchAt returns when the peers are next asked to confirm the lease.
 func (s State) VouchAt() time.Duration {
 	at := s.renewed + s.times.VouchFrom
 	if s.vouched > s.renewed {
@@ -70,7 +70,7 @@ func (s State) VouchAt() time.Duration {
 	return at
 }
 
-// FenceBegun tells that the server is being made read-only from now on.
+// FenceBegun records that self-fencing has started.
 func (s State) FenceBegun(now time.Duration) State {
 	s.fencing, s.killBy = true, s.Confirmed()+s.times.Kill
 	if s.lost != "" {
@@ -83,14 +83,14 @@ func (s State) FenceBegun(now time.Duration) State {
 	return s
 }
 
-// Harmless tells that the server was seen to be read-only or gone after the fence began, or was killed.
+// Harmless records that, since self-fencing started, the server was killed or seen to be read-only or gone.
 func (s State) Harmless() State {
 	s.fencing = false
 	return s
 }
 
-// KillBy is when a server whose manager does not move is to be killed by somebody else; false while there is
-// nothing to fear from it.
+// KillBy returns when the watchdog must kill the server if the manager stalls. It returns false while the server cannot
+// be writable.
 func (s State) KillBy() (time.Duration, bool) {
 	switch {
 	case s.fencing:

@@ -18,7 +18,7 @@ const (
 
 func held(version, holder string) Record { return Record{Version: version, Holder: holder} }
 
-// holder has acquired the lease by a call that started at 100 s and took no time.
+// holder acquired the lease with an instantaneous call at 100 s.
 func holder() State {
 	return New(mine, DefaultTimes()).Observe(90*second, held("1", "")).Observe(100*second, held("2", mine)).Acquired(100*second, 100*second)
 }
@@ -50,8 +50,8 @@ func TestTheTimesHoldAndWrongOnesDoNot(t *testing.T) {
 	}
 }
 
-// A healthy holder is one whose calls are answered within half of their time, one in a while not at all. An
-// observer sees each change up to a second late, and its clock runs up to 5 % faster.
+// A healthy holder's calls return within half their timeout, and occasionally one is lost. The observer sees each
+// change up to a second late, and its clock runs up to 5 % faster.
 func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		times := DefaultTimes()
@@ -173,7 +173,7 @@ func TestAServerIsWatchedWhileItMayBeWritable(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		s    State
-		want time.Duration // 0: not at all
+		want time.Duration // 0: never
 	}{
 		{"held", s, 113 * second},
 		{"renewed", s.Renewed(105 * second), 118 * second},
@@ -277,7 +277,8 @@ func TestAnInstanceVouchesForWhomItKnowsNothingAgainst(t *testing.T) {
 	}
 }
 
-// What an operator relies on before it takes it that nobody writes: a no must be true, whatever was promised before.
+// The operator relies on Vouching to conclude that no instance is writable, so false must be correct after any earlier
+// promise.
 func TestAnInstanceIsVouchingUntilNobodyCanWriteByItsWord(t *testing.T) {
 	vouch := func(s State, at time.Duration) State {
 		s, a := s.Answer(at, "c-1", Question{Instance: "c-2", Holder: theirs}, View{})

@@ -7,23 +7,23 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Never is a wait that no passing of time ends.
+// Never is an infinite wait.
 const Never = time.Duration(math.MaxInt64)
 
-// Record is the Lease as read, as far as it decides anything.
+// Record holds the fields of the Lease that decisions depend on.
 type Record struct {
 	// Version changes with each write of the object.
 	Version string
-	// Holder is who holds it, see api.LeaseHolder; empty when it was given back.
+	// Holder is the holder's identity (see api.LeaseHolder), or "" after a release.
 	Holder string
-	// TTL is the duration that the object names. A shorter one than Times.TTL changes nothing.
+	// TTL is the Lease's own duration. A value below Times.TTL is ignored.
 	TTL time.Duration
-	// Kept tells that the holder does not renew it: it never expires. It goes only from one Pod of an instance to the
-	// next, which has the instance's volume.
+	// Kept is true if the holder does not renew the lease, which then never expires. It passes only to the same
+	// instance's next Pod, which has the same volume.
 	Kept bool
 }
 
-// State is what one instance's manager knows of the lease and of its own part in it.
+// State is one instance manager's view of the lease and of its own actions on it.
 type State struct {
 	times Times
 	me    string
@@ -32,45 +32,44 @@ type State struct {
 	record Record
 	since  time.Duration // when record's version was first seen
 
-	holding  bool          // acquired by this process, and neither given back nor lost
+	holding  bool          // acquired by this process, and neither released nor lost
 	acquired time.Duration // end of the acquisition
 	renewed  time.Duration // start of the last renewal, or acquisition, that succeeded
 	tried    time.Duration // start of the last renewal
-	failing  bool          // that one failed
+	failing  bool          // the last renewal failed
 	vouched  time.Duration // start of the last unanimous round
 	asked    time.Duration // start of the last round
-	doubted  bool          // that one was not unanimous
+	doubted  bool          // the last round was not unanimous
 
-	lost     Loss          // why the lease is not this process's any more, until the fence for it begins
-	fencing  bool          // a fence has begun and the server is not known to be harmless yet
-	fencedOf time.Duration // the confirmation after which the last fence for a missed deadline began
+	lost     Loss          // why this process lost the lease; cleared when self-fencing starts
+	fencing  bool          // self-fencing has started and the server may still be writable
+	fencedOf time.Duration // the value of Confirmed at the last self-fencing for a missed deadline
 	killBy   time.Duration // when a server that is being fenced is killed
-	fenced   bool          // the last fence was for a missed deadline, and nothing was confirmed since
-	fencedAt time.Duration // when it began
+	fenced   bool          // the last self-fencing was for a missed deadline, and nothing was confirmed since
+	fencedAt time.Duration // when that self-fencing started
 
-	promised   string // whom this instance vouched for last
+	promised   string // the holder whose lease this instance last confirmed
 	promisedAt time.Duration
 }
 
 // Loss is why a lease was lost.
 type Loss string
 
-// The losses.
+// The causes of a loss.
 const (
-	// LostToAnother: the object names another holder.
+	// LostToAnother means that the Lease names another holder.
 	LostToAnother Loss = "another instance holds the primary lease"
-	// LostGeneration: an instance knows of a later generation with another primary.
+	// LostGeneration means that a peer knows of a later generation with another primary.
 	LostGeneration Loss = "another instance is the primary in a later generation"
 )
 
-// MissedDeadline is why a server is fenced whose manager nothing has confirmed in time.
+// MissedDeadline is the reason for self-fencing when the lease was neither renewed nor confirmed in time.
 const MissedDeadline = "the primary lease could not be renewed"
 
-// New is the state of a manager that has just started, of the Pod with this identity.
+// New returns the initial state of the manager whose Pod has the identity me.
 func New(me string, times Times) State { return State{times: times, me: me, fencedOf: -1} }
 
-// Observe takes the Lease as it was read at now. The caller has made sure that it is not older than the one
-// that this state has.
+// Observe records the Lease as read at now. The caller must not pass an older version than the state has.
 func (s State) Observe(now time.Duration, r Record) State {
 	if s.known && r.Version == s.record.Version {
 		return s
@@ -88,9 +87,9 @@ func (s State) Observe(now time.Duration, r Record) State {
 	return s
 }
 
-// Acquired tells that the call which was started then has ended now and taken the lease. The caller asked
-// MayAcquire before, about the very version that the call was conditional on. So a call that gets through late
-// does no harm: the holder of that version was out, and could only have come back by another one.
+// Acquired records that the call begun at started has just acquired the lease. The caller must have checked MayAcquire
+// against the version that the call was conditional on. A late success is then harmless: that version's holder had lost
+// the lease, and could only have regained it by writing a new version.
 func (s State) Acquired(started, now time.Duration) State {
 	if !s.holding {
 		s.acquired = now
@@ -102,7 +101,7 @@ func (s State) Acquired(started, now time.Duration) State {
 	return s
 }
 
-// Renewed tells that the renewal which was started then got through.
+// Renewed records that the renewal begun at started succeeded.
 func (s State) Renewed(started time.Duration) State {
 	if !s.holding {
 		return s
@@ -112,55 +111,55 @@ func (s State) Renewed(started time.Duration) State {
 	return s
 }
 
-// NotRenewed tells that the renewal which was started then failed, or is not known to have got through.
+// NotRenewed records that the renewal begun at started failed or has an unknown outcome.
 func (s State) NotRenewed(started time.Duration) State {
 	s.tried, s.failing = max(s.tried, started), true
 	return s
 }
 
-// Releasing tells that the lease is about to be given back: the server is known to take no writes. It is not
-// held from here on, whatever comes of the call.
+// Releasing records that the lease is about to be released. The server must be known to take no writes. The lease is
+// not held from here on, even if the call fails.
 func (s State) Releasing() State {
 	s.holding, s.lost, s.fencing = false, "", false
 	return s
 }
 
-// Released tells that it was given back.
+// Released records that the lease was released.
 func (s State) Released() State {
 	s.fenced = false
 	return s.Releasing()
 }
 
-// Record is the Lease as last seen; false when it never was.
+// Record returns the Lease as last seen, or false if it was never read.
 func (s State) Record() (Record, bool) { return s.record, s.known }
 
-// Mine tells that the object names this very Pod.
+// Mine reports whether the Lease names this Pod.
 func (s State) Mine() bool { return s.known && s.record.Holder == s.me }
 
-// Kept tells that the object names this very Pod, and that it does not renew it.
+// Kept reports whether the Lease names this Pod and is held without renewals.
 func (s State) Kept() bool { return s.Mine() && s.record.Kept }
 
-// Holding tells that this process acquired the lease, has not given it back and has not seen it lost.
+// Holding reports whether this process acquired the lease, and has neither released it nor seen it lost.
 func (s State) Holding() bool { return s.holding }
 
-// AcquiredAt is the end of the acquisition of the lease that is held; false when none is.
+// AcquiredAt returns when the acquisition finished, or false if the lease is not held.
 func (s State) AcquiredAt() (time.Duration, bool) { return s.acquired, s.holding }
 
-// RenewedAt is the start of the last renewal that succeeded; false when no lease is held.
+// RenewedAt returns the start of the last successful renewal, or false if the lease is not held.
 func (s State) RenewedAt() (time.Duration, bool) { return s.renewed, s.holding }
 
-// Confirmed is the start of the last renewal or unanimous round: what all deadlines count from.
+// Confirmed returns the start of the last successful renewal or unanimous round. All deadlines count from it.
 func (s State) Confirmed() time.Duration { return max(s.renewed, s.vouched) }
 
-// Vouched tells that the lease is in force by the others' word alone.
+// Vouched reports whether only peer confirmation keeps the lease valid.
 func (s State) Vouched(now time.Duration) bool {
 	return s.InForce(now) && now >= s.renewed+s.times.Fence
 }
 
-// InForce tells that this process holds the lease and its server may be writable.
+// InForce reports whether this process holds the lease and its server may be writable.
 func (s State) InForce(now time.Duration) bool { return s.Remaining(now) > 0 }
 
-// Remaining is how long it stays so without another confirmation; 0 when it is not.
+// Remaining returns how long the lease stays valid without another confirmation, or 0 if it is not valid.
 func (s State) Remaining(now time.Duration) time.Duration {
 	if !s.holding || s.fencing || s.fencedOf == s.Confirmed() {
 		return 0
@@ -168,12 +167,12 @@ func (s State) Remaining(now time.Duration) time.Duration {
 	return max(0, s.Confirmed()+s.times.Fence-now)
 }
 
-// Fenced is for how long a server has been fenced whose manager was not confirmed in time; false when it is
-// not, or when the role has gone to another.
+// Fenced returns how long the server has been self-fenced for a missed deadline. It returns false if the server is not,
+// or if the lease has passed to another instance.
 func (s State) Fenced(now time.Duration) (time.Duration, bool) { return now - s.fencedAt, s.fenced }
 
-// UntilExpiry is how long another's lease must still be watched before it has expired; 0 when it has, Never
-// when nobody else is known to hold it.
+// UntilExpiry returns how much longer another instance's lease must stay unchanged to expire. It returns 0 if the lease
+// has expired, and Never if no other holder is known.
 func (s State) UntilExpiry(now time.Duration) time.Duration {
 	if !s.known || s.record.Holder == "" || s.record.Holder == s.me {
 		return Never
@@ -187,8 +186,8 @@ func (s State) UntilExpiry(now time.Duration) time.Duration {
 	return max(0, s.since+max(s.times.TTL, s.record.TTL)-now)
 }
 
-// UntilAcquirable is how long this instance must still wait before it may take the lease: 0 when it may now,
-// Never when it has not seen the object.
+// UntilAcquirable returns how long this instance must wait before it may acquire the lease. It returns Never if the
+// Lease has not been read.
 func (s State) UntilAcquirable(now time.Duration) time.Duration {
 	_, promised := s.Promised(now)
 	switch {
@@ -200,5 +199,5 @@ func (s State) UntilAcquirable(now time.Duration) time.Duration {
 	return max(promised, s.UntilExpiry(now))
 }
 
-// MayAcquire tells that this instance may take the lease now.
+// MayAcquire reports whether this instance may acquire the lease now.
 func (s State) MayAcquire(now time.Duration) bool { return s.UntilAcquirable(now) == 0 }

@@ -7,30 +7,30 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Times are the durations that the lease lives by.
+// Times holds the lease's intervals and deadlines.
 type Times struct {
-	// TTL is how long everybody else watches a lease that does not change before it has expired.
+	// TTL is how long other instances must see the lease unchanged before it expires.
 	TTL time.Duration
-	// Renew is from the start of one successful renewal to the next one, RenewRetry from the start of one that
-	// failed, and Call how long one may take.
+	// Renew runs from the start of a successful renewal to the next renewal, and RenewRetry from the start of a failed
+	// one. Call is the timeout of one call.
 	Renew, RenewRetry, Call time.Duration
-	// Fence is when a holder that nothing has confirmed since makes its server read-only, Kill when it kills a
-	// server that is not read-only by then.
+	// Fence is how long after the last confirmation the holder makes its server read-only. Kill is when it kills a
+	// server that is still not read-only.
 	Fence, Kill time.Duration
 	// LostKill is how long a server may take to become read-only once another holder was seen.
 	LostKill time.Duration
-	// VouchFrom is how long after its last renewal a holder asks the others to vouch for it, VouchEvery how long
-	// after the start of a unanimous round it asks again, VouchRetry how long after one that was not, and
-	// VouchCall how long a round may take.
+	// VouchFrom is how long after its last renewal the holder asks its peers to confirm the lease. VouchEvery runs from
+	// the start of a unanimous round to the next round, and VouchRetry from the start of any other. VouchCall is the
+	// timeout of a round.
 	VouchFrom, VouchEvery, VouchRetry, VouchCall time.Duration
-	// Promise is how long whoever vouched does not take the lease.
+	// Promise is how long a peer that confirmed the lease does not acquire it.
 	Promise time.Duration
-	// Word is how long after a vouch it still counts that a holder may go on by it: as long as the promise, and as an
-	// operator takes to ask every instance what it holds.
+	// Word is how long after a confirmation the holder must be assumed to rely on it. It covers the promise, plus the
+	// time that the operator needs to query every instance for its GTID sets.
 	Word time.Duration
 }
 
-// DefaultTimes are those that are shipped.
+// DefaultTimes returns the production values.
 func DefaultTimes() Times {
 	return Times{
 		TTL:   api.PrimaryLeaseTTL,
@@ -41,11 +41,11 @@ func DefaultTimes() Times {
 	}
 }
 
-// Killed is how long after it was killed a server counts as harmless though the kernel has not let it end. The fence of a holder
-// relies on as much.
+// Killed returns how long after SIGKILL a server counts as dead, even if the kernel has not reaped it. Self-fencing
+// relies on the same margin.
 func (t Times) Killed() time.Duration { return t.TTL - t.Kill }
 
-// Check tells which of the relations that safety and rest depend on do not hold.
+// Check returns an error for each violated relation that safety or stability depends on.
 func (t Times) Check() error {
 	var errs []error
 	for _, r := range []struct {

@@ -6,46 +6,46 @@ import (
 	"time"
 )
 
-// Question is what a holder that cannot renew asks the other instances.
+// Question is the confirmation request that a holder sends to its peers when it cannot renew.
 type Question struct {
 	// Instance is the holder's name, Holder its identity on the Lease.
 	Instance, Holder string
-	// Generation is the latest that it knows of.
+	// Generation is the latest generation that the holder knows.
 	Generation int64
 }
 
-// View is the Cluster as the instance that is asked last saw it.
+// View is the Cluster as the answering instance last saw it.
 type View struct {
-	// Known is false until it has seen the Cluster once.
+	// Known is false until the instance has read the Cluster.
 	Known bool
-	// Generation is the present one and Primary the instance that has the role in it.
+	// Generation is the current generation, and Primary is its primary.
 	Generation int64
 	Primary    string
-	// Target is to have the role in TargetGeneration; empty while nobody was elected yet. TargetGeneration is 0 when no
-	// change of the primary is recorded.
+	// Target is the primary of TargetGeneration, or "" before the election. TargetGeneration is 0 if no transition is
+	// recorded.
 	Target           string
 	TargetGeneration int64
-	// Instances are all that it knows of; Fenced are those of them that a person took out of service.
+	// Instances lists all known instances. Fenced lists those that the user has fenced.
 	Instances, Fenced []string
-	// Kept tells that the lease is not to be renewed: there is no other instance, and the Cluster says so.
+	// Kept is true if the lease is to be held without renewals: there is no other instance, and the Cluster says so.
 	Kept bool
 }
 
-// Answer is what an instance says to a Question.
+// Answer is a peer's response to a Question.
 type Answer struct {
-	// From is the instance.
+	// From is the peer's name.
 	From string
-	// Vouches tells that it has promised not to take the lease. Why is the reason for a refusal.
+	// Vouches is true if the peer has promised not to acquire the lease. Why is the reason for a refusal.
 	Vouches bool
 	Why     string
-	// Newer tells that it knows another primary, in a later generation than the holder's.
+	// Newer is true if the peer knows another primary in a later generation than the holder's.
 	Newer bool
-	// Instances are all that it knows of.
+	// Instances lists all instances that the peer knows.
 	Instances []string
 }
 
-// Answer is what this instance, named from, answers now, and the state with the promise that the answer makes.
-// An instance that has seen nothing since it started vouches: it has to watch the lease for a whole TTL anyway.
+// Answer returns the answer of this instance, named from, and a state that records any promise made. An instance that
+// has read nothing since it started confirms the lease, because it must watch the lease for a full TTL anyway.
 func (s State) Answer(now time.Duration, from string, q Question, v View) (State, Answer) {
 	a := Answer{From: from, Instances: v.Instances}
 	a.Newer = v.Known && v.Generation > q.Generation && v.Primary != q.Instance
@@ -81,8 +81,8 @@ func (s State) refusal(q Question, v View) string {
 	return ""
 }
 
-// Promised is whom this instance has promised not to take the lease from, and for how long still; empty and 0
-// when nobody.
+// Promised returns the holder whose lease this instance has promised not to take, and the time left. It returns "" and
+// 0 if there is no promise.
 func (s State) Promised(now time.Duration) (holder string, left time.Duration) {
 	if s.promised == "" {
 		return "", 0
@@ -93,8 +93,8 @@ func (s State) Promised(now time.Duration) (holder string, left time.Duration) {
 	return s.promised, left
 }
 
-// Vouching tells that a holder may still accept writes by this instance's word. What it promised before its manager was
-// started it does not know, so that moment counts like a promise.
+// Vouching reports whether a holder may still accept writes on this instance's confirmation. Promises from before the
+// manager started are unknown, so the start counts as one.
 func (s State) Vouching(started, now time.Duration) bool {
 	given := started
 	if s.promised != "" {
@@ -103,24 +103,24 @@ func (s State) Vouching(started, now time.Duration) bool {
 	return now-given < s.times.Word
 }
 
-// Verdict is what a round of questions has come to.
+// Verdict is the result of a confirmation round.
 type Verdict struct {
-	// Ask are the instances that have not answered.
+	// Ask lists the instances that have not answered.
 	Ask []string
-	// Peers are all that had to be asked.
+	// Peers lists all instances that must answer.
 	Peers []string
-	// Unanimous tells that all of them vouch. With nobody to ask it is true: nobody is there who could take
-	// the lease.
+	// Unanimous is true if all peers confirm the lease. It is also true without peers, because no other instance could
+	// acquire the lease.
 	Unanimous bool
-	// Newer tells that one knows another primary, in a later generation.
+	// Newer is true if a peer knows another primary in a later generation.
 	Newer bool
-	// Why is the reason when it is not unanimous.
+	// Why is the reason if the round is not unanimous.
 	Why string
 }
 
-// Tally counts the answers that a holder, by name, has to a round. known is the instance list that the holder
-// itself knows, and attached are the instances that its server sends its binary log to: one of these that is
-// in nobody's list shows that the lists are too old to be relied on.
+// Tally evaluates the answers to a round of the holder self. known is the holder's own instance list, and attached
+// lists the instances that replicate from its server. An attached instance that is in no list proves that the lists are
+// too stale to trust.
 func Tally(self string, known, attached []string, answers []Answer) Verdict {
 	listed := slices.Clone(known)
 	for _, a := range answers {
@@ -152,7 +152,7 @@ func Tally(self string, known, attached []string, answers []Answer) Verdict {
 	return v
 }
 
-// Agreed tells that the round which was started then was unanimous.
+// Agreed records that the round begun at started was unanimous.
 func (s State) Agreed(started time.Duration) State {
 	if !s.holding || s.fencedOf == s.Confirmed() {
 		return s
@@ -161,13 +161,13 @@ func (s State) Agreed(started time.Duration) State {
 	return s
 }
 
-// Doubted tells that the round which was started then was not unanimous.
+// Doubted records that the round begun at started was not unanimous.
 func (s State) Doubted(started time.Duration) State {
 	s.asked, s.doubted = max(s.asked, started), true
 	return s
 }
 
-// Displaced tells that an instance knows another primary, in a later generation.
+// Displaced records that a peer knows another primary in a later generation.
 func (s State) Displaced() State {
 	if s.holding {
 		s.holding, s.lost = false, LostGeneration

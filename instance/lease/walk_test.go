@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// The walk is a world of three instances that all want the lease all the time, on clocks of their own, with calls that
-// fail, hang, get through unheard or very late, managers that stand still or start anew, and instances that are
-// cut off from the API server or from each other. Its time advances in ticks.
+// The walk simulates three instances that always compete for the lease, each with its own clock. Calls fail, hang, lose
+// their response or arrive very late. Managers stall or restart. Instances are partitioned from the API server or from
+// each other. Time advances in ticks.
 const tick = 100 * time.Millisecond
 
 type walk struct {
@@ -18,35 +18,35 @@ type walk struct {
 	version int
 	holder  string
 	nodes   []*node
-	late    []func() // what is on its way
+	late    []func() // requests in flight
 	broken  breakage
 	story   []string
 }
 
-// breakage is a rule that the walk does not keep, to show that it matters.
+// breakage selects a rule for the walk to break, to show that the rule matters.
 type breakage struct {
-	ignorePromise bool // who has vouched takes the lease all the same
-	deafRound     bool // a silent instance counts as one that vouches
-	noWatchdog    bool // nobody kills the server of a manager that stands still
+	ignorePromise bool // a peer acquires the lease despite its promise
+	deafRound     bool // an unreachable peer counts as confirming
+	noWatchdog    bool // nothing kills the server of a stalled manager
 }
 
-// call is one call under way: it arrives, maybe, and is answered, maybe.
+// call is a call in flight. Its request or its response may be lost.
 type call struct {
 	started  time.Duration // by the node's clock
-	arrives  time.Duration // by the walk's, like the others
+	arrives  time.Duration // by the walk's clock, like the other times
 	answered time.Duration
 	gives    time.Duration
 	version  int
-	done     bool // it has arrived
-	stored   bool // and got through
-	seen     int  // the version that it made
+	done     bool // the request has arrived
+	stored   bool // the write succeeded
+	seen     int  // the version that it wrote
 }
 
 type round struct {
 	started time.Duration
 	gives   time.Duration
 	answers []Answer
-	asks    map[string]time.Duration // when each is asked; never when it is not heard
+	asks    map[string]time.Duration // when each peer gets the request; never if it is lost
 }
 
 type node struct {
@@ -63,10 +63,10 @@ type node struct {
 	renewal   *call
 	taking    *call
 	round     *round
-	sees      time.Duration // when it looks at the object next
-	paused    time.Duration // until when its manager stands still
-	cut       time.Duration // until when it does not reach the API server
-	alone     time.Duration // until when it reaches no other instance
+	sees      time.Duration // when the node next reads the Lease
+	paused    time.Duration // end of the manager's stall
+	cut       time.Duration // end of the partition from the API server
+	alone     time.Duration // end of the partition from the peers
 }
 
 func newWalk(seed uint64, times Times, broken breakage) *walk {
@@ -95,7 +95,7 @@ func (n *node) clock() time.Duration {
 	return n.offset + time.Duration(float64(n.w.now)*n.rate)
 }
 
-// run goes on for so long, and returns who are writable at the same time.
+// run simulates d and returns how many servers are writable at the same time.
 func (w *walk) run(d time.Duration) (writers int) {
 	for end := w.now + d; w.now < end; w.now += tick {
 		w.faults()
@@ -142,12 +142,12 @@ func (w *walk) faults() {
 	}
 }
 
-// restart is a manager that ends: its server ends with it.
+// restart kills the manager, and its server with it.
 func (n *node) restart() {
 	*n = node{w: n.w, name: n.name, state: New(n.name, n.state.times), offset: n.offset, rate: n.rate, cut: n.cut, alone: n.alone}
 }
 
-// newCall is one that a node begins now. One that does not reach the API server may still arrive when that is back.
+// newCall starts a call. During a partition from the API server, the request may still arrive after the partition ends.
 func (n *node) newCall(version int) *call {
 	w := n.w
 	c := &call{started: n.clock(), version: version, gives: w.now + n.state.times.Call}
@@ -165,7 +165,7 @@ func (n *node) newCall(version int) *call {
 	if w.oneIn(10) {
 		c.answered = Never
 	}
-	// It arrives whatever becomes of who has sent it.
+	// The request arrives whatever happens to its sender.
 	w.late = append(w.late, func() {
 		if c.done || w.now < c.arrives {
 			return
@@ -191,7 +191,7 @@ func (n *node) record(version int, holder string) Record {
 	return Record{Version: fmt.Sprint(version), Holder: holder}
 }
 
-// present is the version that the node knows.
+// present returns the version that the node knows.
 func (n *node) present() int {
 	r, _ := n.state.Record()
 	var v int
@@ -214,7 +214,7 @@ func (n *node) watchdog() {
 	}
 }
 
-// turn is what a manager does at one moment. What has become due while it stood still comes first or last.
+// turn runs one tick of a manager. Actions that became due during a stall run either first or last.
 func (n *node) turn() {
 	w := n.w
 	steps := []func(){n.see, n.answerOfRenewal, n.answerOfTaking, n.roundGoesOn, n.fence, n.begin}
@@ -257,7 +257,7 @@ func (n *node) answerOfRenewal() {
 	}
 }
 
-// take is the answer to one's own write: unless something newer was seen.
+// take observes the response to the node's own write, unless it has seen a newer version.
 func (n *node) take(c *call) {
 	if c.seen > n.present() {
 		n.state = n.state.Observe(n.clock(), n.record(c.seen, n.name))
@@ -298,7 +298,7 @@ func (n *node) roundGoesOn() {
 			var a Answer
 			m.state, a = m.state.Answer(m.clock(), m.name, Question{Instance: n.name, Holder: n.name}, View{})
 			if w.oneIn(20) {
-				continue // the answer is lost, the promise is made
+				continue // the answer is lost, but the promise stands
 			}
 			r.answers = append(r.answers, a)
 		}
@@ -351,7 +351,7 @@ func (n *node) begin() {
 	n.wish(now)
 }
 
-// wish is that everybody always wants the lease.
+// wish makes every node compete for the lease at all times.
 func (n *node) wish(now time.Duration) {
 	may := n.state.MayAcquire(now)
 	if n.w.broken.ignorePromise {
@@ -381,7 +381,7 @@ func TestNobodyElseCanTakeTheLeaseWhileAServerMayBeWritable(t *testing.T) {
 	}
 }
 
-// A walk that finds nothing wrong with wrong rules would say nothing about the right ones.
+// The walk only shows that the rules are right if it fails when one is broken.
 func TestTheWalkFindsEachRuleThatIsBroken(t *testing.T) {
 	right := DefaultTimes()
 	with := func(change func(*Times)) Times {

@@ -25,7 +25,7 @@ type Facts struct {
 	Silent bool
 	// Stopping reports whether the Pod is being stopped. It never becomes false again.
 	Stopping bool
-	// NoRoom reports whether a volume takes no writes.
+	// NoRoom reports whether a volume accepts no writes.
 	NoRoom bool
 	// StaleLogin reports whether the recovery channel should be given another password.
 	StaleLogin bool

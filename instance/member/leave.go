@@ -60,8 +60,8 @@ func (p *pass) handOver() bool {
 	return true
 }
 
-// caller returns the instance that asks the group for a switchover. That is the primary, unless it is cut off from the
-// Services, in which case it probably cannot read the Cluster either.
+// caller returns the instance that asks the group for a switchover. That is the primary, unless it is unreachable
+// through the Services, in which case it probably cannot read the Cluster either.
 func caller(t *api.PrimaryTransition) string {
 	if t.Cause == api.CauseUnreachable {
 		return t.To

@@ -31,7 +31,8 @@ const (
 	// confirmLasts is how long the API server's confirmation of an attempt is valid.
 	confirmLasts   = 10 * time.Second
 	backlogTimeout = 10 * time.Minute
-	// tries is how often applying the backlog or recording the attempt may fail before the operator is told.
+	// tries is how often applying the backlog or recording the attempt may fail before that is reported to the
+	// operator.
 	tries = 3
 )
 

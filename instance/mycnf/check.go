@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// Problem is a setting that cannot be accepted. The three parts make a sentence for the user: see Error.
+// Problem is a rejected setting. Error joins its three parts into a message for the user.
 type Problem struct {
 	// Key is the parameter as the user wrote it. In a file it is "name:line: option".
 	Key string
@@ -23,12 +23,12 @@ type Problem struct {
 // Error returns the problem as one line.
 func (p Problem) Error() string { return fmt.Sprintf("%s: %s: %s", p.Key, p.Reason, p.Remedy) }
 
-// Target is what is known about the server that settings are meant for. The zero value knows nothing, and only what is
-// wrong everywhere is found.
+// Target describes the server that settings are meant for. With the zero value, the checks find only what is wrong on
+// every server.
 type Target struct {
 	// Server is the version; the zero value is an unknown one. With only Flavor set, the flavor is known.
 	Server flavor.Server
-	// SemiSync says that semi-synchronous replication is on.
+	// SemiSync is true if semi-synchronous replication is enabled.
 	SemiSync bool
 	// BinlogFormat is the Cluster's; empty means ROW.
 	BinlogFormat string
@@ -36,11 +36,11 @@ type Target struct {
 	Mode Mode
 }
 
-// Check returns the problems of user parameters, for whatever server, in order of their keys.
+// Check returns the problems that user parameters have on any server, sorted by key.
 func Check(parameters map[string]string) []Problem { return Target{}.Check(parameters) }
 
-// Check returns the problems of user parameters, in order of their keys: managed options in every spelling, options that
-// the version does not have any more, values out of bounds, and text that cannot be written into an option file.
+// Check returns the problems of user parameters, sorted by key: managed options in any spelling, options that the
+// version has removed, values out of bounds, and text that cannot be written to an option file.
 func (t Target) Check(parameters map[string]string) []Problem {
 	var problems []Problem
 	seen := map[string]string{}
@@ -104,8 +104,8 @@ func (t Target) checkValue(shown, key, value string) (Problem, bool) {
 	return Problem{}, false
 }
 
-// plainName is the key under the name the user chose, without changing old words into new ones. An option behind loose-
-// may be missing, so the prefix stays.
+// plainName normalizes the case and dashes of a key, but keeps the words master and slave. It also keeps the prefix
+// loose-, which allows the option to be unknown.
 func plainName(key string) string { return strings.ReplaceAll(strings.ToLower(key), "-", "_") }
 
 // bound limits a number that users may set.

@@ -78,7 +78,7 @@ func TestAServerWithoutTLSIsRefused(t *testing.T) {
 	}
 }
 
-// What mysqld takes when it is asked beforehand, and what then keeps it from being reached, cloned or believed.
+// mysqld's own validation accepts these values, but they break connections, cloning or the manager's assumptions.
 func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
 	for _, tc := range []struct {
 		key, bad, good string
@@ -113,7 +113,7 @@ func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
 			t.Errorf("%s = %q: %v", tc.key, tc.good, problems)
 		}
 	}
-	// Of these the server makes the opposite.
+	// These prefixes invert the value.
 	for key, value := range map[string]string{"skip_transaction_read_only": "0", "loose-disable-binlog-error-action": "ABORT_SERVER"} {
 		if problems := mycnf.Check(map[string]string{key: value}); len(problems) != 1 {
 			t.Errorf("%s = %s: %v", key, value, problems)
@@ -311,7 +311,7 @@ func systemFile(path string) map[string]string {
 
 func parameters(of map[string]string) mycnf.Input { return mycnf.Input{Parameters: of} }
 
-// file has the parameters in an additional file, after others that it wins over.
+// file puts the parameters in an additional file, which overrides the settings before it.
 func file(of map[string]string) mycnf.Input {
 	in := mycnf.Input{Parameters: map[string]string{}, AdditionalFiles: map[string]string{"a.cnf": "# none\n"}}
 	for key, value := range of {

@@ -19,16 +19,16 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// pair are a source and its one replica, which acknowledges. One of them is on a disk whose power can be cut. The replica
-// reaches the source through a wire that can be cut as well.
+// pair is a source and its semi-sync replica. One of them is on a disk whose power can be cut. The replica connects
+// through a proxy that can be cut too.
 type pair struct {
 	source, replica *realServer
 	blank           *disktest.Disk
 	wire            *wire
 }
 
-// newPair makes two servers without a transaction that are alike but for their names. onDisk is which of them has the disk;
-// nil is none.
+// newPair creates two servers without transactions that differ only in their identities. onDisk selects the one on the
+// disk, and may be nil.
 func newPair(t *testing.T, onDisk func(*pair) *realServer) *pair {
 	t.Helper()
 	place := func(id uint32, port uint16) func(*mycnf.Input) {
@@ -44,7 +44,7 @@ func newPair(t *testing.T, onDisk func(*pair) *realServer) *pair {
 	p.source.query(t, `SET GLOBAL offline_mode = OFF, GLOBAL super_read_only = OFF, GLOBAL read_only = OFF; SET sql_log_bin = 0;
 		CREATE USER r IDENTIFIED BY 'r'; GRANT REPLICATION SLAVE, CONNECTION_ADMIN ON *.* TO r; CREATE DATABASE d; CREATE TABLE d.t (id BIGINT PRIMARY KEY, fill LONGBLOB)`)
 	first.stop(t)
-	// The index of binary logs has paths of this server, the other file its name.
+	// The binary log index has this server's paths, and auto.cnf has its UUID.
 	disktest.Shell(t, "rm -r "+p.source.in.BinlogDir+" "+p.source.in.DataDir+"/auto.cnf")
 	disktest.Shell(t, "mkdir "+p.source.in.BinlogDir)
 	disktest.Shell(t, "cp -a "+p.source.dir+"/disk/. "+p.replica.dir+"/disk")
@@ -56,7 +56,7 @@ func newPair(t *testing.T, onDisk func(*pair) *realServer) *pair {
 	return p
 }
 
-// moveToDisk makes the data of a server the content of a disk.
+// moveToDisk moves a server's data to the disk.
 func (p *pair) moveToDisk(t *testing.T, crashing *realServer) {
 	t.Helper()
 	content := crashing.dir + "/content"
@@ -69,7 +69,7 @@ func (p *pair) moveToDisk(t *testing.T, crashing *realServer) {
 	p.blank = disktest.New(t, content, crashing.dir+"/disk")
 }
 
-// connect makes the replica follow the source, and both semi-synchronous. What there was of an earlier trial is gone.
+// connect starts semi-sync replication between the two, and clears the state of any earlier trial.
 func (p *pair) connect(t *testing.T) {
 	t.Helper()
 	p.wire.plugIn(t)
@@ -82,14 +82,14 @@ func (p *pair) connect(t *testing.T) {
 	awaitTrue(t, p.source, "SELECT variable_value = 1 FROM performance_schema.global_status WHERE variable_name = 'Rpl_semi_sync_source_clients'")
 }
 
-// disconnect takes the source away for good, and lets those go who wait for its acknowledgements.
+// disconnect cuts the source off permanently, and releases the commits that wait for acknowledgements.
 func (p *pair) disconnect(t *testing.T) {
 	t.Helper()
 	p.wire.cut()
 	p.source.query(t, "SET GLOBAL rpl_semi_sync_source_enabled = OFF")
 }
 
-// awaitTrue waits until a query says 1.
+// awaitTrue waits until a query returns 1.
 func awaitTrue(t *testing.T, s *realServer, question string) {
 	t.Helper()
 	for deadline := time.Now().Add(3 * time.Minute); s.query(t, question) != "1"; time.Sleep(20 * time.Millisecond) {
@@ -99,7 +99,7 @@ func awaitTrue(t *testing.T, s *realServer, question string) {
 	}
 }
 
-// Sets of GTIDs as a server tells them.
+// Queries for a server's GTID sets.
 const (
 	executedSet = "SELECT @@GLOBAL.gtid_executed"
 	receivedSet = "SELECT received_transaction_set FROM performance_schema.replication_connection_status"
@@ -119,8 +119,8 @@ func (s *realServer) held(t *testing.T) gtid.Set {
 	return s.set(t, executedSet).Union(s.set(t, receivedSet))
 }
 
-// startContained starts the server as a child of the first process of a container, as far as its processes are concerned:
-// in a PID namespace, which ends with that process.
+// startContained starts the server as in a container: as a child of PID 1 in a PID namespace, which dies with that
+// process.
 func (s *realServer) startContained(t *testing.T, options ...string) *running {
 	t.Helper()
 	cmd, stderr := s.mysqld(t, slices.Concat(small, options)...)
@@ -131,7 +131,7 @@ func (s *realServer) startContained(t *testing.T, options ...string) *running {
 	return s.run(t, cmd, stderr)
 }
 
-// clients write rows of growing numbers through several connections, and know which were acknowledged.
+// clients insert increasing numbers over several connections, and record which commits succeeded.
 type clients struct {
 	db   *sql.DB
 	done sync.WaitGroup
@@ -143,7 +143,7 @@ type clients struct {
 	acked  []int64
 }
 
-// startClients lets them write: mostly a small row, now and then a transaction of half a megabyte.
+// startClients starts the writers. Most transactions are one small row, and some are half a megabyte.
 func startClients(t *testing.T, s *realServer, connections int, small bool) *clients {
 	t.Helper()
 	db, err := s.connect()
@@ -180,7 +180,7 @@ func (c *clients) write(ctx context.Context, small bool) {
 	}
 }
 
-// close ends the ledger: what is answered from now on does not count. It returns what was acknowledged.
+// close stops recording and returns the rows whose commits succeeded. Later results do not count.
 func (c *clients) close() []int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -200,9 +200,9 @@ func (c *clients) end() {
 	_ = c.db.Close()
 }
 
-// wire passes connections on until it is cut.
+// wire proxies connections until it is cut.
 type wire struct {
-	port uint16 // of this machine
+	port uint16 // on this machine
 	to   string
 
 	mu       sync.Mutex
@@ -251,7 +251,7 @@ func (w *wire) cut() {
 	w.listener, w.open = nil, nil
 }
 
-// freePort is one that nobody listens on at this moment.
+// freePort returns a port that is currently unused.
 func freePort(t *testing.T) uint16 {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

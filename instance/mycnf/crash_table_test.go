@@ -11,8 +11,8 @@ import (
 
 var crashRuns = flag.Int("crashes", 0, "how often to run each combination of settings for docs/benchmarks.md, which takes half an hour for five; 0 leaves them out")
 
-// TestEveryCombinationOfSettingsIsCrashed prints the crash results for docs/benchmarks.md. It judges nothing but that it
-// measured.
+// TestEveryCombinationOfSettingsIsCrashed prints the crash results for docs/benchmarks.md. It only checks that each
+// trial measured something.
 func TestEveryCombinationOfSettingsIsCrashed(t *testing.T) {
 	if *crashRuns == 0 {
 		t.Skip("asked for with -crashes=5")
@@ -56,7 +56,7 @@ func sourceTrials() []trial {
 	return append(list, trial{crash: serverKilled, options: []string{"sync_binlog=0", "innodb_flush_log_at_trx_commit=2"}})
 }
 
-// repeat runs a trial as often as wanted and prints its row.
+// repeat runs a trial the configured number of times and prints its row.
 func (p *pair) repeat(t *testing.T, who string, tr trial, run func(*testing.T, trial) outcome) {
 	t.Helper()
 	var sum outcome
@@ -82,8 +82,7 @@ func (p *pair) repeat(t *testing.T, who string, tr trial, run func(*testing.T, t
 		losing, *crashRuns, sum.lost, sum.acked, sum.missing, sum.rows, troubles)
 }
 
-// TestWhatItCostsToFlushTheRelayLogIsMeasured prints how many small transactions a second a source commits that waits for
-// its replica.
+// TestWhatItCostsToFlushTheRelayLogIsMeasured prints how many small transactions a semi-sync source commits per second.
 func TestWhatItCostsToFlushTheRelayLogIsMeasured(t *testing.T) {
 	if *crashRuns == 0 {
 		t.Skip("asked for with -crashes=5")
@@ -105,13 +104,13 @@ func TestWhatItCostsToFlushTheRelayLogIsMeasured(t *testing.T) {
 	}
 }
 
-// rate lets clients write for some seconds and ends the pair's connection.
+// rate measures the commit rate for a few seconds, then disconnects the pair.
 func (p *pair) rate(t *testing.T, connections int) float64 {
 	t.Helper()
 	writers := startClients(t, p.source, connections, true)
-	time.Sleep(500 * time.Millisecond) // until all are at work
+	time.Sleep(500 * time.Millisecond) // warm-up
 	first, begin := writers.count(), time.Now()
-	time.Sleep(3 * time.Second) // what is measured
+	time.Sleep(3 * time.Second) // the measurement
 	rate := float64(writers.count()-first) / time.Since(begin).Seconds()
 	p.disconnect(t)
 	writers.end()

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A crash ends a server.
+// crash is a way to kill a server.
 type crash string
 
 const (
@@ -16,11 +16,11 @@ const (
 	powerLost       crash = "power lost"
 )
 
-// trial is a combination of settings. Those that are given win over the option file.
+// trial is a combination of settings, which override the option file.
 type trial struct {
 	crash   crash
 	options []string
-	// applies tells that the replica applies while it receives. Otherwise all is in its relay log alone.
+	// applies is true if the applier runs during the trial. Otherwise the transactions are only in the relay log.
 	applies bool
 }
 
@@ -33,20 +33,20 @@ func (tr trial) String() string {
 	return fmt.Sprintf("%s, %s, %s", tr.crash, how, cmp.Or(strings.Join(tr.options, " "), "as rendered"))
 }
 
-// outcome is what became of a server that crashed.
+// outcome is the state of a server after a crash.
 type outcome struct {
-	// acked transactions were acknowledged by the replica. Lost ones are neither executed nor received any more on the
-	// server that crashed.
+	// acked counts the transactions that the replica acknowledged. lost counts those that the crashed server has
+	// neither executed nor in its relay log.
 	acked, lost uint64
-	// rows were acknowledged to clients. Missing ones are not there after all that was received was applied.
+	// rows counts the commits that clients saw succeed. missing counts those that are absent once the relay log is
+	// applied.
 	rows, missing int
-	// trouble is what the applier complained of, if it did.
+	// trouble is the applier's error, if any.
 	trouble string
 }
 
-// TestWhatAReplicaAcknowledgedSurvivesACrashAsItIsConfiguredAndOtherwiseDoesNot crashes a replica that holds acknowledged
-// transactions in its relay log alone, and takes the source away for good. The two combinations that differ from what is
-// rendered show that a loss would be seen.
+// This crashes a replica that has acknowledged transactions only in its relay log, and removes the source. The two
+// trials that deviate from the rendered settings show that the test would detect a loss.
 func TestWhatAReplicaAcknowledgedSurvivesACrashAsItIsConfiguredAndOtherwiseDoesNot(t *testing.T) {
 	t.Parallel()
 	p := newPair(t, func(p *pair) *realServer { return p.replica })
@@ -57,7 +57,7 @@ func TestWhatAReplicaAcknowledgedSurvivesACrashAsItIsConfiguredAndOtherwiseDoesN
 		{trial{crash: serverKilled}, false},
 		{trial{crash: powerLost}, false},
 		{trial{crash: powerLost, applies: true}, false},
-		// With its own transactions taken as well, a server does not even come back from this.
+		// With replicate_same_server_id on, the server would not even restart with this option.
 		{trial{crash: serverKilled, options: []string{"relay_log_recovery=ON", "replicate_same_server_id=OFF"}}, true},
 		{trial{crash: powerLost, options: []string{"sync_relay_log=10000"}}, true},
 	} {

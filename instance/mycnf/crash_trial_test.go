@@ -14,11 +14,11 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/disktest"
 )
 
-// crashReplica crashes the replica and takes the source away.
+// crashReplica crashes the replica and disconnects the source.
 func (p *pair) crashReplica(t *testing.T, tr trial) outcome {
 	t.Helper()
-	// Anew each time: MySQL may remember a commit of before RESET BINARY LOGS AND GTIDS, and where its position was higher ("binlog
-	// write out-of-order") it goes on without acknowledgements.
+	// Restart the source for each trial. MySQL may remember a commit from before RESET BINARY LOGS AND GTIDS. If that
+	// had a higher position ("binlog write out-of-order"), it continues without acknowledgements.
 	source := p.source.start(t, "--log-error-verbosity=3")
 	defer source.kill()
 	d := p.blank.Copy(t)
@@ -36,7 +36,7 @@ func (p *pair) crashReplica(t *testing.T, tr trial) outcome {
 	before := writers.count()
 
 	crashServer(t, tr.crash, replica, d)
-	// A transaction is executed on the source only when it was acknowledged.
+	// A transaction is in the source's executed set only once it was acknowledged.
 	acked, rows := p.settled(t), writers.close()
 	if n := p.source.query(t, "SELECT variable_value FROM performance_schema.global_status WHERE variable_name = 'Rpl_semi_sync_source_no_tx'"); n != "0" {
 		t.Errorf("%s: the source committed %s transactions without an acknowledgement, of %d, %d of them before the crash:\n%s", tr, n, len(rows), before, source.stderr)
@@ -50,7 +50,7 @@ func (p *pair) crashReplica(t *testing.T, tr trial) outcome {
 	return outcome{acked.Count(), acked.Minus(held).Count(), len(rows), len(p.replica.missing(t, rows)), trouble}
 }
 
-// crashSource crashes the source and asks it what it has, while the replica has everything.
+// crashSource crashes the source and compares it with the replica, which has everything.
 func (p *pair) crashSource(t *testing.T, tr trial) outcome {
 	t.Helper()
 	d := p.blank.Copy(t)
@@ -65,7 +65,7 @@ func (p *pair) crashSource(t *testing.T, tr trial) outcome {
 
 	crashServer(t, tr.crash, source, d)
 	p.wire.cut()
-	writers.end() // takes what was answered before the crash
+	writers.end() // collects the results that arrived before the crash
 	rows, acked := writers.close(), p.replica.held(t)
 
 	source = p.start(t, p.source, tr)
@@ -75,7 +75,7 @@ func (p *pair) crashSource(t *testing.T, tr trial) outcome {
 
 func (p *pair) start(t *testing.T, s *realServer, tr trial) *running {
 	t.Helper()
-	// One that was killed in another PID namespace leaves a number that means another process here.
+	// A server that was killed in another PID namespace leaves a process ID that means another process here.
 	_ = os.Remove(s.in.SocketPath + ".lock")
 	var options []string
 	for _, o := range tr.options {
@@ -99,7 +99,7 @@ func (p *pair) awaitAcks(t *testing.T, w *clients) {
 	}
 }
 
-// crashServer ends a server in the midst of its work.
+// crashServer crashes a server under load.
 func crashServer(t *testing.T, c crash, r *running, d *disktest.Disk) {
 	t.Helper()
 	pid := r.cmd.Process.Pid
@@ -107,7 +107,7 @@ func crashServer(t *testing.T, c crash, r *running, d *disktest.Disk) {
 	if c == containerKilled {
 		target = -pid
 	}
-	// All threads stand still at one moment, so that nothing is acknowledged after it.
+	// Freeze all threads at once, so that nothing is acknowledged afterwards.
 	if err := syscall.Kill(target, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func crashServer(t *testing.T, c crash, r *running, d *disktest.Disk) {
 	if c == powerLost {
 		d.CutPower(t)
 	}
-	r.kill() // the first process of a container takes all others with it
+	r.kill() // killing a container's PID 1 kills all its processes
 	if c == powerLost {
 		d.Remount(t)
 	}
@@ -142,11 +142,11 @@ func awaitStopped(t *testing.T, pid int) {
 	}
 }
 
-// settled is what the source has executed when no acknowledgement is on its way any more.
+// settled returns the source's executed set once no acknowledgement is in flight.
 func (p *pair) settled(t *testing.T) gtid.Set {
 	t.Helper()
 	for set, deadline := p.source.set(t, executedSet), time.Now().Add(10*time.Second); ; {
-		time.Sleep(100 * time.Millisecond) // the time in which an answer that is on its way arrives
+		time.Sleep(100 * time.Millisecond) // time for an acknowledgement in flight to arrive
 		now := p.source.set(t, executedSet)
 		if now.Equal(set) {
 			return now
@@ -184,7 +184,7 @@ func (p *pair) applyAll(t *testing.T, set gtid.Set) (trouble string) {
 	return ""
 }
 
-// missing are the rows that are not there.
+// missing returns the rows that the server lacks.
 func (s *realServer) missing(t *testing.T, rows []int64) []int64 {
 	t.Helper()
 	there := map[string]bool{}

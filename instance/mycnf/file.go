@@ -12,9 +12,9 @@ import (
 // blanks are what the server trims from a line.
 const blanks = " \t\r\v\f"
 
-// CheckFile returns the problems of an additional option file, line by line: what Check refuses, and lines that no
-// server reads. Sections for other programs are not judged. Includes are refused, since nobody could check what they
-// bring in.
+// CheckFile returns the problems of an additional option file, line by line: settings that Check refuses, and lines
+// that no server can parse. Sections for other programs are not checked. Includes are refused, because their content
+// cannot be checked.
 func (t Target) CheckFile(name, content string) []Problem {
 	var problems []Problem
 	r := reader{Target: t, server: true}
@@ -27,7 +27,7 @@ func (t Target) CheckFile(name, content string) []Problem {
 	return problems
 }
 
-// Sets tells whether a user sets an option of the server, as a parameter or in an additional file, in whatever spelling.
+// Sets reports whether the user sets a server option in any spelling, as a parameter or in an additional file.
 func Sets(parameters, files map[string]string, option string) bool {
 	return slices.ContainsFunc(settings(parameters, files), func(s setting) bool { return identity(s.key) == option })
 }
@@ -43,8 +43,8 @@ func FlushesEveryEvent(parameters, files map[string]string, byDefault bool) bool
 	return ok && n == 1
 }
 
-// settings are the options of the server that a user sets, as they are written: the parameters, then those in additional files. Of
-// several that are the same option the last one wins.
+// settings returns the user's server options as written: the parameters, then those in additional files. If an option
+// repeats, the last one wins.
 func settings(parameters, files map[string]string) []setting {
 	var all []setting
 	for _, key := range slices.Sorted(maps.Keys(parameters)) {
@@ -67,7 +67,7 @@ func settings(parameters, files map[string]string) []setting {
 	return all
 }
 
-// fitFile is an option file without the lines that CheckFile refuses.
+// fitFile returns an option file without the lines that CheckFile refuses.
 func (t Target) fitFile(content string) string {
 	r := reader{Target: t, server: true}
 	return strings.Join(slices.DeleteFunc(strings.Split(content, "\n"), func(text string) bool {
@@ -76,16 +76,16 @@ func (t Target) fitFile(content string) string {
 	}), "\n")
 }
 
-// reader goes through an option file as a server does.
+// reader parses an option file as the server does.
 type reader struct {
 	Target
-	// server tells that the section is the server's, as text before the first one is.
+	// server is true in a section that the server reads, and before the first section.
 	server bool
 	// unchecked: this flavor reads the section, but settings does not, so other checks would miss its options.
 	unchecked bool
 }
 
-// refuses returns what is wrong with the next line. The problem's key is the option behind a colon, or empty.
+// refuses returns the problem of the next line. Its key is a colon and the option's name, or empty.
 func (r *reader) refuses(text string) (Problem, bool) {
 	text = strings.Trim(text, blanks)
 	switch {
@@ -126,8 +126,7 @@ func readsSection(d *flavor.Dialect, name string) bool {
 	})
 }
 
-// withoutComment cuts a line at the first # that does not stand between quotes. A quote that is never closed keeps the
-// rest of the line.
+// withoutComment cuts a line at the first # outside quotes. An unclosed quote keeps the rest of the line.
 func withoutComment(text string) string {
 	var quote byte
 	escaped := false
@@ -149,7 +148,7 @@ func withoutComment(text string) string {
 	return text
 }
 
-// unquote removes a pair of quotes around a value. Escapes inside are left alone: no value that is judged has any.
+// unquote removes a pair of quotes around a value. It leaves escapes alone, because no checked value has any.
 func unquote(value string) string {
 	if n := len(value); n >= 2 && value[0] == value[n-1] && (value[0] == '\'' || value[0] == '"') {
 		return value[1 : n-1]

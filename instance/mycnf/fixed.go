@@ -10,14 +10,15 @@ import (
 	"strings"
 )
 
-// fixedOptions hold for the life of a data directory: a server does not start on data that were initialised with another
-// value (the reference manual on lower_case_table_names, innodb_page_size and innodb_data_file_path). The values are the defaults.
+// fixedOptions maps the options that are fixed for the life of a data directory to their defaults. A server does not
+// start on data that was initialized with another value; see the reference manual on lower_case_table_names,
+// innodb_page_size and innodb_data_file_path.
 var fixedOptions = map[string]string{
 	"lower_case_table_names": "0", "innodb_page_size": "16384", "innodb_data_file_path": "ibdata1:12M:autoextend",
 }
 
-// CheckChange returns the problems of a user's settings, the parameters and additional files of after, that replace those which
-// existing data were initialised with, in order of their keys. A key that was left out is named as the servers have it.
+// CheckChange returns the problems, sorted by key, of replacing the settings that existing data was initialized with by
+// the parameters and additional files of after. A removed key is reported under its standard name.
 func CheckChange(before, after Input) []Problem {
 	then, now := settings(before.Parameters, before.AdditionalFiles), settings(after.Parameters, after.AdditionalFiles)
 	var problems []Problem
@@ -32,11 +33,11 @@ func CheckChange(before, after Input) []Problem {
 	return problems
 }
 
-// oneFile is a value of innodb_data_file_path that names a single file: its name, the size that it begins with, and whether it grows.
+// oneFile matches an innodb_data_file_path with a single file: its name, its initial size, and whether it autoextends.
 var oneFile = regexp.MustCompile(`^([^:;]+):(\d+[KMGkmg]?)(:autoextend(?::max:\d+[KMGkmg]?)?)?$`)
 
-// stillFits tells that a server takes the system tablespace by another innodb_data_file_path, too: a file that may grow may be
-// larger than it is said to begin with, and to grow further than it could before.
+// stillFits reports whether the server accepts its system tablespace under a changed innodb_data_file_path. An
+// autoextending file may be larger than its declared initial size, and its maximum may be raised.
 func stillFits(was, is string) bool {
 	then, now := oneFile.FindStringSubmatch(was), oneFile.FindStringSubmatch(is)
 	if then == nil || now == nil || now[3] == "" {
@@ -47,7 +48,7 @@ func stillFits(was, is string) bool {
 	return then[1] == now[1] && least <= there
 }
 
-// lookup finds an option in whatever spelling.
+// lookup finds an option in any spelling.
 func lookup(all []setting, name string) (key, value string) {
 	for _, s := range slices.Backward(all) {
 		if identity(s.key) == name {
@@ -57,16 +58,16 @@ func lookup(all []setting, name string) (key, value string) {
 	return "", ""
 }
 
-// Size finds an option that is a size, in whatever spelling, and returns the user's key and the bytes; 0 where it is not set or
-// is no size.
+// Size finds a size option in any spelling, and returns the user's key and the bytes. The bytes are 0 if the option is
+// unset or not a size.
 func Size(parameters map[string]string, option string) (key string, bytes uint64) {
 	key, value := lookup(settings(parameters, nil), option)
 	bytes, _ = size(value)
 	return key, bytes
 }
 
-// size reads a number as the server does: K, M, G, T, P and E are powers of 1024, and what follows them is not looked at. So 10Gi
-// and 10GB are 10G.
+// size parses a number as the server does. K, M, G, T, P and E are powers of 1024, and any text after them is ignored,
+// so 10Gi and 10GB equal 10G.
 func size(text string) (uint64, bool) {
 	unit := strings.TrimLeft(text, "0123456789")
 	n, err := strconv.ParseUint(strings.TrimSuffix(text, unit), 10, 64)
@@ -80,7 +81,7 @@ func size(text string) (uint64, bool) {
 	return n << (10 * power), true
 }
 
-// bytes writes a size without its unit: 16K as 16384.
+// bytes formats a size without a unit: 16K as 16384.
 func bytes(text string) string {
 	if n, is := size(text); is {
 		return strconv.FormatUint(n, 10)

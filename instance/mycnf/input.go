@@ -25,7 +25,7 @@ type Input struct {
 	TmpDir     string
 	// ErrorLog is a file, or empty for standard error.
 	ErrorLog string
-	// TLS may be left out as a whole, for a server that nobody reaches through the network.
+	// TLS may be omitted entirely for a server without network clients.
 	TLS TLS
 
 	Mode     Mode
@@ -34,7 +34,7 @@ type Input struct {
 	Group Group
 	// BinlogFormat is ROW, MIXED or STATEMENT; empty means ROW.
 	BinlogFormat string
-	// MemoryLimitBytes is what the server may use in all, 0 when there is no limit.
+	// MemoryLimitBytes is the server's total memory limit, or 0 if there is none.
 	MemoryLimitBytes uint64
 	Tuning           Tuning
 
@@ -52,11 +52,11 @@ type TLS struct {
 	CA, Cert, Key string
 }
 
-// SemiSync configures semi-synchronous replication. Both sides are off when the server starts, and both plugins are
-// loaded whether or not it is enabled: that only tells what must be on disk at a commit.
+// SemiSync configures semi-synchronous replication. Both sides are off at startup, and both plugins are always loaded.
+// Enabling it here only determines what is flushed at a commit.
 type SemiSync struct {
 	Enabled bool
-	// TimeoutMillis is how long a commit waits for acknowledgements before it goes on without, at least 1.
+	// TimeoutMillis is how long a commit waits for acknowledgements before it continues without them. It is at least 1.
 	TimeoutMillis int64
 	// WaitForReplicaCount is how many acknowledgements a commit needs, at least 1.
 	WaitForReplicaCount int
@@ -96,7 +96,7 @@ func (in Input) validate() error {
 	return errors.Join(errs...)
 }
 
-// binlogFormats are those of Input; the first is the default.
+// binlogFormats are the values of Input.BinlogFormat. The first is the default.
 var binlogFormats = []string{"", "ROW", "MIXED", "STATEMENT"}
 
 func isPath(p string) bool { return strings.HasPrefix(p, "/") && !badText(p) && len(p) < maxLine/2 }

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// optionsText has every option that MySQL 9.7 says it has, with the plugins that are loaded here. A test writes it.
+// optionsText lists every option that MySQL 9.7 reports with the managed plugins loaded. A test generates it.
 //
 //go:embed options-9.7.txt
 var optionsText string
@@ -23,23 +23,23 @@ var listed = func() map[string]bool {
 	return all
 }()
 
-// listedServer is one of the version that optionsText is of.
+// listedServer is the version that optionsText comes from.
 var listedServer = flavor.Server{Version: flavor.Version{Major: 9, Minor: 7}}
 
-// Stranger is an option that Target.Product does not have, nor had a version before it.
+// Stranger is an option that neither Target.Product nor an earlier version has.
 type Stranger struct {
 	// Key is as the user wrote it.
 	Key string
-	// Meant is an option with almost that name; empty when there is none.
+	// Meant is an option with a similar name, or empty.
 	Meant string
 }
 
-// mostStrangers bounds what is told, and the work that a user can make.
+// mostStrangers limits the number of warnings, and the work that a user can cause.
 const mostStrangers = 5
 
-// Strangers returns the first options that a user sets, as parameters or in additional files, and that are probably misspelt: a
-// server does not start with one that it does not know. A server of another series or maker may know more. What stands behind loose-
-// may be unknown, and is none; nor is what Check refuses as a name.
+// Strangers returns the first few of the user's options, in parameters or additional files, that are probably
+// misspelled. A server does not start with an unknown option, but another series or vendor may know it. Options with
+// the prefix loose- and names that Check refuses are not reported.
 func Strangers(parameters, files map[string]string) []Stranger {
 	return Target{}.Strangers(parameters, files)
 }
@@ -63,7 +63,7 @@ func isKnown(key string) bool {
 	})
 }
 
-// nearest is the listed name with the fewest letters to change, if these are few.
+// nearest returns the listed name with the smallest edit distance, if that is small.
 func (c catalog) nearest(key string) (found string) {
 	name := plainName(key)
 	if !c.exact {
@@ -78,7 +78,7 @@ func (c catalog) nearest(key string) (found string) {
 	return found
 }
 
-// distance is how many letters have to be put in, taken out or replaced to make b of a (Levenshtein).
+// distance returns the Levenshtein distance between a and b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

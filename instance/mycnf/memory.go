@@ -15,9 +15,9 @@ const (
 // LeastMemory is what a server of the target's flavor needs to start with default sizes, in bytes.
 func (t Target) LeastMemory() uint64 { return t.Server.Dialect().Options.BaseMemory + smallestPool }
 
-// bufferPool derives the size in bytes and the number of parts of the InnoDB buffer pool from a memory limit: half of
-// what is left after fixedNeed. The size is a multiple of what the server would otherwise round it up to, which could
-// be far beyond the limit.
+// bufferPool derives the InnoDB buffer pool's size in bytes and its number of instances from a memory limit. The size
+// is half of what remains after fixedNeed. It is a multiple of the server's rounding unit, because the server would
+// otherwise round it up, possibly far beyond the limit.
 func bufferPool(limit, fixedNeed uint64) (size, instances uint64) {
 	if limit == 0 {
 		return unknownPool, 1

@@ -22,13 +22,13 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// realServer is mysqld out of an unpacked root file system, run through that file system's own loader.
+// realServer is the mysqld of an unpacked root file system, run through that file system's own loader.
 type realServer struct {
 	root, dir string
 	in        mycnf.Input
 }
 
-// newRealServer skips the test when there is no server to be had. The input is laid out in a folder of its own.
+// newRealServer skips the test if no server is available. The input's paths are in a temporary directory.
 func newRealServer(t *testing.T, changes ...func(*mycnf.Input)) *realServer {
 	t.Helper()
 	root := os.Getenv("CNMSQL_MYSQL_ROOT")
@@ -72,7 +72,7 @@ func (s *realServer) command(program string, args ...string) *exec.Cmd {
 	return exec.Command(filepath.Join(s.root, "usr/lib64/ld-linux-x86-64.so.2"), args...)
 }
 
-// mysqld returns the server with the rendered file and what its unusual place needs.
+// mysqld returns the server's command, with the rendered file and the options that its nonstandard location needs.
 func (s *realServer) mysqld(t *testing.T, args ...string) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	file := s.dir + "/my.cnf"
@@ -126,8 +126,8 @@ func TestARealServerReadsValuesAsTheyWereGiven(t *testing.T) {
 	}
 }
 
-// TestRefusedOptionsOfARealServer shows which of the server's own options a user may not set. A look at the golden file
-// tells whether one is refused by accident.
+// TestRefusedOptionsOfARealServer lists the server's options that a user may not set. Review the golden file to find
+// any that is refused by accident.
 func TestRefusedOptionsOfARealServer(t *testing.T) {
 	_, table, found := strings.Cut(help(t), "---- ---")
 	if !found {
@@ -158,7 +158,7 @@ func TestRefusedOptionsOfARealServer(t *testing.T) {
 	expectGolden(t, "testdata/refused-9.7.txt", got.String())
 }
 
-// Advice on misspelt parameters goes by this list.
+// The warnings about misspelled parameters rely on this list.
 func TestARealServerHasTheOptionsThatAreListed(t *testing.T) {
 	var got strings.Builder
 	for _, m := range regexp.MustCompile(`(?m)^  (?:-., )?--([a-z][a-z0-9-]+)`).FindAllStringSubmatch(help(t), -1) {
@@ -167,7 +167,7 @@ func TestARealServerHasTheOptionsThatAreListed(t *testing.T) {
 	expectGolden(t, "options-9.7.txt", got.String())
 }
 
-// help is what a real server says of its options. What is held against it is of 9.7.
+// help returns a real server's help text. The data that it is compared with is from 9.7.
 func help(t *testing.T) string {
 	t.Helper()
 	s := newRealServer(t, semiSync)
@@ -207,7 +207,7 @@ func TestARealServerReadsSizesAsWeDo(t *testing.T) {
 			t.Errorf("%s: the server says %v, and we refuse it: %t", text, err, refused)
 		}
 		_, want := mycnf.Size(parameters, "max_heap_table_size")
-		want = max(want, 16384) // the least that there is
+		want = max(want, 16384) // the server's minimum
 		if read := regexp.MustCompile(`(?m)^max-heap-table-size +(\d+)$`).FindStringSubmatch(string(out)); read == nil || read[1] != fmt.Sprint(want) {
 			t.Errorf("%s: the server reads %q, we %d", text, read, want)
 		}
@@ -241,7 +241,7 @@ func TestARealServerStartsReadOnlyWhateverWasPersisted(t *testing.T) {
 	}
 }
 
-// onlyInnoDB sees that clients can make tables of no engine of this server but InnoDB.
+// onlyInnoDB checks that clients can create only InnoDB tables.
 func (s *realServer) onlyInnoDB(t *testing.T) {
 	t.Helper()
 	s.query(t, "CREATE DATABASE IF NOT EXISTS engines")
@@ -254,7 +254,7 @@ func (s *realServer) onlyInnoDB(t *testing.T) {
 		if _, err := s.ask(t.Context(), "SET sql_mode = NO_ENGINE_SUBSTITUTION; CREATE TABLE engines.t (i INT NOT NULL) ENGINE="+engine); !errors.As(err, &refused) || refused.Number != 3161 {
 			t.Errorf("%s: %v, want it to be disabled", engine, err)
 		}
-		// Dumps are loaded in such a mode.
+		// Dumps are loaded with such an sql_mode.
 		s.query(t, "SET sql_mode = ''; DROP TABLE IF EXISTS engines.t; CREATE TABLE engines.t (i INT NOT NULL) ENGINE="+engine)
 		if got := s.query(t, "SELECT engine FROM information_schema.tables WHERE table_schema = 'engines'"); got != "InnoDB" {
 			t.Errorf("%s: without NO_ENGINE_SUBSTITUTION the table is of the engine %q", engine, got)
@@ -279,7 +279,7 @@ var small = []string{
 	"--performance-schema-accounts-size=10", "--performance-schema-users-size=10", "--performance-schema-hosts-size=10", "--innodb-log-buffer-size=1M",
 }
 
-// start returns when the server answers. The options win over those in the file.
+// start returns when the server responds. The options override the file.
 func (s *realServer) start(t *testing.T, options ...string) *running {
 	t.Helper()
 	cmd, stderr := s.mysqld(t, slices.Concat(small, options)...)
@@ -337,12 +337,12 @@ func (r *running) stop(t *testing.T) {
 	}
 }
 
-// initialise makes an empty server. No plugins are loaded meanwhile, so their options are not known.
+// initialise creates an empty data directory.
 func (s *realServer) initialise(t *testing.T) {
 	t.Helper()
 	cmd, stderr := s.mysqld(t, "--initialize-insecure", "--loose-innodb-redo-log-capacity=32M", "--skip-log-bin", "--performance-schema=OFF",
 		"--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-flush-log-at-trx-commit=0")
-	// It loads no plugins while it initialises, and so does not know their options.
+	// The server loads no plugins while it initializes, so it does not know their options.
 	loose := strings.ReplaceAll(render(t, s.in), "\nrpl_semi_sync_", "\nloose_rpl_semi_sync_")
 	if err := os.WriteFile(s.dir+"/my.cnf", []byte(loose), 0o600); err != nil {
 		t.Fatal(err)
@@ -356,7 +356,7 @@ func (s *realServer) initialise(t *testing.T) {
 func (s *realServer) connect() (*sql.DB, error) {
 	c := driver.NewConfig()
 	c.Net, c.Addr, c.User, c.MultiStatements, c.Logger = "unix", s.in.SocketPath, "root", true, &driver.NopLogger{}
-	c.ReadTimeout = 3 * time.Minute // a commit that nobody acknowledges would wait for ever
+	c.ReadTimeout = 3 * time.Minute // an unacknowledged commit would wait forever
 	connector, err := driver.NewConnector(c)
 	if err != nil {
 		return nil, fmt.Errorf("connecting to %s: %w", s.in.SocketPath, err)
@@ -364,7 +364,7 @@ func (s *realServer) connect() (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
-// query carries out statements and returns what they answer, a line for each row.
+// query runs statements and returns their result, one line per row.
 func (s *realServer) query(t *testing.T, statements string) string {
 	t.Helper()
 	lines, err := s.ask(t.Context(), statements)

@@ -9,14 +9,14 @@ import (
 // maxLine is the longest line, in bytes, that all supported servers read in one piece.
 const maxLine = 4000
 
-// maxKey is above the length, in bytes, of any option's name. It bounds the work that a name can make.
+// maxKey exceeds the length in bytes of any option name. It bounds the work that a name can cause.
 const maxKey = 200
 
 // prefixes are what the server strips from an option's name, in underscores.
 var prefixes = []string{"loose_", "skip_", "disable_", "enable_", "maximum_", "plugin_", "autoset_"}
 
-// spellings returns what the server may understand by an option's name: the name itself and what is left of it after
-// each prefix. All are in lower case, with underscores and today's words for source and replica.
+// spellings returns every option that the server may understand by a name: the name itself, and what remains after each
+// prefix. All are in lower case, with underscores and the words source and replica.
 func spellings(key string) []string {
 	names := readings(key)
 	for i, name := range names {
@@ -66,13 +66,13 @@ func isKey(key string) bool {
 	return key != ""
 }
 
-// badText reports whether text cannot stand in an option file.
+// badText reports whether text cannot be written to an option file.
 func badText(text string) bool {
 	return !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl)
 }
 
-// line returns an option with its value, quoted unless it is plain. Between double quotes the server reads a backslash
-// as the start of an escape and everything else, #, ; and blanks included, as it stands.
+// line returns an option with its value, quoted unless it is plain. Between double quotes a backslash starts an escape,
+// and the server reads everything else literally, including #, ; and blanks.
 func line(key, value string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_-./,:*+@%", r)

@@ -9,8 +9,8 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// read is an option file reader as the servers have it: comments are cut outside of quotes, blanks trimmed, one pair of
-// quotes removed, then escapes replaced. It returns what mysqld's own section ends up with, the last line winning.
+// read parses an option file as the servers do: it cuts comments outside quotes, trims blanks, removes one pair of
+// quotes, then replaces escapes. It returns the effective options of mysqld's section; the last line wins.
 func read(t rapid.TB, text string) map[string]string {
 	t.Helper()
 	options, section := map[string]string{}, ""
@@ -72,7 +72,7 @@ func unescape(value string) string {
 	return out.String()
 }
 
-// nasty draws values that try to get out of their line.
+// nasty generates values that try to escape from their line.
 func nasty() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.StringOf(rapid.SampledFrom([]rune(`a "'\#;=[]!\nsé `))),

@@ -28,8 +28,8 @@ type section struct {
 	settings []setting
 }
 
-// Render returns the option file. The same input always gives the same text. Settings that [Target.Check] refuses are an
-// error here as well, in case nobody has asked before; so is an input that makes no sense.
+// Render returns the option file. The same input always gives the same text. It returns an error for an invalid input,
+// and for settings that [Target.Check] refuses, in case the caller has not checked them.
 func Render(in Input) (string, error) {
 	if err := in.validate(); err != nil {
 		return "", fmt.Errorf("rendering my.cnf: %w", err)
@@ -48,7 +48,7 @@ func Render(in Input) (string, error) {
 	write(&b, section{"Defaults of spec.mysql.tuning. Parameters override them.", in.tuning()})
 	write(&b, section{parametersComment, settings(in.Parameters, nil)})
 	for _, name := range slices.Sorted(maps.Keys(in.AdditionalFiles)) {
-		// Each file starts in the server's section, whatever the one before ended with.
+		// Each file starts in the server's section, whichever section the previous file ended in.
 		fmt.Fprintf(&b, fileHeading+"%s.\n[mysqld]\n%s\n", strings.TrimSpace(name), strings.TrimSpace(in.AdditionalFiles[name]))
 	}
 	b.WriteString(managedHeading + "[mysqld]\n")
@@ -59,8 +59,8 @@ func Render(in Input) (string, error) {
 	return b.String(), nil
 }
 
-// Fit is the input without the user's settings that Render refuses. It is for a server that has data, where a later version
-// refuses what an earlier one took: to run without a setting is better than not to run.
+// Fit returns the input without the user's settings that Render refuses. It is for a server with data when a later
+// version refuses what an earlier one accepted: running without a setting is better than not running.
 func (in Input) Fit() Input {
 	t := in.target()
 	parameters, files := map[string]string{}, map[string]string{}
@@ -108,7 +108,7 @@ func write(b *strings.Builder, s section) {
 	}
 }
 
-// defaults are left out where the user sets the same option, in whatever spelling.
+// defaults returns the default settings, except those that the user sets in any spelling.
 func (in Input) defaults() []setting {
 	set := map[string]bool{}
 	for key := range in.Parameters {
@@ -122,7 +122,8 @@ func (in Input) defaults() []setting {
 	}
 	add := func(key string, value uint64) { say(key, strconv.FormatUint(value, 10)) }
 	own := in.Server.Dialect().Options
-	// An explicit size would disable innodb_dedicated_server, and parts fit only the size they were derived with.
+	// An explicit size would disable innodb_dedicated_server, and the number of instances only suits the size that it
+	// was derived for.
 	if !set["innodb_buffer_pool_size"] && !set["innodb_dedicated_server"] {
 		size, instances := bufferPool(in.MemoryLimitBytes, own.BaseMemory)
 		add("innodb_buffer_pool_size", size)
@@ -198,9 +199,9 @@ func (in Input) replication() []setting {
 	return out
 }
 
-// semiSync loads both plugins in any case, so that semi-synchronous replication can be switched on in a server that
-// runs: a plugin that is not loaded would need a restart of each server, and until then no replica could acknowledge and
-// no primary wait. With both sides off they do nothing.
+// semiSync always loads both plugins, so that semi-sync can be enabled on a running server. Otherwise every server
+// would need a restart, and until then no replica could acknowledge and no primary could wait. With both sides off, the
+// plugins do nothing.
 func (in Input) semiSync() []setting {
 	names := in.Server.SemiSync
 	out := []setting{

@@ -15,7 +15,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// healthy is a complete input for the given version; changes make it what a test needs.
+// healthy returns a complete input for a version, modified by changes.
 func healthy(t testing.TB, version string, changes ...func(*mycnf.Input)) mycnf.Input {
 	t.Helper()
 	server, err := flavor.Detect(version)
@@ -164,7 +164,7 @@ func TestDefaultsGiveWayToTheUser(t *testing.T) {
 	}
 }
 
-// A server that has data starts without what is refused, and not without what its data were initialised with.
+// A server with data starts without the refused settings, but keeps those that its data was initialized with.
 func TestWhatIsLeftOutIsNothingThatTheDataNeed(t *testing.T) {
 	in := healthy(t, "9.7.4", func(in *mycnf.Input) {
 		in.Parameters = map[string]string{"innodb_data_file_path": "ibdata1:1G:autoextend", "transaction_read_only": "ON"}

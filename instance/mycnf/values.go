@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// valueRule is what the value of an option has to be.
+// valueRule constrains the value of an option.
 type valueRule struct {
-	name           string // as spellings returns it; an asterisk before it stands for all options that end like this
+	name           string // as spellings returns it; a leading asterisk matches any prefix
 	good           func(value string) bool
 	reason, remedy string
 }
 
-// about tells whether the rule is about any of the ways to read a key.
+// about reports whether the rule covers any interpretation of a key.
 func (r valueRule) about(spellings []string) bool {
 	end, family := strings.CutPrefix(r.name, "*")
 	return slices.ContainsFunc(spellings, func(name string) bool { return name == end || family && strings.HasSuffix(name, end) })
 }
 
 var valueRules = []valueRule{
-	// With none of them the server starts, without TLS.
+	// Without a valid version, the server starts without TLS.
 	{"tls_version", regexp.MustCompile(`(?i)^ *TLSv1\.[23]( *, *TLSv1\.[23])* *$`).MatchString, "replication requires TLS", "use TLSv1.2, TLSv1.3 or both, separated by a comma"},
 	{"tls_ciphersuites", func(v string) bool { return strings.TrimSpace(v) != "" }, "replication requires TLS, and an empty list disables every TLS 1.3 cipher suite", "remove it or list at least one cipher suite"},
 	{refusedEngines, func(v string) bool { return lists(v, notCloned...) }, "CLONE copies only InnoDB data, so tables of other engines would be empty on new replicas", "keep " + strings.Join(notCloned, ", ") + " in the list"},
@@ -49,7 +49,7 @@ func atLeast(least uint64) func(value string) bool {
 	return func(v string) bool { n, is := size(strings.TrimSpace(v)); return is && n >= least }
 }
 
-// isSize: with -1 the server chooses some sizes itself.
+// isSize also accepts -1, with which the server chooses some sizes itself.
 func isSize(v string) bool {
 	v = strings.TrimSpace(v)
 	_, is := size(v)
@@ -58,13 +58,13 @@ func isSize(v string) bool {
 
 func isInnoDB(v string) bool { return strings.EqualFold(strings.TrimSpace(v), "InnoDB") }
 
-// refusedEngines is the option that lists the engines of which no table can be made.
+// refusedEngines is the option that lists the engines in which no table can be created.
 const refusedEngines = "disabled_storage_engines"
 
-// notCloned are the engines that keep data which the clone plugin leaves out: it copies InnoDB's alone.
+// notCloned lists the engines whose data the clone plugin omits. It copies only InnoDB data.
 var notCloned = []string{"MyISAM", "ARCHIVE", "CSV"}
 
-// lists tells that a list with commas has all of these, in whatever case.
+// lists reports whether a comma-separated list contains all of these, in any case.
 func lists(value string, all ...string) bool {
 	there := strings.Split(strings.ToLower(strings.ReplaceAll(value, " ", "")), ",")
 	return !slices.ContainsFunc(all, func(one string) bool { return !slices.Contains(there, strings.ToLower(one)) })

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// optionTable is a row of testdata/options.txt by option, and the columns' place by series.
+// optionTable returns the rows of testdata/options.txt by option, and the series of each column.
 func optionTable(t *testing.T) (rows map[string][]string, series []string) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/options.txt")
@@ -34,8 +34,8 @@ func optionTable(t *testing.T) (rows map[string][]string, series []string) {
 	return rows, series
 }
 
-// A server does not start with an option that it does not know. Of each series, the first and the last version that may be
-// met are tried with each part of the file.
+// A server does not start with an unknown option. Each part of the file is checked for the first and the last supported
+// version of each series.
 func TestNoSeriesGetsAnOptionThatItsServersDoNotKnow(t *testing.T) {
 	rows, series := optionTable(t)
 	versions := map[string][]string{"8.0.26": {"8.0.26", "8.0.45"}, "8.4": {"8.4.0", "8.4.9-9"}, "9.7": {"9.7.0", "9.7.4"}}
@@ -82,7 +82,7 @@ func TestARealServerKnowsTheOptionsThatTheTableSaysItDoes(t *testing.T) {
 	}
 	for option, row := range rows {
 		cmd, stderr := s.mysqld(t, "--validate-config", "--"+option+"=0")
-		_ = cmd.Run() // of the value there may be something to say
+		_ = cmd.Run() // the server may reject the value, which does not matter
 		unknown := strings.Contains(stderr.String(), "unknown variable '"+option+"=0'")
 		if unknown != (row[column] == "no") {
 			t.Errorf("%s: the table says %s\n%s", option, row[column], stderr)

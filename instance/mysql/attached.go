@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// ReplicaHosts are the host names by which the servers that read this one's binary log have introduced
-// themselves; a server that names none is left out.
+// ReplicaHosts returns the report_host of each connected replica. Replicas that report none are omitted.
 func (s *Server) ReplicaHosts(ctx context.Context) ([]string, error) {
 	rows, err := s.reader.QueryContext(ctx, s.d.Replication.ShowReplicas)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// BenchmarkHeartbeat is one beat, as there is one each second: the primary's stamp, acknowledged by a replica, and what that has applied
-// read there. It needs a real server: CNMSQL_MYSQL_ROOT=$(e2e/lab/lab mysql-root) make bench.
+// BenchmarkHeartbeat measures the work of one second: the primary's heartbeat write, its acknowledgement, and reading
+// it on the replica. It needs a real server: CNMSQL_MYSQL_ROOT=$(e2e/lab/lab mysql-root) make bench.
 func BenchmarkHeartbeat(b *testing.B) {
 	p := newPair(b)
 	p.semiSync(b)
@@ -19,7 +19,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	}, p.a, p.b)
 }
 
-// BenchmarkRead is what a manager does before each step of a change of primary. It needs a real server.
+// BenchmarkRead measures the read that precedes each step of a change of primary. It needs a real server.
 func BenchmarkRead(b *testing.B) {
 	p := newPair(b)
 	p.semiSync(b)

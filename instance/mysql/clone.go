@@ -15,9 +15,9 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// Clone replaces all data of this server by those of the source, and waits for that as long as ctx lets it.
-// Without an error the server has begun to end itself, to be started again; only then CloneStatus tells
-// whether the clone is complete. With an error the data may be gone.
+// Clone replaces all data of this server with the source's, and waits until that finishes or ctx ends. On success the
+// server is shutting down to be restarted. Only after the restart does CloneStatus show whether the clone is complete.
+// After an error the data may be gone.
 func (s *Server) Clone(ctx context.Context, source Source) error {
 	if len(source.Password) > flavor.MaxReplicationPassword {
 		return fmt.Errorf("cloning: the password of %s has more than %d bytes", source.User, flavor.MaxReplicationPassword)
@@ -43,22 +43,22 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(s.d, err))
 }
 
-// hungUp tells whether the connection ended under the statement.
+// hungUp reports whether the connection was lost during the statement.
 func hungUp(err error) bool {
 	return errors.Is(err, driver.ErrInvalidConn) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// CloneStatus is how the last clone into this server ended.
+// CloneStatus is the outcome of the last clone into this server.
 type CloneStatus struct {
-	// Completed tells that all data are there and in use.
+	// Completed is true if all data was copied and is in use.
 	Completed bool
-	// State is the server's word, Errno and Message why it failed.
+	// State is as the server reports it. Errno and Message describe a failure.
 	State   string
 	Errno   int
 	Message string
 }
 
-// CloneStatus reads how the last clone into this server ended; false when there was none.
+// CloneStatus returns the outcome of the last clone into this server, or false if there was none.
 func (s *Server) CloneStatus(ctx context.Context) (CloneStatus, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -76,11 +76,11 @@ func (s *Server) CloneStatus(ctx context.Context) (CloneStatus, bool, error) {
 
 // CloneProgress is how much of a clone is copied.
 type CloneProgress struct {
-	Percent int32 // of what is estimated, 0 to 100
+	Percent int32 // of the estimated size, 0 to 100
 	Bytes   int64
 }
 
-// CloneProgress reads how much of a clone is copied; false when none was begun.
+// CloneProgress returns the progress of a clone, or false if none was started.
 func (s *Server) CloneProgress(ctx context.Context) (CloneProgress, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -95,7 +95,7 @@ func (s *Server) CloneProgress(ctx context.Context) (CloneProgress, bool, error)
 	return CloneProgress{Percent: int32(100 * data / estimate), Bytes: data}, true, nil
 }
 
-// CloneDropped tells whether a clone that failed had begun to drop this server's data: then they are worthless.
+// CloneDropped reports whether a failed clone had started to drop this server's data, which is then unusable.
 func (s *Server) CloneDropped(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()

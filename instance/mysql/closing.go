@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// closing is one SET GLOBAL super_read_only = ON under way, on a connection of its own. The statement waits
-// for the locks of statements and commits that are under way, and keeps new ones out while it waits.
+// closing is a SET GLOBAL super_read_only = ON in flight on its own connection. The statement waits for the locks of
+// running statements and commits, and blocks new ones meanwhile.
 type closing struct {
 	s    *Server
 	conn *sql.Conn
 	id   uint64
 	stop context.CancelFunc
 	done chan struct{}
-	err  error // once done
+	err  error // valid once done is closed
 }
 
 func (s *Server) startClosing(ctx context.Context) (*closing, error) {
-	// An opening that was allowed before it became forbidden has to be over, or it would come last.
+	// Wait for an OpenWrites that passed MayOpen before writes were forbidden. Otherwise it could run last.
 	s.opening.Lock()
 	s.opening.Unlock() //nolint:staticcheck // the wait is the purpose
 	if err := s.ordered.killUnanswered(ctx); err != nil {
@@ -30,7 +30,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 		return nil, fmt.Errorf("making the server read-only: %w", err)
 	}
 	c := &closing{s: s, conn: conn, id: id, done: make(chan struct{})}
-	// Not ended by ctx: the driver would hang up and leave the statement waiting in the server.
+	// Ignore the cancellation of ctx: the driver would disconnect and leave the statement waiting in the server.
 	background, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c.stop = stop
 	go func() {
@@ -40,7 +40,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	return c, nil
 }
 
-// finished tells whether the statement has returned.
+// finished reports whether the statement has returned.
 func (c *closing) finished() bool {
 	select {
 	case <-c.done:
@@ -63,8 +63,7 @@ func (c *closing) await(ctx context.Context) error {
 	return nil
 }
 
-// end takes the statement back if it still waits, so that it does not close a server later that was opened
-// again in the meantime.
+// end kills the statement if it still waits. Otherwise it could take effect after the server was made writable again.
 func (c *closing) end() {
 	if !c.finished() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.s.o.Timeout)

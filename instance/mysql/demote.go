@@ -13,34 +13,32 @@ import (
 
 // DemoteOptions bound the parts of a step-down.
 type DemoteOptions struct {
-	// DrainAfter is how long client transactions that keep the server from becoming read-only may take to
-	// finish by themselves before their connections are killed. It is cut short by a lock cycle; see drain.
+	// DrainAfter is how long client transactions that block the switch to read-only may run before their connections
+	// are killed. A lock cycle cuts it short; see drain.
 	DrainAfter time.Duration
-	// Admit lets clients begin sessions again once theirs have ended: to read, where nobody else is going to take
-	// their writes.
+	// Admit lets clients reconnect after their sessions are killed. They can then read while no other instance is going
+	// to take their writes.
 	Admit bool
 }
 
-// Demote makes a writable server read-only, in the one order in which no client is told of a commit that
-// the replicas do not have:
+// Demote makes a writable server read-only. Only this order ensures that no client sees a commit succeed that the
+// replicas lack:
 //
-//  1. SET GLOBAL super_read_only = ON is sent. From when it waits for its locks, no new statement begins to
-//     write.
-//  2. When it has succeeded, or after DrainAfter, clients are refused, and their connections are killed until
-//     every one that was there before is gone or shut. A commit that waits for acknowledgements is not ended
-//     by that, but nobody can be answered any more.
-//  3. Only then, if commits still wait for acknowledgements, the source side of semi-synchronous replication
-//     is switched off, which lets them go. Earlier it would have answered clients that their unacknowledged
-//     commits succeeded.
-//  4. When the statement has returned, read-only is read back.
+//  1. Send SET GLOBAL super_read_only = ON. Once it waits for its locks, no new statement starts to write.
+//  2. When it has succeeded, or after DrainAfter, refuse clients and kill their connections until every earlier one
+//     is gone or shut down. That does not abort a commit that waits for acknowledgements, but no result can reach
+//     its client.
+//  3. Only then, if commits still wait for acknowledgements, disable the semi-sync source to release them. Any
+//     earlier, their clients would have seen unacknowledged commits succeed.
+//  4. When the statement has returned, verify that the server is read-only.
 //
-// Where a kill ends the wait for an acknowledgement, steps 2 and 3 would be unsafe: see withoutReleasing.
+// On a flavor where a kill ends the wait for an acknowledgement, steps 2 and 3 would be unsafe; see withoutReleasing.
 //
-// Anything else than a confirmed read-only server is an error; the statement is then taken back, and before it what
-// step 3 did. Repeated on a read-only server it only ends the clients' sessions.
+// Any result other than a confirmed read-only server is an error. Demote then undoes step 3 and afterwards kills the
+// statement. On a server that is already read-only, it only kills the client sessions.
 //
-// Clients stay refused until OpenWrites or AdmitClients: a client that is still led here connects anew
-// elsewhere a moment later, instead of keeping a session with a server that will not take its writes.
+// Clients are refused until OpenWrites or AdmitClients. A client that is still routed here then soon reconnects
+// elsewhere, instead of keeping a session on a server that refuses its writes.
 func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -63,7 +61,8 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	released, err := c.endClients(ctx)
 	if err != nil {
 		if released {
-			// Before the closing is taken back: whoever waited behind it would commit without an acknowledgement.
+			// Do this before the statement is killed, or the sessions queued behind it would commit without an
+			// acknowledgement.
 			again, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.o.Timeout)
 			defer cancel()
 			err = errors.Join(err, c.awaitAcknowledgements(again, true))
@@ -73,10 +72,10 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	return s.confirmReadOnly(ctx)
 }
 
-// endClients returns when the closing has succeeded and no client can be answered that was connected before. It tells
-// whether the wait for acknowledgements was ended for that.
+// endClients returns when the switch to read-only has succeeded and no result can reach a client that connected before
+// it. released is true if that required ending the wait for acknowledgements.
 func (c *closing) endClients(ctx context.Context) (released bool, err error) {
-	var upTo uint64 // sessions begun later met the closed door
+	var upTo uint64 // later sessions are already blocked from writing
 	for {
 		closed := c.finished()
 		if closed && c.err != nil {
@@ -110,7 +109,7 @@ func (c *closing) endClients(ctx context.Context) (released bool, err error) {
 	}
 }
 
-// waits tells whether the statement was seen to wait for its locks.
+// waits reports whether the process list shows the statement waiting for its locks.
 func (c *closing) waits(list []processlist.Session) bool {
 	for _, other := range list {
 		if other.ID == c.id {
@@ -133,8 +132,8 @@ func (c *closing) pause(ctx context.Context) error {
 	return nil
 }
 
-// releaseWaiters ends the wait for acknowledgements, if somebody waits. The caller made sure that no client
-// can be answered.
+// releaseWaiters ends the wait for acknowledgements if any commit is waiting. The caller must have ensured that no
+// result can reach a client.
 func (c *closing) releaseWaiters(ctx context.Context) (bool, error) {
 	m, err := c.s.Read(ctx)
 	if err != nil {
@@ -144,10 +143,10 @@ func (c *closing) releaseWaiters(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	c.s.o.Log.Info("all clients are disconnected; releasing commits that are waiting for a semi-sync acknowledgement", "waiting", m.SemiSync.Waiting)
-	return true, c.awaitAcknowledgements(ctx, false) // with an error, too, it may have happened
+	return true, c.awaitAcknowledgements(ctx, false) // the statement may have taken effect despite an error
 }
 
-// awaitAcknowledgements lets commits wait for acknowledgements, or ends that.
+// awaitAcknowledgements enables or disables the semi-sync source.
 func (c *closing) awaitAcknowledgements(ctx context.Context, wait bool) error {
 	server, err := c.s.detect(ctx)
 	if err != nil {

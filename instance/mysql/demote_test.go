@@ -17,7 +17,7 @@ import (
 
 var demoteNow = mysql.DemoteOptions{DrainAfter: 0}
 
-// unacknowledged is a writable primary whose commits wait for an acknowledgement that nobody gives.
+// unacknowledged starts a writable primary whose commits wait for an acknowledgement that never comes.
 func unacknowledged(t *testing.T) *mysqltest.Server {
 	t.Helper()
 	s := mysqltest.Start(t, "alone", mysqltest.Options{})
@@ -36,7 +36,7 @@ func client(t *testing.T, s *mysqltest.Server) *sql.Conn {
 	return c
 }
 
-// later runs statements and yields the error of the last one.
+// later runs statements in the background and yields the error of the last one.
 func later(c *sql.Conn, statements ...string) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -57,13 +57,13 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 	g := gomega.NewWithT(t)
 	s := unacknowledged(t)
 	ctx := t.Context()
-	// Only the first of a group waits for the acknowledgement, the others wait for the first.
+	// Only the leader of a commit group waits for the acknowledgement. The others wait for the leader.
 	committing := func() string {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE INFO IS NOT NULL AND ID <> CONNECTION_ID() AND USER IN ('client', 'cnmsql_control')")
 	}
 
-	// A commit in the middle of its wait, one by a transaction of several statements, the manager's own
-	// writer among the waiters, a transaction that is open, a lock that a statement waits for.
+	// Set up a waiting autocommit, a waiting multi-statement transaction, the manager's own waiting writer, an open
+	// transaction, and a statement that waits for a lock.
 	waiter := later(client(t, s), "INSERT INTO app.t VALUES (1, 1)")
 	long := later(client(t, s), "BEGIN", "INSERT INTO app.t VALUES (2, 1)", "COMMIT")
 	stamp := make(chan error, 1)
@@ -76,7 +76,7 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 	idle := client(t, s)
 	must(t, <-later(idle, "DO 1"))
 
-	// Somebody who keeps coming back.
+	// A client that keeps reconnecting.
 	var answered atomic.Int64
 	stop := make(chan struct{})
 	pest := make(chan struct{})
@@ -116,7 +116,7 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 			t.Errorf("%s was not answered at all", name)
 		}
 	}
-	must(t, <-stamp) // nobody outside hears that
+	must(t, <-stamp) // no client sees this result
 	for name, c := range map[string]*sql.Conn{"the open transaction": open, "the idle client": idle} {
 		if _, err := c.ExecContext(ctx, "COMMIT"); err == nil {
 			t.Errorf("%s still has its connection", name)
@@ -127,8 +127,8 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 	if n := answered.Load(); n > 0 {
 		t.Errorf("%d writes were answered OK while the server stepped down", n)
 	}
-	// What was committed without an answer is there: it is the handoff.
-	// So may be the blocked statement: the end of the open transaction lets it go, and its own comes a moment later.
+	// Commits whose clients got no result exist, and are part of the handoff. So may the blocked statement be: killing
+	// the open transaction unblocks it just before it is killed itself.
 	if rows := s.Query(t, "SELECT GROUP_CONCAT(id ORDER BY id) FROM app.t WHERE id < 100"); rows != "1,2,3" && rows != "1,2,3,4" {
 		t.Errorf("rows %s", rows)
 	}
@@ -151,11 +151,11 @@ func TestAPrimaryWithoutWorkStepsDownAtOnceAndEndsItsClients(t *testing.T) {
 	if err := s.Client(t, "client", "x").PingContext(t.Context()); err == nil || !strings.Contains(err.Error(), refused) {
 		t.Errorf("a client that comes back meets: %v, want error %s", err, refused)
 	}
-	// The source side stays on when nobody waited: that is for the next step.
+	// If no commit was waiting, the source side stays enabled. A later step disables it.
 	if !read(t, s).SemiSync.SourceEnabled {
 		t.Error("semi-sync was switched off for nothing")
 	}
-	must(t, s.SQL.Demote(t.Context(), demoteNow)) // again
+	must(t, s.SQL.Demote(t.Context(), demoteNow)) // idempotent
 	if !read(t, s).Offline {
 		t.Error("clients are let in")
 	}
@@ -180,7 +180,7 @@ func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE = 'User sleep'")
 	}).WithTimeout(patience).Should(gomega.Equal("1"))
 	must(t, s.SQL.Demote(t.Context(), mysql.DemoteOptions{DrainAfter: 20 * time.Second}))
-	// Its client may be sent away after the commit and before the answer.
+	// Its client may be disconnected between the commit and the response.
 	<-slow
 	if n := s.Query(t, "SELECT COUNT(*) FROM app.t"); n != "1" {
 		t.Errorf("%s rows: the transaction was ended", n)
@@ -194,7 +194,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	ctx := t.Context()
 	waiter := later(client(t, s), "INSERT INTO app.t VALUES (7, 1)")
 	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
-	// A session of the manager's own account is not killed, and holds what the statement waits for.
+	// A session of the control account is not killed, and holds the lock that the statement waits for.
 	holder := mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
 		return mysqltest.Accounts.Control.Password, nil
 	}})
@@ -211,7 +211,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("demoted: %v", err)
 	}
-	// A killed statement may need a moment to end. The holder goes on for longer than this.
+	// A killed statement may take a moment to end. The lock is held for longer than this timeout.
 	gomega.NewWithT(t).Eventually(func() string {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE 'Waiting for%lock'")
 	}).WithTimeout(2*time.Second).Should(gomega.Equal("0"), "statements that still wait for a lock")
@@ -219,7 +219,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	if m.ReadOnly || m.SuperReadOnly {
 		t.Errorf("the failed step-down took effect: %+v", m)
 	}
-	// It had let the waiting commit go. Those that come wait again.
+	// Demote had released the waiting commit. New commits wait again.
 	if err := <-waiter; err == nil {
 		t.Error("the waiting commit was answered OK")
 	}
@@ -246,7 +246,7 @@ func TestTheStepDownSucceedsWhereClientsUseAllConnections(t *testing.T) {
 		_, err := db.Conn(t.Context())
 		refused = err != nil
 	}
-	// The one connection that is kept for administrators is used as well, as soon as the refused one has left it.
+	// Also take the connection that is reserved for administrators, as soon as the refused client has freed it.
 	admin := s.DB(t)
 	var root *sql.Conn
 	gomega.NewWithT(t).Eventually(func() (err error) {

@@ -1,35 +1,29 @@
-// Package mysql talks to the server: it reads the facts and carries out one step
-// at a time. It is the only package that holds an *sql.DB.
+// Package mysql runs SQL on the server: it reads the facts and runs one step at a time. It is the only package that
+// holds an *sql.DB.
 //
 // Invariants:
 //
-//   - Every call has a bound in time: the caller's context, and never longer than
-//     Options.Timeout for a read.
-//   - The connection is the Unix socket, as the control account. Passwords are
-//     read anew for each connection and appear in no log line and no error.
-//   - No statement writes a transaction of its own on a replica: a test compares
-//     gtid_executed before and after every step.
-//   - What could not be read is an error, never an empty value.
-//   - A step may be repeated; done twice it changes nothing more.
-//   - Only Stamp and FillStamps write in the course of time, and what they write
-//     is in no GTID set that leaves this package. KeepEvents writes after a
-//     promotion, and after a scheduled event was enabled or disabled.
+//   - Every call is bounded by the caller's context. A read is also bounded by Options.Timeout.
+//   - Connections use the Unix socket and the control account. Passwords are reread for each connection, and appear
+//     in no log line or error.
+//   - No statement creates a transaction on a replica. A test compares gtid_executed before and after every step.
+//   - A value that cannot be read is an error, never an empty value.
+//   - Every step is idempotent.
+//   - Only Stamp and FillStamps write periodically, and their transactions are in no GTID set that this package
+//     returns. KeepEvents writes after a promotion, and after a scheduled event was enabled or disabled.
 //
-// The heartbeat is a stamp per second, and so a transaction that a primary which
-// is cut off may have written and nobody else has. Numbered as the server's own it
-// would make each such primary a diverged one, although it tells nothing but the
-// time. So stamps are numbered under a source of their own (gtid_next), on which
-// every primary counts on from what it has. Three things follow:
+// The heartbeat is one write a second, which identifiers call a stamp. A partitioned primary may therefore have
+// heartbeat transactions that no other server has. Under the server's own UUID they would make every such primary
+// diverged, although they record only the time. So they use a dedicated source UUID (gtid_next), and each primary
+// continues from the highest number that it has. This has three consequences:
 //
-//   - A former primary may have stamps that its successor lacks. The successor
-//     begins behind them (stampsAside), since the former one would not acknowledge
-//     what it has already, and fills the numbers between (FillStamps): then all
-//     have all of them, and nobody will ever ask for a stamp that has left the
-//     binary logs.
-//   - A row may differ until that server stamps again. It is logged as a statement
-//     that works on any row, and on none.
-//   - A commit of a stamp waits for acknowledgements like any other. A stamp that
-//     waits is a stall; one that fails tells that nobody can write.
+//   - A former primary may have heartbeat GTIDs that its successor lacks, and it would not acknowledge a GTID that it
+//     already has. The successor therefore skips ahead (stampsAside) and then fills the gap (FillStamps). After that
+//     all servers have the same heartbeat GTIDs, and no replica requests one that was purged from the binary logs.
+//   - A server's row may differ between replicas until that server writes it again. The write is logged as a
+//     statement that succeeds whatever the row holds, and if it is missing.
+//   - A heartbeat write waits for acknowledgements like any commit. If it waits, commits are stalled. If it fails, no
+//     client can write.
 //
 // Statements, column names and error numbers come from the tables of instance/flavor.
 package mysql

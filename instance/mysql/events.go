@@ -13,26 +13,27 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// event is a scheduled event, by its schema and its name.
+// event identifies a scheduled event by schema and name.
 type event [2]string
 
-// eventRecord is the row by which a new primary knows which scheduled events are disabled.
+// eventRecord is the row from which a new primary learns which scheduled events were disabled.
 type eventRecord struct {
 	exists bool
-	// here tells that it was written by this server as the primary.
+	// here is true if this server wrote the record as the primary.
 	here     bool
 	disabled []event
 }
 
-// KeepEvents makes the scheduled events run that ran on the former primary, and records which are disabled here, for the next
-// one. It is for a writable primary, now and then: where nothing is to be done, it reads a few rows and writes nothing.
+// KeepEvents enables the scheduled events that ran on the former primary, and records the disabled ones for the next
+// primary. Call it periodically on a writable primary. With nothing to do, it reads a few rows and writes nothing.
 //
-// A replica has every event disabled that it was sent, whether a person had disabled it or not. Which were, only the record tells:
-// without one nothing is enabled, and the log says so. It does not have what was disabled after the last call.
+// A replica disables every replicated event, whether or not the user had disabled it, so only the record distinguishes
+// the two. Without a record, KeepEvents enables nothing and logs that. The record misses events that were disabled
+// after the last call.
 //
-// An event that is enabled keeps all else but ORIGINATOR and LAST_ALTERED, and DATABASE_COLLATION where the database has another one
-// by now. Each takes a transaction. Like a stamp, that is not begun where it would wait for replicas that are not there, and ends
-// when the server is closed for writes.
+// Enabling an event changes only ORIGINATOR, LAST_ALTERED and, if the database's collation has changed,
+// DATABASE_COLLATION. Each event takes one transaction. Like a heartbeat write, it does not start while too few
+// semi-sync replicas are connected, and a step-down kills it.
 func (s *Server) KeepEvents(ctx context.Context) error {
 	store := eventStore{s}
 	all, disabled, replicated, err := store.events(ctx)
@@ -67,8 +68,8 @@ func (s *Server) KeepEvents(ctx context.Context) error {
 // eventStore reads and changes the scheduled events and their record.
 type eventStore struct{ s *Server }
 
-// events reads how many scheduled events there are, which of them are disabled, and which of those are so because they came from
-// a source.
+// events returns the number of scheduled events, the disabled ones, and those that are disabled because they were
+// replicated.
 func (k eventStore) events(ctx context.Context) (all int, disabled, replicated []event, err error) {
 	ctx, cancel := context.WithTimeout(ctx, k.s.o.Timeout)
 	defer cancel()
@@ -77,7 +78,7 @@ func (k eventStore) events(ctx context.Context) (all int, disabled, replicated [
 		return 0, nil, nil, err
 	}
 	defer rows.Close()
-	disabled = []event{} // not null in the record
+	disabled = []event{} // encodes as [] in the record, not as null
 	for ; rows.Next(); all++ {
 		var e event
 		var status string
@@ -99,7 +100,7 @@ func (k eventStore) eventRecord(ctx context.Context) (eventRecord, error) {
 	defer cancel()
 	var r eventRecord
 	var text string
-	// A query for a table that is not there would count as an error of the server, each time.
+	// Each query on a missing table would increase the server's error counters.
 	if err := k.s.reader.QueryRowContext(ctx, k.s.d.Events.FindRecord).Scan(&r.exists); err != nil || !r.exists {
 		return r, err
 	}
@@ -112,8 +113,8 @@ func (k eventStore) eventRecord(ctx context.Context) (eventRecord, error) {
 	return r, json.Unmarshal([]byte(text), &r.disabled)
 }
 
-// write lends a session for a transaction that may wait for acknowledgements, and that a step-down ends. Nobody else gets that
-// session.
+// write lends do a session for a transaction that may wait for acknowledgements. A step-down kills the session, and it
+// is never reused.
 func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error {
 	leave, err := s.acknowledgeable(ctx)
 	if err != nil {
@@ -133,8 +134,8 @@ func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error
 	return do(conn)
 }
 
-// enableEvents enables one after the other. One that the server does not know, although it has told of it, does not keep the
-// others from running.
+// enableEvents enables the events one by one. If the server listed an event but does not find it, the others are still
+// enabled.
 func (k eventStore) enableEvents(ctx context.Context, events []event) error {
 	var unknown error
 	for _, e := range events {
@@ -167,7 +168,7 @@ func (k eventStore) enableEvent(ctx context.Context, conn *sql.Conn, e event) er
 	return run(ctx, conn, k.s.d.Events.Session(client, collation), statement)
 }
 
-// recordEvents replaces the record, and makes its table when it is missing.
+// recordEvents replaces the record, and creates its table if that is missing.
 func (k eventStore) recordEvents(ctx context.Context, disabled []event) error {
 	text, err := json.Marshal(disabled)
 	if err != nil {

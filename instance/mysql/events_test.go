@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// TestScheduledEvents goes through what becomes of them when two servers take turns as the primary.
+// TestScheduledEvents follows the events while two servers take turns as the primary.
 func TestScheduledEvents(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
@@ -53,7 +53,7 @@ func keepEvents(t *testing.T, s *mysqltest.Server) {
 	}
 }
 
-// schedule is every scheduled event of a server with all that is known of it.
+// schedule returns all columns of every scheduled event of a server.
 func schedule(t *testing.T, s *mysqltest.Server) map[string]map[string]string {
 	t.Helper()
 	rows, err := s.DB(t).QueryContext(t.Context(), "SELECT * FROM information_schema.EVENTS")
@@ -92,7 +92,7 @@ func sameBut(t *testing.T, before, after map[string]map[string]string, except ..
 	}
 }
 
-// pass gives the role of one server to the other.
+// pass switches the primary role from one server to the other.
 func (p *pair) pass(t *testing.T, from, to *mysqltest.Server) {
 	t.Helper()
 	ctx := t.Context()
@@ -151,7 +151,7 @@ func eventsRunOnTheNewPrimary(t *testing.T, p *pair) {
 	}
 }
 
-// runsOn waits until the event that is due each second has run on a server once more.
+// runsOn waits until the once-a-second event has run again on a server.
 func (p *pair) runsOn(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
 	runs := func() string { return s.Query(t, "SELECT COUNT(*) FROM app.ran WHERE server = @@server_id") }
@@ -177,7 +177,7 @@ func eventsRunWhereTheyRanBefore(t *testing.T, p *pair) {
 	}
 }
 
-// The replica stays attached and does not answer.
+// The replica stays connected but does not acknowledge.
 func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
 	p.pass(t, p.a, p.b)
 	resume := p.a.Hang(t)
@@ -202,7 +202,7 @@ func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
 	}
 }
 
-// Data of before there was a record.
+// The data predates the record.
 func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
@@ -216,7 +216,7 @@ func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
 			t.Errorf("%s was enabled", name)
 		}
 	}
-	// From then on it is known.
+	// From now on there is a record.
 	p.b.Exec(t, "ALTER EVENT app.e ENABLE")
 	keepEvents(t, p.b)
 	p.pass(t, p.b, p.a)
@@ -226,7 +226,7 @@ func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
 	}
 }
 
-// A former primary, and a clone of one, have events enabled.
+// A former primary and its clones have enabled events.
 func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "scheduler that suspends itself")
 	t.Parallel()
@@ -240,12 +240,12 @@ func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
 			return p.a.Query(t, "SELECT COUNT(*) FROM performance_schema.threads WHERE NAME LIKE '%"+name+"%'")
 		}
 	}
-	// A run that the step-down cuts off has a line in the log of its own.
+	// A run that the step-down aborts would add a log line of its own.
 	p.a.Exec(t, "ALTER EVENT app.e ON SCHEDULE EVERY 1 SECOND STARTS CURRENT_TIMESTAMP + INTERVAL 10 SECOND")
 	p.Eventually(threads("event_worker")).WithTimeout(patience).Should(gomega.Equal("0"))
 	must(t, p.a.SQL.Demote(t.Context(), demoteNow))
 	before := all(t, p.a)
-	// Its scheduler ends with the first event that is due.
+	// The scheduler stops when the first event is due.
 	gone := func(when string) {
 		t.Helper()
 		p.Eventually(threads("event_scheduler")).WithTimeout(patience).Should(gomega.Equal("0"))

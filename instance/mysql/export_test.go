@@ -9,33 +9,33 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Age is beats.age of one source.
+// Age exposes facts.Beats for one source.
 type Age struct{ b facts.Beats }
 
-// Of is the age for a figure, a mark and a time.
+// Of returns the heartbeat age for the given readings.
 func (a *Age) Of(micros, mark string, now time.Time) (int64, error) {
 	return a.b.Age(micros, mark, now)
 }
 
-// Connections logs in with what present says, by with.
+// Connections exposes the login logic: present supplies the password, and with connects.
 func Connections(present func() (string, error), with func(string) (string, error)) func() (string, error) {
 	l := &login{}
 	return func() (string, error) { return connect(present, with, l) }
 }
 
-// Never is the figure for a time that has not come.
+// Never is the value for an event that has not happened.
 const Never = flavor.Never
 
-// Withheld is what becomes of an error.
+// Withheld exposes withheld.
 var Withheld = withheld
 
-// Globals reads the first row of the facts.
+// Globals parses the first row of the facts.
 func Globals(r map[string]string) (*protocol.MySQL, error) { return facts.Globals(flavor.Default(), r) }
 
-// Runs reads the state of a thread of a replica.
+// Runs parses the state of a replication thread.
 var Runs = facts.Runs
 
-// SemiSyncOf reads variables and status variables.
+// SemiSyncOf parses the semi-sync system and status variables.
 func SemiSyncOf(n flavor.SemiSync, variables, status map[string]string) (protocol.SemiSync, error) {
 	return facts.SemiSync(n, rowsOf(variables), rowsOf(status))
 }
@@ -48,5 +48,5 @@ func rowsOf(m map[string]string) []map[string]string {
 	return out
 }
 
-// InterruptConnecting is what is done beside a stop of the receiver.
+// InterruptConnecting exposes interruptConnecting, which runs while the receiver is being stopped.
 func (s *Server) InterruptConnecting(ctx context.Context) error { return s.interruptConnecting(ctx) }

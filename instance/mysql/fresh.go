@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// As is the same server as another account, with the session variables as the server has them.
+// As returns a Server that logs in as another account and keeps the server's default session variables.
 func (s *Server) As(user, password string) *Server {
 	return Open(Options{
 		Dialect:       s.d,
@@ -18,8 +18,8 @@ func (s *Server) As(user, password string) *Server {
 	})
 }
 
-// ForgetBinaryLogs deletes all binary logs and empties the executed set of a server that is new. It does
-// nothing when that set is empty.
+// ForgetBinaryLogs deletes all binary logs and clears the executed set of a new server. It does nothing if that set is
+// empty.
 func (s *Server) ForgetBinaryLogs(ctx context.Context) error {
 	m, err := s.Read(ctx)
 	if err != nil || m.Executed.IsEmpty() {
@@ -32,7 +32,7 @@ func (s *Server) ForgetBinaryLogs(ctx context.Context) error {
 	return s.short(ctx, "resetting the binary log", server.ResetBinaryLogs)
 }
 
-// PartialRevokes tells whether the server takes the name of a database in a GRANT literally, not as a pattern.
+// PartialRevokes reports whether the server treats a database name in a GRANT literally, not as a pattern.
 func (s *Server) PartialRevokes(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -43,7 +43,7 @@ func (s *Server) PartialRevokes(ctx context.Context) (bool, error) {
 	return on, nil
 }
 
-// SQLMode is the sql_mode of the session that the next statement gets.
+// SQLMode returns the sql_mode that the next statement runs with.
 func (s *Server) SQLMode(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()

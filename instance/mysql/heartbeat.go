@@ -16,38 +16,38 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Why a stamp is not written.
+// Reasons why a heartbeat is not written.
 var (
-	// ErrReadOnly: the server is read-only.
+	// ErrReadOnly means that the server is read-only.
 	ErrReadOnly = errors.New("the server is read-only")
-	// ErrUnacknowledged: commits would wait for replicas that are not attached.
+	// ErrUnacknowledged means that commits would wait for replicas that are not connected.
 	ErrUnacknowledged = errors.New("too few semi-sync replicas are connected to acknowledge a commit")
 )
 
-// A new primary leaves numbers out before its first stamp: others may have stamps that it lacks, those that its predecessor
-// wrote while it was cut off, and all that were written since a replica fell behind that then got the role. Who has a number
-// already would not acknowledge the stamp that gets it.
+// A new primary skips GTID numbers before its first heartbeat write, because other servers may have heartbeat GTIDs
+// that it lacks. Its predecessor may have written some while partitioned. If it was a lagging replica, it also lacks
+// all those written since it fell behind. A replica does not acknowledge a GTID that it already has.
 const (
-	// stampsAside is more than can be written between two renewals of the lease that a primary needs.
+	// stampsAside is more heartbeats than a primary can write between two renewals of its lease.
 	stampsAside = 64
-	// stampsFar bounds what is left out for a replica that fell behind: an hour of stamps.
+	// stampsFar limits the numbers that a lagging replica skips to an hour of heartbeats.
 	stampsFar = 7200
-	// shortestInterval is the least time between two stamps that a Cluster may ask for.
+	// shortestInterval is the shortest heartbeat interval that a Cluster may set.
 	shortestInterval = 500 * time.Millisecond
 )
 
-// heartbeat is what a Server knows of its stamps.
+// heartbeat is a Server's state for heartbeat writes.
 type heartbeat struct {
 	d *flavor.Dialect
-	// db is for the stamp under way, for the gap that is being filled, and for what else the manager writes on a primary.
+	// db serves the heartbeat write, gap filling, and the manager's other writes on a primary.
 	db *sql.DB
-	// turn is held while any of that is written and needs no acknowledgement, and while commits are made to need them.
+	// turn is held during such a write while semi-sync is off, and while semi-sync is being enabled.
 	turn *semaphore.Weighted
 
 	mu sync.Mutex
-	// sessions are the ids of those that write now.
+	// sessions holds the IDs of the sessions that are writing.
 	sessions map[uint64]bool
-	// seen are the stamps of every primary that this server had executed when it was last read.
+	// seen holds the heartbeat GTIDs, of any primary, that this server had executed at the last read.
 	seen gtid.Set
 	counted
 }
@@ -72,14 +72,14 @@ func openWriter(o Options, l *login) *sql.DB {
 	return open(writer, false, &login{}, d.Heartbeat.Session)
 }
 
-// counted is the last number that this process has given to a stamp, written or being written, in the generation reign; 0 when
-// there is none.
+// counted is the last GTID number that this process assigned to a heartbeat write, finished or not, and the generation
+// of that write. It is zero before the first.
 type counted struct {
 	written uint64
 	reign   int64
 }
 
-// split takes the stamps out of the sets that were read.
+// split removes the heartbeat GTIDs from the sets that were read.
 func (h *heartbeat) split(m *protocol.MySQL) {
 	seen := m.Executed.BySource(flavor.HeartbeatSource)
 	h.mu.Lock()
@@ -92,8 +92,9 @@ func (h *heartbeat) split(m *protocol.MySQL) {
 	}
 }
 
-// next takes the number of the next stamp in a generation. Within one it counts on: nobody else stamps. That a process of
-// before, or a server of before, has stamped in it, the rows tell. giveBack is for one that is not written.
+// next reserves the GTID number of the next heartbeat write. Within a generation the numbers are consecutive, because
+// no other server writes heartbeats. The table shows whether this server wrote in the generation before the manager or
+// mysqld restarted. Call giveBack if the write fails.
 func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, generation int64) (number uint64, giveBack func(), err error) {
 	number, before, goesOn := h.count(generation)
 	if !goesOn {
@@ -119,7 +120,8 @@ func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, gen
 	}, nil
 }
 
-// count takes the next number where this process has stamped in the generation; else it says only which would be next.
+// count reserves the next number if this process has written in the generation. Otherwise it returns that number
+// without reserving it.
 func (h *heartbeat) count(generation int64) (number uint64, before counted, goesOn bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -131,7 +133,7 @@ func (h *heartbeat) count(generation int64) (number uint64, before counted, goes
 	return number, before, goesOn
 }
 
-// aside is how many numbers are left out before the next stamp in a generation, by the stamps that there are.
+// aside returns how many GTID numbers to skip before the next heartbeat write, given the existing heartbeat rows.
 func aside(all []Stamp, server uint32, generation int64, now time.Time) uint64 {
 	var newest time.Time
 	for _, s := range all {
@@ -152,14 +154,14 @@ func aside(all []Stamp, server uint32, generation int64, now time.Time) uint64 {
 	return stampsAside + uint64(min(missed, stampsFar)) // #nosec G115 -- not negative
 }
 
-// writes tells whether a session is one that writes. Who closes the server for writes ends it like a client's.
+// writes reports whether a session is one of the manager's writers. A step-down kills those like client sessions.
 func (h *heartbeat) writes(session uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.sessions[session]
 }
 
-// begin is a connection whose session is known as one that writes, until end.
+// begin returns a connection whose session is registered as a writer until end is called.
 func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, end func(), err error) {
 	conn, err = h.db.Conn(ctx)
 	if err != nil {
@@ -179,7 +181,8 @@ func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, e
 		h.mu.Unlock()
 		_ = conn.Close()
 	}
-	// Whoever closes the server from now on ends this session. Was it closed before, an empty transaction would get through.
+	// Any step-down from now on kills this session. Check for an earlier one: read-only does not stop an empty
+	// transaction.
 	var text string
 	if err = conn.QueryRowContext(ctx, h.d.Writes.SuperReadOnly).Scan(&text); err == nil {
 		var readOnly bool
@@ -194,11 +197,12 @@ func (h *heartbeat) begin(ctx context.Context) (conn *sql.Conn, server uint32, e
 	return conn, server, end, nil
 }
 
-// Stamp writes the present time into the heartbeat table, as this server's row, and returns once the commit has been
-// acknowledged like any other, which may take as long as acknowledgements are waited for: ctx ends the waiting of the
-// caller only. Where it would wait for replicas that are not there it is not begun: a server is not cloned while a transaction
-// of it is between the binary log and its commit. The table is made when it is missing. generation is that in which this
-// server is the primary. One stamp at a time.
+// Stamp writes the current time to this server's row of the heartbeat table, and creates the table if it is missing.
+// generation is the one in which this server is the primary. Calls must not overlap.
+//
+// Stamp returns once the commit is acknowledged, which may take the full semi-sync timeout. Canceling ctx only stops
+// the caller's wait. Stamp does not start while too few replicas are connected, because a server cannot be cloned while
+// a transaction is in its binary log but not committed.
 func (s *Server) Stamp(ctx context.Context, generation int64) error {
 	if !s.d.Stamps {
 		return fmt.Errorf("writing the heartbeat on %s: %w", s.d.Name, errors.ErrUnsupported)
@@ -239,8 +243,8 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 	return nil
 }
 
-// acknowledgeable is an error where a commit would wait for replicas that are not attached. Where no commit waits, none
-// begins to before leave is called.
+// acknowledgeable returns an error if a commit would wait for replicas that are not connected. If semi-sync is off, it
+// stays off until leave is called.
 func (s *Server) acknowledgeable(ctx context.Context) (leave func(), err error) {
 	leave, err = s.heartbeat.alone(ctx)
 	if err != nil {
@@ -255,14 +259,14 @@ func (s *Server) acknowledgeable(ctx context.Context) (leave func(), err error) 
 		return nil, err
 	}
 	if m.SemiSync.SourceEnabled {
-		// This commit may wait, and nobody is to wait for it.
+		// This commit may block, so it must not hold the lock.
 		leave()
 		return func() {}, nil
 	}
 	return leave, nil
 }
 
-// alone waits until nobody else is between looking whether commits wait for acknowledgements and what follows from that.
+// alone takes the lock that makes checking the semi-sync state and acting on it atomic.
 func (h *heartbeat) alone(ctx context.Context) (leave func(), err error) {
 	if err := h.turn.Acquire(ctx, 1); err != nil {
 		return nil, err
@@ -282,11 +286,10 @@ func (h *heartbeat) stamp(ctx context.Context, conn *sql.Conn, server uint32, ge
 	return nil
 }
 
-// pushAfter is how long a filled number waits for its acknowledgement before the next one is written to get it.
+// pushAfter is how long a gap-filling commit waits for its acknowledgement before push is called.
 const pushAfter = time.Second
 
-// push writes an empty transaction under the number of the next stamp, so that what was committed before it is acknowledged with
-// it.
+// push commits an empty transaction under the next heartbeat GTID. Its acknowledgement also covers all earlier commits.
 func (h *heartbeat) push(ctx context.Context) error {
 	conn, server, end, err := h.begin(ctx)
 	if err != nil {
@@ -307,8 +310,9 @@ func (h *heartbeat) push(ctx context.Context) error {
 	return nil
 }
 
-// fill writes an empty transaction under a number. A replica that has the number acknowledges nothing, and the commit waits for
-// what is written after it; that may be a stamp which waits itself, because the server has put both into one group.
+// fill commits an empty transaction under a GTID number. A replica that already has this GTID does not acknowledge it,
+// so the commit waits for a later one. The next heartbeat write may not help: if the server put both in one commit
+// group, it waits too.
 func (h *heartbeat) fill(ctx context.Context, conn *sql.Conn, number uint64) error {
 	filled := make(chan error, 1)
 	go func() { filled <- h.numbered(ctx, conn, number, h.d.Heartbeat.Commit) }()
@@ -323,11 +327,10 @@ func (h *heartbeat) fill(ctx context.Context, conn *sql.Conn, number uint64) err
 	return errors.Join(<-filled, pushed)
 }
 
-// FillStamps writes an empty transaction under each number below the last stamp that this server does not have, so that
-// no server holds a stamp that another one lacks: should that one's primary be made of it, long after the stamp has left
-// its binary logs, the other could not follow. A commit whose number every server that acknowledges had before waits until
-// a later one is acknowledged. It returns how many it wrote, and does nothing on a server that has
-// all.
+// FillStamps commits an empty transaction for each missing heartbeat GTID below the highest, and returns how many it
+// wrote. Otherwise one server could have a heartbeat GTID that another lacks. If the first were promoted after purging
+// that GTID from its binary logs, the second could not replicate from it. A commit whose GTID every acker already has
+// waits until a later commit is acknowledged.
 func (s *Server) FillStamps(ctx context.Context) (int, error) {
 	if !s.d.Stamps {
 		return 0, nil
@@ -362,22 +365,22 @@ func (s *Server) FillStamps(ctx context.Context) (int, error) {
 	return n, nil
 }
 
-// numbered runs a statement as the transaction with this number. One whose number the server has already it passes over,
-// without an error.
+// numbered runs a statement under the heartbeat GTID with this number. The server silently skips it if it already has
+// that GTID.
 func (h *heartbeat) numbered(ctx context.Context, conn *sql.Conn, number uint64, statement string) error {
 	if err := run(ctx, conn, h.d.Heartbeat.Number(number)); err != nil {
 		return err
 	}
 	err := run(ctx, conn, statement)
 	if failed := h.automatic(ctx, conn, err != nil); failed != nil {
-		// The session may still hold the number: it must not be used again.
+		// The session may still own the GTID, so discard the connection.
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn })
 		return errors.Join(err, failed)
 	}
 	return err
 }
 
-// automatic lets the server number the session's transactions again.
+// automatic restores automatic GTID assignment for the session.
 func (h *heartbeat) automatic(ctx context.Context, conn *sql.Conn, holds bool) error {
 	if holds {
 		return run(ctx, conn, h.d.Heartbeat.Rollback, h.d.Heartbeat.Automatic)
@@ -394,16 +397,16 @@ func run(ctx context.Context, conn *sql.Conn, statements ...string) error {
 	return nil
 }
 
-// Stamp is the newest stamp of one server.
+// Stamp is the newest heartbeat of one server.
 type Stamp struct {
 	ServerID uint32
-	// Generation is that in which it was written; 0 when somebody else wrote it.
+	// Generation is the generation in which it was written, or 0 if another tool wrote it.
 	Generation int64
 	At         time.Time
 }
 
-// Stamps are the newest stamp of each server that ever wrote one, as far as this server has applied them. There are none
-// where the table is missing, or is not ours yet. A row that holds no time is left out.
+// Stamps returns the newest applied heartbeat of each server that ever wrote one. It returns none if the table is
+// missing or lacks the generation column. Rows without a valid time are skipped.
 func (s *Server) Stamps(ctx context.Context) ([]Stamp, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -422,7 +425,7 @@ func (s *Server) Stamps(ctx context.Context) ([]Stamp, error) {
 	return all, nil
 }
 
-// stampsOf reads rows to their end.
+// stampsOf reads all rows and closes them.
 func stampsOf(rows *sql.Rows) ([]Stamp, error) {
 	defer rows.Close()
 	var all []Stamp

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// all is everything that a server has executed, stamps included.
+// all returns a server's executed set, including heartbeat GTIDs.
 func all(t testing.TB, s *mysqltest.Server) gtid.Set {
 	t.Helper()
 	if !s.SQL.Dialect().Stamps {
@@ -31,13 +31,13 @@ func stamps(t testing.TB, s *mysqltest.Server) gtid.Set {
 	return all(t, s).BySource(flavor.HeartbeatSource)
 }
 
-// sameStamps waits until both servers have executed the same, stamps included.
+// sameStamps waits until both servers have the same executed set, including heartbeat GTIDs.
 func (p *pair) sameStamps(t testing.TB) {
 	t.Helper()
 	p.Eventually(func() bool { return all(t, p.a).Equal(all(t, p.b)) }).WithTimeout(patience).Should(gomega.BeTrue())
 }
 
-// stamp writes one after the facts were read, and fails when it does not return.
+// stamp reads the facts and writes a heartbeat. It fails the test if the write does not return.
 func stamp(t testing.TB, s *mysqltest.Server, generation int64) {
 	t.Helper()
 	read(t, s)
@@ -46,7 +46,7 @@ func stamp(t testing.TB, s *mysqltest.Server, generation int64) {
 	must(t, s.SQL.Stamp(ctx, generation))
 }
 
-// stampOf is a server's stamp as another has applied it.
+// stampOf returns one server's heartbeat as applied on another.
 func stampOf(t testing.TB, of, on *mysqltest.Server) time.Time {
 	t.Helper()
 	all, err := on.SQL.Stamps(t.Context())
@@ -59,13 +59,13 @@ func stampOf(t testing.TB, of, on *mysqltest.Server) time.Time {
 	return time.Time{}
 }
 
-// TestTheHeartbeat goes through the life of the heartbeat of two servers.
+// TestTheHeartbeat runs the heartbeat scenarios in order on one pair of servers.
 func TestTheHeartbeat(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	p := newPair(t)
 	for _, s := range []*mysqltest.Server{p.a, p.b} {
-		s.Exec(t, "SET GLOBAL completion_type = 'CHAIN'") // for the sessions of others
+		s.Exec(t, "SET GLOBAL completion_type = 'CHAIN'") // applies to new sessions
 	}
 	for _, part := range []struct {
 		name string
@@ -89,7 +89,7 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 		t.Errorf("stamps before the first one: %v, %v", found, err)
 	}
 	begin := time.Now()
-	stamp(t, p.a, 1) // makes the table
+	stamp(t, p.a, 1) // creates the table
 	before := read(t, p.a)
 	stamp(t, p.a, 1)
 	stamp(t, p.a, 1)
@@ -113,7 +113,7 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 	if err := p.b.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrReadOnly) {
 		t.Errorf("a stamp on a read-only server: %v", err)
 	}
-	// What it refused is not left half done.
+	// A refused write leaves nothing half done.
 	if err := p.b.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrReadOnly) {
 		t.Errorf("another one: %v", err)
 	}
@@ -122,7 +122,7 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 	}
 }
 
-// Whatever the server's time zone is, stamps are in UTC.
+// Heartbeats are in UTC, whatever the server's time zone.
 func stampsAreInUTC(t *testing.T, p *pair) {
 	p.a.Exec(t, "SET GLOBAL time_zone = '+09:00'")
 	defer p.a.Exec(t, "SET GLOBAL time_zone = 'SYSTEM'")
@@ -135,7 +135,7 @@ func stampsAreInUTC(t *testing.T, p *pair) {
 
 func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
 	p.semiSync(t)
-	// b stays attached and does not answer: a stamp is begun.
+	// b stays connected but does not acknowledge, so the write starts and blocks.
 	resume := p.b.Hang(t)
 	defer resume()
 	ended := make(chan error, 1)
@@ -152,7 +152,7 @@ func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
 	case <-time.After(patience):
 		t.Error("the stamp still waits")
 	}
-	// b has perhaps a part of the stamp, whose rest it would wait for when it is stopped.
+	// b may have received part of the write, and would wait for the rest when it is stopped.
 	resume()
 	p.sameStamps(t)
 }
@@ -170,8 +170,8 @@ func noStampIsBegunWithoutAReplica(t *testing.T, p *pair) {
 	}
 }
 
-// a has stamps that b never saw. b takes the role, while a follows it and is the one that acknowledges: neither is held
-// up or stopped by that, and in the end each has all stamps.
+// a has heartbeat GTIDs that b never received. b is promoted, and a becomes its only acker. Neither blocks or stops,
+// and both end up with all heartbeat GTIDs.
 func strayStampsDoNotPart(t *testing.T, p *pair) {
 	ctx := t.Context()
 	must(t, p.a.SQL.SetSemiSync(ctx, false, false, 0))
@@ -197,8 +197,8 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	must(t, p.b.SQL.OpenWrites(ctx))
 	stamp(t, p.b, 2)
 	gap := stray.Count() // at least that many numbers are missing on b
-	// The server puts commits into one group that come within this time: a stamp, and after it the filling of a number that a has
-	// and does not acknowledge.
+	// Commits within this delay share a commit group. Here those are a heartbeat write and then a gap-filling commit
+	// whose GTID a already has and does not acknowledge.
 	p.b.Exec(t, "SET GLOBAL binlog_group_commit_sync_delay = 1000000")
 	stamped := make(chan error, 1)
 	go func() {
@@ -219,7 +219,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	}()
 	must(t, <-stamped)
 	p.b.Exec(t, "SET GLOBAL binlog_group_commit_sync_delay = 0")
-	// Each number takes a commit and its acknowledgement, and a new primary leaves out many.
+	// Each number needs a commit and its acknowledgement, and a new primary skips many.
 	p.Eventually(func() bool {
 		stamp(t, p.b, 2)
 		return len(filled) == 1
@@ -242,7 +242,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	}
 }
 
-// A table that pt-heartbeat made is taken over, and another one of that name is left alone.
+// A table that pt-heartbeat created is adopted. Any other table of that name is left alone.
 func TestATableOfSomebodyElse(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()

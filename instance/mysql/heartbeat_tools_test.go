@@ -17,11 +17,11 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// stampedAgo is how old the stamp is that tools are to read: so old that nothing but reading it right gives that age.
+// stampedAgo is the age of the heartbeat that the tools read. It is large enough that only a correct reading gives it.
 const stampedAgo = 100 * time.Second
 
-// theToolsReadTheTable lets tools that know the table of pt-heartbeat read ours on a replica, with the least privileges and
-// on a server whose time zone is far from UTC. The tools tell how far it is behind.
+// theToolsReadTheTable checks that tools for pt-heartbeat's table report the right lag from ours. They run on a replica
+// with minimal privileges and a time zone far from UTC.
 func theToolsReadTheTable(t *testing.T, p *pair) {
 	id := p.a.Query(t, "SELECT @@global.server_id")
 	number, err := strconv.ParseUint(id, 10, 32)
@@ -51,7 +51,7 @@ func theToolsReadTheTable(t *testing.T, p *pair) {
 
 type judge func(t *testing.T, who string, age, corrected time.Duration)
 
-// watcher is a session with nothing but the right to read the table.
+// watcher opens a session that may only read the table.
 func watcher(t *testing.T, s *mysqltest.Server) *sql.Conn {
 	t.Helper()
 	c, err := s.Client(t, "watcher", "secret").Conn(t.Context())
@@ -60,7 +60,7 @@ func watcher(t *testing.T, s *mysqltest.Server) *sql.Conn {
 	return c
 }
 
-// What pt-heartbeat --check --utc sends, in the order in which it does.
+// The statements of pt-heartbeat --check --utc, in order.
 func statementsOfPTHeartbeat(t *testing.T, s *mysqltest.Server, id string, rightly judge) {
 	c := watcher(t, s)
 	one := func(query string, into ...any) {
@@ -76,7 +76,7 @@ func statementsOfPTHeartbeat(t *testing.T, s *mysqltest.Server, id string, right
 	}
 	var table, definition string
 	one("SHOW CREATE TABLE `heartbeat`.`heartbeat`", &table, &definition)
-	// It takes ts for one with a fraction when its type is a text, and wants one of server_id and id.
+	// It treats ts as high-resolution if the column is text, and requires either server_id or id.
 	for _, column := range []string{"`ts` varchar(26)", "`server_id` int unsigned NOT NULL", "`file` ", "`position` ", "`relay_master_log_file` ", "`exec_master_log_pos` "} {
 		if !strings.Contains(definition, "\n  "+column) {
 			t.Errorf("no column %s in %s", column, definition)
@@ -97,7 +97,7 @@ func statementsOfPTHeartbeat(t *testing.T, s *mysqltest.Server, id string, right
 		t.Errorf("the row is of server %s, not of %s", server, id)
 	}
 	rightly(t, "pt-heartbeat", time.Since(time.UnixMicro(int64(ts*1e6))), 0)
-	// Without --utc it reads the text, as the time of its own machine.
+	// Without --utc it parses the text in the client's local time.
 	var text string
 	one("SELECT ts/*!50038, @@hostname AS host*/, server_id FROM `heartbeat`.`heartbeat` WHERE server_id='"+id+"' LIMIT 1", &text, &host, &server)
 	if !regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}$`).MatchString(text) {
@@ -131,10 +131,10 @@ func queryOfMysqldExporter(t *testing.T, s *mysqltest.Server, id string, rightly
 	}
 }
 
-// skew is what pt-heartbeat takes off, for the stamp to arrive.
+// skew is what pt-heartbeat subtracts to allow for the heartbeat's arrival.
 const skew = 500 * time.Millisecond
 
-// ptHeartbeat runs it to its end and returns what it says.
+// ptHeartbeat runs pt-heartbeat and returns its output.
 func ptHeartbeat(t *testing.T, s *mysqltest.Server, id string, args ...string) []string {
 	t.Helper()
 	command := mysqltest.PerconaTool(t, "pt-heartbeat", append([]string{
@@ -168,7 +168,7 @@ func ptHeartbeatChecks(t *testing.T, s *mysqltest.Server, id string, rightly jud
 	if n, err := fmt.Sscanf(lines[len(lines)-1], "%f", &seconds); n != 1 || err != nil {
 		t.Fatalf("it says %q", lines)
 	}
-	rightly(t, "pt-heartbeat --check", time.Duration(seconds*1e9), skew+10*time.Millisecond) // it says hundredths
+	rightly(t, "pt-heartbeat --check", time.Duration(seconds*1e9), skew+10*time.Millisecond) // it prints hundredths of a second
 }
 
 func ptHeartbeatMonitors(t *testing.T, s *mysqltest.Server, id string, rightly judge) {

@@ -8,14 +8,16 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// interruptEvery is for how long a stop is left to the server, which takes milliseconds where nothing holds it up.
+// interruptEvery is how long the server gets to stop the receiver before each interrupt. An unhindered stop takes
+// milliseconds.
 const interruptEvery = 50 * time.Millisecond
 
-// stopReceiving stops threads of replication, of which the receiver is one.
+// stopReceiving stops replication threads that include the receiver.
 //
-// The server stops a thread by marking it, and then interrupting it every 2 s until it has ended (terminate_slave_thread). A
-// receiver that connects to a machine which is gone takes its wait up again after the first time (vio_io_wait), and so each replica
-// would add 2 s to a failover. We interrupt it sooner. That it has stopped is still told by the statement alone.
+// The server stops a thread by marking it and then signaling it every 2 s until it exits (terminate_slave_thread). A
+// receiver that is connecting to a dead node resumes its wait after the first signal (vio_io_wait), so each replica
+// would add 2 s to a failover. stopReceiving signals it sooner. Only the statement's result shows that the thread has
+// stopped.
 func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.Thread) error {
 	var hurrying sync.WaitGroup
 	defer hurrying.Wait()
@@ -31,8 +33,8 @@ func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.
 	return s.replica(ctx, what, func(d flavor.Server) string { return d.StopReplica(threads) })
 }
 
-// interruptConnecting interrupts the receiver until ctx ends or it is not connecting, which it also is between two attempts.
-// Of a server that has another name for the thread none is found.
+// interruptConnecting signals the receiver until ctx ends or it is no longer connecting, which includes the pause
+// between attempts. It does nothing on a server that names the thread differently.
 func (s *Server) interruptConnecting(ctx context.Context) error {
 	for {
 		select {
@@ -45,7 +47,7 @@ func (s *Server) interruptConnecting(ctx context.Context) error {
 			return err
 		}
 		for _, thread := range threads {
-			if err := s.o.Interrupt(int(thread)); err != nil { // #nosec G115 -- the kernel's have 22 bits
+			if err := s.o.Interrupt(int(thread)); err != nil { // #nosec G115 -- kernel thread IDs have 22 bits
 				return err
 			}
 		}

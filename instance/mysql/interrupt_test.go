@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// silentPort neither accepts nor refuses connections, like one of a machine that is gone: its queue is full.
+// silentPort returns a port whose backlog is full. Like a dead node, it neither accepts nor refuses connections.
 func silentPort(t testing.TB) uint16 {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
@@ -29,7 +29,7 @@ func silentPort(t testing.TB) uint16 {
 	return uint16(port)
 }
 
-// connectInVain leaves the receiver of a server waiting for a source that is gone, for longer than any test.
+// connectInVain makes a server's receiver wait for a dead source for longer than any test runs.
 func connectInVain(t testing.TB, s *mysqltest.Server) {
 	t.Helper()
 	source := s.Source(s.TLS)
@@ -58,7 +58,7 @@ func TestAReceiverThatWaitsForASourceWhichIsGoneIsInterrupted(t *testing.T) {
 	g.Expect(read(t, s).Replication.IORunning).To(gomega.BeTrue(), "nothing but the statement stops it")
 
 	s.Interrupts.Store(0)
-	g.Eventually(func() int64 { // on a busy machine the server's own 2 s may be over first
+	g.Eventually(func() int64 { // on a busy machine the server's own 2 s may pass first
 		connectInVain(t, s)
 		must(t, s.SQL.StopReplicaIO(t.Context()))
 		return s.Interrupts.Load()
@@ -67,7 +67,8 @@ func TestAReceiverThatWaitsForASourceWhichIsGoneIsInterrupted(t *testing.T) {
 	g.Expect(s.Supervisor.State().Restarts).To(gomega.BeZero())
 }
 
-// BenchmarkLeaveASourceThatIsGone is what each replica does in a failover after the loss of a node. It needs a real server.
+// BenchmarkLeaveASourceThatIsGone measures what each replica does in a failover after a node loss. It needs a real
+// server.
 func BenchmarkLeaveASourceThatIsGone(b *testing.B) {
 	s := mysqltest.Start(b, "a", mysqltest.Options{})
 	for name, stop := range map[string]func(context.Context) error{

@@ -10,8 +10,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// login remembers the password that last opened a connection. What the server knows changes only by its own
-// statements, what the mounted Secret holds by anybody's mistake: a manager that can log in stays able to.
+// login remembers the last password that worked. The server's password changes only through SQL, but the mounted Secret
+// can be edited by mistake. A manager that could log in must stay able to.
 type login struct {
 	mu     sync.Mutex
 	worked *string
@@ -29,8 +29,8 @@ func (l *login) succeeded(password string) {
 	l.worked = &password
 }
 
-// connect opens a connection with the present password and, when that cannot be had or is not the account's, with
-// the one that worked last. The error is about the present one.
+// connect connects with the current password. If that is unreadable or rejected, it tries the last one that worked. A
+// returned error refers to the current password.
 func connect[C any](present func() (string, error), with func(password string) (C, error), l *login) (C, error) {
 	password, err := present()
 	var c C

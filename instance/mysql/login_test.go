@@ -11,7 +11,7 @@ import (
 
 func TestAPasswordThatWorkedIsKeptWhateverTheSecretSaysLater(t *testing.T) {
 	present, unreadable, down := "one", error(nil), error(nil)
-	known := "one" // to the server
+	known := "one" // the server's password
 	tried := 0
 	login := mysql.Connections(func() (string, error) { return present, unreadable }, func(password string) (string, error) {
 		tried++

@@ -37,7 +37,7 @@ func noStepDeletesABacklog(t *testing.T, p *pair) {
 	reader := connection(t, p.b.DB(t))
 	must(t, <-later(reader, "LOCK TABLES app.t READ"))
 	all := p.received(t)
-	resume := p.a.Hang(t) // nothing comes a second time
+	resume := p.a.Hang(t) // so that nothing is received again
 	g.Expect(p.b.SQL.Follow(ctx, p.a.Source(p.client), all)).To(gomega.MatchError(mysql.ErrReceivedMore))
 	must(t, p.b.SQL.StartReplica(ctx))
 	must(t, p.b.SQL.SetSemiSync(ctx, false, false, 0)) // restarts the receiver

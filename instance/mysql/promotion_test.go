@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-// The primary b hangs, and nobody is left who could acknowledge what a commits. a takes the role all the same, at once and
-// without a transaction of its own; what clients commit then waits; and a gives the role up again, at once.
+// The primary b hangs, so no replica can acknowledge commits on a. a is still promoted at once, without a transaction
+// of its own. Client commits then wait, and a still steps down at once.
 func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 	defer p.b.Hang(t)()
 	soon := func(name string, do func(context.Context) error) {
@@ -71,7 +71,7 @@ func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
 	p.b.Exec(t, "STOP REPLICA SQL_THREAD", "CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 3600", "START REPLICA SQL_THREAD")
 	all := p.received(t)
 	must(t, p.b.SQL.StopReplicaIO(ctx))
-	defer p.a.Hang(t)() // nothing comes a second time
+	defer p.a.Hang(t)() // so that nothing is received again
 	if m := read(t, p.b); m.Replication.DelaySeconds != 3600 || m.Unapplied().IsEmpty() {
 		t.Errorf("before: %+v, unapplied %s", m.Replication, m.Unapplied())
 	}
@@ -86,7 +86,7 @@ func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
 	}
 }
 
-// A client of b keeps the applier from going on, until its session is ended.
+// A client of b blocks the applier until its session is killed.
 func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
 	mysqltest.OnlyMySQL(t, "change of source that keeps the relay log")
 	ctx := t.Context()
@@ -96,7 +96,7 @@ func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
 	_, err := reader.ExecContext(ctx, "LOCK TABLES app.t READ")
 	must(t, err)
 	all := p.received(t)
-	defer p.a.Hang(t)() // nothing comes a second time
+	defer p.a.Hang(t)() // so that nothing is received again
 	must(t, timed(t, "Follow", func() error { return p.b.SQL.Follow(ctx, p.a.Source(p.client), all) }))
 	if m := read(t, p.b); !m.Held().Contains(all) || m.Executed.Contains(all) || !m.Replication.IORunning {
 		t.Errorf("held %s, executed %s, %+v", m.Held(), m.Executed, m.Replication)
@@ -108,7 +108,7 @@ func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
 	p.Eventually(locked).WithTimeout(patience).Should(gomega.BeFalse())
 }
 
-// A client of b has read, for good, what the applier is to change.
+// A client of b keeps a read lock on the row that the applier must change.
 func aRowThatAClientHasLockedIsSeen(t *testing.T, p *pair) {
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
@@ -122,13 +122,13 @@ func aRowThatAClientHasLockedIsSeen(t *testing.T, p *pair) {
 	}
 	p.a.Exec(t, "UPDATE app.t SET v = v + 1")
 	locked := func() (bool, error) { return p.b.SQL.ApplierLocked(ctx) }
-	const seldom = 200 * time.Millisecond // who asks InnoDB again within 100 ms is told the same
+	const seldom = 200 * time.Millisecond // InnoDB returns cached lock waits if it is queried again within 100 ms
 	p.Eventually(locked).WithTimeout(patience).WithPolling(seldom).Should(gomega.BeTrue())
 	must(t, p.b.SQL.KillClients(ctx))
 	p.Eventually(locked).WithTimeout(patience).WithPolling(seldom).Should(gomega.BeFalse())
 }
 
-// received commits something on a, waits until b has received it, and returns what a has then.
+// received commits on a, waits until b has received that, and returns a's executed set.
 func (p *pair) received(t *testing.T) gtid.Set {
 	t.Helper()
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
@@ -137,7 +137,7 @@ func (p *pair) received(t *testing.T) gtid.Set {
 	return all
 }
 
-// connection is one of a pool, with a session of its own.
+// connection takes a dedicated connection from a pool.
 func connection(t *testing.T, db *sql.DB) *sql.Conn {
 	t.Helper()
 	c, err := db.Conn(t.Context())

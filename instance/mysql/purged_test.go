@@ -6,14 +6,14 @@ import (
 	"github.com/onsi/gomega"
 )
 
-// What a real server says when its source has purged what it needs is told from every other fault.
+// A real server's error for purged binary logs is distinguished from all other faults.
 func TestAReplicaThatItsSourcesBinaryLogsNoLongerReachIsSeen(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
 	ctx := t.Context()
 	must(t, p.b.SQL.StopReplica(ctx))
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
-	// The log that the source was reading for the replica goes once it has seen that this is gone.
+	// The source can purge the log that it was sending only after it notices that the replica is gone.
 	p.Eventually(func() bool {
 		p.a.Exec(t, "FLUSH BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
 		return read(t, p.b).Executed.Contains(read(t, p.a).Purged)

@@ -8,8 +8,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// SetReadOnly makes the server refuse writes of everybody, and reads it back. It waits for commits that are
-// under way: for a bounded step-down see Demote.
+// SetReadOnly makes the server refuse all writes, and verifies that. It waits for running commits; for a bounded
+// step-down see Demote.
 func (s *Server) SetReadOnly(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -24,7 +24,7 @@ func (s *Server) SetReadOnly(ctx context.Context) error {
 	return s.confirmReadOnly(ctx)
 }
 
-// OpenWrites lets clients in and lets them write, and reads it back. Options.MayOpen can forbid it to the last
+// OpenWrites makes the server writable, verifies that, and admits clients. Options.MayOpen can veto it up to the last
 // moment.
 func (s *Server) OpenWrites(ctx context.Context) error {
 	s.opening.Lock()
@@ -41,16 +41,16 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	if ro || sro {
 		return errors.New("making the server writable: it became read-only again")
 	}
-	// Only now: nobody gets a session here that met a read-only server.
+	// Admit clients last, so that no session finds the server read-only.
 	return s.AdmitClients(ctx)
 }
 
-// AdmitClients lets clients begin sessions again.
+// AdmitClients lets clients connect again.
 func (s *Server) AdmitClients(ctx context.Context) error {
 	return s.short(ctx, "admitting clients", s.d.Writes.AdmitClients)
 }
 
-// confirmReadOnly is an error unless the server says that it refuses the writes of everybody.
+// confirmReadOnly returns an error unless the server reports that it refuses all writes.
 func (s *Server) confirmReadOnly(ctx context.Context) error {
 	ro, sro, err := s.readOnly(ctx)
 	if err != nil {

@@ -32,7 +32,7 @@ func killRefusedWriters(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
 	g, ctx := gomega.NewWithT(t), t.Context()
 	must(t, s.SQL.AdmitClients(ctx))
-	// failing is a session with a statement that has failed, and is not its last.
+	// failing opens a session in which a statement other than the last has failed.
 	failing := func(db *sql.DB, statement string, args ...any) *sql.Conn {
 		c, err := db.Conn(ctx)
 		must(t, err)

@@ -12,7 +12,7 @@ import (
 // Source is a server to follow or to clone from. CA, Cert and Key are paths of files that the server reads.
 type Source = flavor.Source
 
-// StopReplicaIO stops the receiver. What it received stays and is applied.
+// StopReplicaIO stops the receiver. The relay log stays and is applied.
 func (s *Server) StopReplicaIO(ctx context.Context) error {
 	return s.stopReceiving(ctx, "stopping the receiver", flavor.Receiver)
 }
@@ -37,7 +37,7 @@ func (s *Server) StartReplicaSQL(ctx context.Context) error {
 	return s.replica(ctx, "starting the applier", func(d flavor.Server) string { return d.StartReplica(flavor.Applier) })
 }
 
-// ResetReplicaAll stops replication and forgets the source and the relay log, what is not applied included.
+// ResetReplicaAll stops replication, and removes the source and the relay log, including unapplied transactions.
 func (s *Server) ResetReplicaAll(ctx context.Context) error {
 	if err := s.StopReplica(ctx); err != nil {
 		return err
@@ -45,18 +45,19 @@ func (s *Server) ResetReplicaAll(ctx context.Context) error {
 	return s.replica(ctx, "resetting replication", func(d flavor.Server) string { return d.ResetReplica(true) })
 }
 
-// ErrReceivedMore is the error of Follow where the former source has sent something that was not known, or that is
-// not applied and would be thrown away. The receiver is stopped then.
+// ErrReceivedMore means that the former source sent transactions that the caller did not know of, or that are unapplied
+// and would be discarded. Follow leaves the receiver stopped when it returns this error.
 var ErrReceivedMore = errors.New("the relay log has transactions that are unapplied or were received since the last check")
 
-// Follow replicates from a source, from where this server is. Where it replicates from another, it first stops
-// receiving. It does no more when the server then holds anything that is not in known.
+// Follow starts replication from source at this server's position. It first stops the receiver, and goes no further if
+// the server then holds anything outside known.
 //
-// An applier that runs goes on running, with what it has still to apply. To stop it could take a minute: where the former source
-// has sent a part of a transaction and is gone, the applier waits that long for the rest. Should it stop by itself at the very
-// moment of the change, the server deletes the relay log; the new source, with which known was compared, sends all of it again.
+// A running applier keeps running on its backlog. Stopping it could take a minute: if the former source died after
+// sending part of a transaction, the applier waits that long for the rest. If the applier stops by itself at the moment
+// of the change, the server deletes the relay log. The new source, which known was compared with, then sends it all
+// again.
 //
-// A flavor without KeepsRelayLog cannot change the source under its applier, so everything must have been applied.
+// A flavor without KeepsRelayLog cannot change the source while its applier runs, so everything must have been applied.
 func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -101,11 +102,11 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	return s.followAnew(ctx, source)
 }
 
-// ApplyAtOnce ends the delay of an applier that is to apply late. The receiver is stopped then.
+// ApplyAtOnce removes the replication delay, and leaves the receiver stopped.
 //
-// The delay can be changed only while the applier is stopped, and where the receiver is stopped as well, the server deletes the
-// relay log with that. So one runs meanwhile that its source does not let in: it receives nothing, and tries again for ever. The
-// usual one could end at any time, with an error that its source sends.
+// The delay can be changed only while the applier is stopped. If the receiver is stopped too, the change deletes the
+// relay log. So ApplyAtOnce runs a receiver whose login the source rejects: it receives nothing and retries forever. A
+// normal receiver could stop at any time on an error from its source.
 func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 	if !s.d.KeepsRelayLog {
 		return fmt.Errorf("removing the replication delay would delete the relay log on %s: %w", s.d.Name, errors.ErrUnsupported)
@@ -113,7 +114,7 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 	if err := s.StopReplicaIO(ctx); err != nil {
 		return err
 	}
-	// Also when the start fails: an answer that is lost may be that of a receiver which runs.
+	// Stop the receiver even if starting it failed: it may be running although the response was lost.
 	defer func() {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.o.Timeout)
 		defer cancel()
@@ -136,7 +137,8 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 	return nil
 }
 
-// followAnew replicates from a source with a new relay log. Files that the server does not know of stay on the volume.
+// followAnew replicates from a source with a new relay log. Relay log files that the server has no record of stay on
+// the volume.
 func (s *Server) followAnew(ctx context.Context, source Source) error {
 	server, err := s.detect(ctx)
 	if err != nil {
@@ -168,8 +170,8 @@ func (s *Server) replica(ctx context.Context, what string, statement func(flavor
 	return nil
 }
 
-// ReloadTLS makes the server use the certificate files as they are now. With files that do not work it is an
-// error, and the server keeps what it has.
+// ReloadTLS makes the server reload its certificate files. If they are invalid, it returns an error and the server
+// keeps its certificates.
 func (s *Server) ReloadTLS(ctx context.Context) error {
 	return s.short(ctx, "reloading the certificates", s.d.Replication.ReloadTLS)
 }

@@ -11,16 +11,17 @@ import (
 )
 
 const (
-	// scrapeDatabase is the default database of the sessions of Ask. The manager's others have none.
+	// scrapeDatabase is the default database of Ask's sessions. The manager's other sessions have none.
 	scrapeDatabase = "information_schema"
-	// scrapeUnwind is how long EndScrapes waits for what it has killed.
+	// scrapeUnwind is how long EndScrapes waits for killed sessions to exit.
 	scrapeUnwind = 200 * time.Millisecond
 )
 
-// scrapeSession are the session variables of those connections: a second is longer than any lock is held that matters there.
+// scrapeSession holds the session variables of those connections. No lock that matters to a scrape is held for a
+// second.
 var scrapeSession = map[string]string{"lock_wait_timeout": "1"}
 
-// openScrapes opens the pool of Ask: a connection of its own, so that no other call waits for it.
+// openScrapes opens Ask's pool. It has its own connection, so that no other call waits for a scrape.
 func openScrapes(o Options, l *login) *sql.DB {
 	c := o.config(scrapeSession)
 	c.DBName = scrapeDatabase
@@ -29,8 +30,8 @@ func openScrapes(o Options, l *login) *sql.DB {
 	return db
 }
 
-// Ask runs a statement for the metrics, one at a time, and hands over its rows; the values are good until row returns. Times
-// are in UTC. When ctx ends, it returns; the statement may go on in the server (see EndScrapes).
+// Ask runs a query for the metrics, one at a time, and calls row for each row. The values are valid until row returns,
+// and times are in UTC. Ask returns when ctx ends, but the query may keep running in the server; see EndScrapes.
 func (s *Server) Ask(ctx context.Context, query string, row func(columns []string, values []sql.RawBytes)) error {
 	rows, err := s.scrapes.QueryContext(ctx, query)
 	if err != nil {
@@ -57,9 +58,9 @@ func (s *Server) Ask(ctx context.Context, query string, row func(columns []strin
 	return nil
 }
 
-// EndScrapes ends the sessions that Ask has left in the server: a statement that waits does not notice that its client has
-// hung up. It returns how many are left nevertheless. Those wait for what nothing interrupts, such as room on a full volume.
-// Nothing may be asked meanwhile.
+// EndScrapes kills the sessions that Ask left in the server: a blocked query does not notice that its client
+// disconnected. It returns how many remain. Those are in an uninterruptible wait, such as for disk space. Ask must not
+// run concurrently.
 func (s *Server) EndScrapes(ctx context.Context) (left int, err error) {
 	isScrape := func(c processlist.Session) bool { return c.User == s.o.User && c.Database == scrapeDatabase }
 	for until := time.Now().Add(scrapeUnwind); ; {

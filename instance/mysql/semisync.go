@@ -13,10 +13,9 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/facts"
 )
 
-// SetSemiSync switches the two sides of semi-synchronous replication. waitFor is how many acknowledgements
-// the source side waits for; 0 leaves that as it is. A side whose plugin is not loaded can be switched off,
-// not on. Where the replica side changes under a running receiver, the receiver is started anew: without
-// that the change would have no effect.
+// SetSemiSync enables or disables each side of semi-sync. waitFor is the number of acknowledgements that the source
+// waits for; 0 leaves it unchanged. A side whose plugin is not loaded can be disabled but not enabled. If the replica
+// side changes, a running receiver is restarted, because the change has no effect otherwise.
 func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor int) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -33,7 +32,7 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		return err
 	}
 	if source && now[n.SourceEnabled] != "ON" {
-		// A stamp that is under way is not caught by it.
+		// Let a running heartbeat write finish first, so that it does not start waiting for acknowledgements.
 		leave, err := s.heartbeat.alone(ctx)
 		if err != nil {
 			return fmt.Errorf("waiting for a heartbeat write: %w", err)
@@ -41,7 +40,7 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 		defer leave()
 	}
 	if waitFor > 0 && n.WaitForReplicaCount != "" {
-		// First, so that the source side never waits for a wrong number.
+		// Set the count first, so that the source never waits for the wrong number.
 		if _, err := s.change(ctx, now, n.WaitForReplicaCount, strconv.Itoa(waitFor), source); err != nil {
 			return err
 		}
@@ -56,14 +55,14 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 	return s.restartReceiver(ctx, server)
 }
 
-// Acknowledgements is how it stands with commits that wait for replicas.
+// Acknowledgements counts the commits that wait for replicas.
 type Acknowledgements struct {
-	// Waiting is how many wait now, Done how many have ended their waiting since the server started.
+	// Waiting is how many wait now. Done is how many have finished waiting since the server started.
 	Waiting, Done uint64
 }
 
-// Acknowledgements is cheaper than Read, and may be asked for ten times a second. Both numbers are 0 where no commit waits for
-// replicas.
+// Acknowledgements is cheaper than Read, and may be called ten times a second. Both counts are 0 if commits do not wait
+// for replicas.
 func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error) {
 	a := Acknowledgements{}
 	server, err := s.detect(ctx)
@@ -94,9 +93,9 @@ func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error)
 	return a, nil
 }
 
-// TuneSemiSync sets, in a server that runs, what semi-synchronous replication goes by and my.cnf has for the next start: for how long
-// commits wait for acknowledgements, and that what is committed or acknowledged is on disk. relayLog leaves out the relay log
-// where it is false: the user has chosen when that is written.
+// TuneSemiSync applies to a running server the semi-sync settings that my.cnf has for the next start: the
+// acknowledgement timeout, and flushing what is committed or acknowledged. If relayLog is false, the user has chosen
+// how the relay log is flushed, and that is left alone.
 func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayLog bool) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -124,7 +123,7 @@ func (s *Server) TuneSemiSync(ctx context.Context, timeout time.Duration, relayL
 	return nil
 }
 
-// change sets a variable unless it has the value; one that the server does not have matters only when it is needed.
+// change sets a variable unless it already has the value. A missing variable is an error only if it is needed.
 func (s *Server) change(ctx context.Context, now map[string]string, name, value string, needed bool) (bool, error) {
 	have, known := now[name]
 	switch {

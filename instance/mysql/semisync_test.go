@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// The server counts whoever acknowledges. What a replica outside of the Cluster alone has would be lost with the primary.
+// The server counts every acknowledgement. A commit that only an external replica has would be lost with the primary.
 func TestOutsidersThatAcknowledgeAreToldApart(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)

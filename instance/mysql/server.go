@@ -21,7 +21,7 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
-// Bounds of calls whose context has no earlier end.
+// Timeouts of calls whose context has no earlier deadline.
 const (
 	// DefaultTimeout bounds a read, and each statement that has nothing to wait for.
 	DefaultTimeout = 5 * time.Second
@@ -29,27 +29,27 @@ const (
 	StepTimeout = 60 * time.Second
 )
 
-// Options are how to reach the server.
+// Options configures the connections to a server.
 type Options struct {
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
 	// Socket is the path of the server's Unix socket.
 	Socket string
-	// User logs in there; its Password is asked for before each new connection. When that is not the account's, or
-	// cannot be had, the last one is used with which a connection was opened.
+	// User is the account to log in as. Password is called before each new connection. If it fails or the server
+	// rejects its result, the last password that worked is used.
 	User     string
 	Password func() (string, error)
 	// OtherPasswords are tried after those; it may be nil.
 	OtherPasswords func() []string
-	// KeepUsers are further accounts whose sessions are never killed: the replication account, which cannot
-	// write and by which replicas read the binary log and clone. It needs CONNECTION_ADMIN not to be refused with
-	// the clients.
+	// KeepUsers lists further accounts whose sessions are never killed. That is the replication account, which cannot
+	// write and which replicas use to read the binary log and to clone. It needs CONNECTION_ADMIN so that it is not
+	// refused with the clients.
 	KeepUsers []string
-	// MayOpen is asked directly before writes are opened; its error prevents that. A closing that is asked
-	// for after it began to say no is never overtaken by an opening that was under way.
+	// MayOpen is called immediately before the server is made writable, and an error prevents that. Once it returns
+	// errors, a switch to read-only is never overtaken by an OpenWrites that was already in flight.
 	MayOpen func() error
-	// Interrupt ends the system call in which a thread of the server waits, by the kernel's number of the thread. Without it
-	// a receiver whose source does not answer takes 2 s to stop.
+	// Interrupt interrupts the system call in which a server thread is blocked, given its kernel thread ID. Without it,
+	// a receiver whose source is unreachable takes 2 s to stop.
 	Interrupt func(thread int) error
 	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight. It may be nil.
 	Kill func()
@@ -57,7 +57,7 @@ type Options struct {
 	RowsOnly bool
 	// Timeout replaces DefaultTimeout.
 	Timeout time.Duration
-	// ServerSession leaves the session variables as the server has them, but for autocommit: for statements of users.
+	// ServerSession keeps the server's default session variables, except autocommit. It is for the user's statements.
 	ServerSession bool
 	Log           logr.Logger
 
@@ -65,15 +65,14 @@ type Options struct {
 	logged bool
 }
 
-// Server is one mysqld, reached through its socket. It may be used by several goroutines at once, and
-// whether or not the server runs.
+// Server is one mysqld, reached through its socket. It is safe for concurrent use, whether or not mysqld is running.
 type Server struct {
 	o  Options
 	d  *flavor.Dialect
 	db *sql.DB
-	// reader takes several statements at once, so only text of our own is sent there. All that a step-down
-	// needs besides its one waiting statement goes this way: where clients have used up all connections,
-	// there is one idle in each pool.
+	// reader allows multiple statements per query, so it must never get user text. A step-down uses it for everything
+	// except its one blocking statement, because each pool has only one idle connection to rely on when clients have
+	// used up the rest.
 	reader *sql.DB
 	// scrapes is for Ask.
 	scrapes *sql.DB
@@ -86,16 +85,16 @@ type Server struct {
 	ordered   orderedSender
 	facts     *facts.Reader
 
-	// opening is held while writes are being opened.
+	// opening is held while the server is being made writable.
 	opening sync.Mutex
-	// refuses tells that the server was last asked whether it is ready, and did not let the account in.
+	// refuses is true if the server rejected the login at the last readiness check.
 	refuses atomic.Bool
 
 	mu     sync.Mutex
 	flavor *flavor.Server
 }
 
-// Open makes no connection yet.
+// Open returns a Server without connecting.
 func Open(o Options) *Server {
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout
@@ -135,26 +134,26 @@ func open(o Options, several bool, l *login, session map[string]string) *sql.DB 
 	return db
 }
 
-// config is how connections are opened, but for the password.
+// config returns the connection settings, without the password.
 func (o Options) config(session map[string]string) *driver.Config {
 	c := driver.NewConfig()
 	c.Net, c.Addr, c.User = "unix", o.Socket, o.User
 	c.Timeout = o.Timeout
 	c.Logger = &driver.NopLogger{}
-	c.Params = map[string]string{"autocommit": "1"} // nobody commits afterwards
+	c.Params = map[string]string{"autocommit": "1"} // the manager sends no COMMIT
 	if !o.ServerSession {
-		// Nothing that a user configured for sessions may change what our statements mean.
+		// The user's session defaults must not change the meaning of the manager's statements.
 		maps.Copy(c.Params, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
 		if !o.logged {
 			maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
 		}
 		maps.Copy(c.Params, session)
-		maps.DeleteFunc(c.Params, func(_, value string) bool { return value == "" }) // left as the server has it
+		maps.DeleteFunc(c.Params, func(_, value string) bool { return value == "" }) // keep the server's default
 	}
 	return c
 }
 
-// password is the present one.
+// password returns the current password.
 func (o Options) password() (string, error) {
 	if o.Password == nil {
 		return "", nil
@@ -177,18 +176,18 @@ func (s *Server) keepIdle(n, readers int) {
 	s.accounts.SetMaxIdleConns(min(n, 1))
 }
 
-// RefusesLogin tells that a server which is waited for runs, and does not let the account in.
+// RefusesLogin reports whether the server that is being waited for is running but rejects the login.
 func (s *Server) RefusesLogin() bool { return s.refuses.Load() }
 
-// WaitReady waits until the server accepts connections and the account can log in. When ctx ends first,
-// the error says what the last try met.
+// WaitReady waits until the server accepts connections and the account can log in. If ctx ends first, the error
+// includes that of the last attempt.
 func (s *Server) WaitReady(ctx context.Context) error { return s.wait(ctx, false) }
 
 // WaitAnswer is like WaitReady, but also returns when the server denies the account; see Denied.
 func (s *Server) WaitAnswer(ctx context.Context) error { return s.wait(ctx, true) }
 
 func (s *Server) wait(ctx context.Context, untilDenied bool) error {
-	s.ordered.forget(func(uint64) bool { return true }) // they ended with the server before
+	s.ordered.forget(func(uint64) bool { return true }) // those sessions died with the previous server
 	s.facts.Forget()
 	backoff := wait.Backoff{Duration: 2 * time.Millisecond, Factor: 2, Cap: 50 * time.Millisecond, Steps: math.MaxInt}
 	var last error
@@ -206,7 +205,8 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 		if refused && untilDenied {
 			return err
 		}
-		// A try that was cut short says nothing. A connection may notice the deadline before ctx does.
+		// Ignore the error of an attempt that the deadline cut short. A connection may notice the deadline before ctx
+		// does.
 		if deadline, bounded := ctx.Deadline(); ctx.Err() == nil && !(bounded && time.Until(deadline) <= 0) {
 			last = err
 		}
@@ -218,14 +218,14 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 	}
 }
 
-// Ping makes sure that the server answers.
+// Ping checks that the server responds.
 func (s *Server) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	return s.db.PingContext(ctx)
 }
 
-// Version is the server's version text, such as 9.7.4-2.
+// Version returns the server's version string, such as 9.7.4-2.
 func (s *Server) Version(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()

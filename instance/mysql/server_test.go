@@ -24,7 +24,7 @@ import (
 
 const patience = 60 * time.Second
 
-// read is the facts, which must be readable.
+// read returns the facts, or fails the test.
 func read(t testing.TB, s *mysqltest.Server) *protocol.MySQL {
 	t.Helper()
 	m, err := s.SQL.Read(t.Context())
@@ -61,13 +61,13 @@ func TestFactsAreReadQuickly(t *testing.T) {
 	}
 	slices.Sort(took)
 	t.Logf("fast %v, median %v, worst %v", took[5], took[25], took[49])
-	if took[5] > 50*time.Millisecond { // a busy machine delays most of them, and not the fastest
+	if took[5] > 50*time.Millisecond { // a busy machine delays most reads, but not the fastest
 		t.Errorf("reading the facts takes %v", took[5])
 	}
 	for range 200 {
 		read(t, s)
 	}
-	// One read at a time needs one connection of its own, one for all else.
+	// Sequential reads need one connection, and everything else one more.
 	if n := s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE USER = 'cnmsql_control'"); n > "2" {
 		t.Errorf("%s connections stay open", n)
 	}
@@ -118,7 +118,8 @@ func TestWritesOpenOnlyWhileTheyMay(t *testing.T) {
 	}
 }
 
-// A thread of the server may stand still with the statement that opens it. Whoever has closed the server since, it stays closed.
+// A server thread may stall in the statement that makes the server writable. If the server is made read-only meanwhile,
+// it must stay read-only.
 func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 	t.Parallel()
 	for name, closed := range map[string]func(*mysql.Server) error{
@@ -182,7 +183,7 @@ func TestFewerAcknowledgementsThatWereGivenUpDoNotComeLater(t *testing.T) {
 	}
 }
 
-// lateWith reaches a server by a way that keeps one statement back.
+// lateWith connects to a server through a proxy that delays one statement.
 func lateWith(t *testing.T, s *mysqltest.Server, statement string) (late *mysql.Server, deliver func()) {
 	t.Helper()
 	socket, deliver := holdBack(t, s.Socket, statement)
@@ -190,8 +191,8 @@ func lateWith(t *testing.T, s *mysqltest.Server, statement string) (late *mysql.
 	return mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }}), deliver
 }
 
-// holdBack is a socket that leads to another one and keeps a statement back until deliver is called, even from somebody who has hung
-// up meanwhile. deliver returns when all connections have ended.
+// holdBack proxies a socket and delays one statement until deliver is called, even if its client has disconnected.
+// deliver returns when all connections have closed.
 func holdBack(t *testing.T, to, statement string) (socket string, deliver func()) {
 	t.Helper()
 	socket = filepath.Join(filepath.Dir(to), "way.sock")
@@ -238,8 +239,8 @@ func holdBack(t *testing.T, to, statement string) (socket string, deliver func()
 	}
 }
 
-// Somebody closes a server, by hand, while a statement runs: until that has ended the server is not closed, whatever
-// super_read_only says. What is committed in the end would be in no handoff.
+// The user sets super_read_only while a statement runs. The server is not read-only until that statement ends, whatever
+// the variable shows. Its commit would be missing from the handoff.
 func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 	t.Parallel()
 	g := gomega.NewWithT(t)
@@ -279,7 +280,6 @@ func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 // awkward are passwords that break option files, connection strings, shells and statements.
 var awkward = []string{"a#b", "a'b", `a"b`, `a\\b`, `a\`, "a;b", "a b", " a ", "%p@/:?", "é", "日本", "a\tb", "--x", "`a`", "${a}$(b)", strings.Repeat("x", 32)}
 
-// SE-04
 func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 	t.Parallel()
 	g := gomega.NewWithT(t)
@@ -300,7 +300,7 @@ func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 		manager.Close()
 		to := source.Source(client)
 		to.Password = password
-		// The last source may still send.
+		// The previous source may still be sending.
 		g.Eventually(func() error { return replica.Follow(t.Context(), to) }).WithTimeout(patience).Should(gomega.Succeed())
 		g.Eventually(func() bool { return read(t, replica).Replication.Connected }).WithTimeout(patience).
 			Should(gomega.BeTrue(), "replication with password %q", password)

@@ -11,8 +11,7 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
-// KillClients ends the sessions of all clients that are connected now and waits until no answer can reach
-// them any more.
+// KillClients kills the sessions of all connected clients, and waits until no result can reach them.
 func (s *Server) KillClients(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -22,8 +21,8 @@ func (s *Server) KillClients(ctx context.Context) error {
 	return s.sessions.Disconnect(ctx, s.sessions.IsClient)
 }
 
-// ApplierLocked tells that the applier waits for a lock: of all tables, for a backup, or of a table or a row that a session has read in
-// a transaction which it has not ended.
+// ApplierLocked reports whether the applier waits for a lock: the global read lock, a backup lock, or the lock on a
+// table or row that an open transaction has read.
 func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 	list, err := s.sessions.Read(ctx)
 	if err != nil {
@@ -35,13 +34,13 @@ func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 	}), err
 }
 
-// RefusedWriters are the sessions, of those that came over the network, of whose last statements (ten by default) one failed because
-// the server is read-only. There are none where the consumer events_statements_history is switched off.
+// RefusedWriters returns the network sessions in which one of the last statements (ten by default) failed because the
+// server is read-only. It finds none if the consumer events_statements_history is disabled.
 func (s *Server) RefusedWriters(ctx context.Context) ([]uint64, error) {
 	return s.sessions.IDs(ctx, "the sessions with rejected writes", s.d.Sessions.RefusedWriters)
 }
 
-// KillRefusedWriters ends the sessions of clients among RefusedWriters.
+// KillRefusedWriters kills the client sessions among RefusedWriters.
 func (s *Server) KillRefusedWriters(ctx context.Context) error {
 	ids, err := s.RefusedWriters(ctx)
 	if err != nil {
@@ -55,10 +54,9 @@ func (s *Server) KillRefusedWriters(ctx context.Context) error {
 	return s.sessions.Disconnect(ctx, func(c processlist.Session) bool { return s.sessions.IsClient(c) && slices.Contains(ids, c.ID) })
 }
 
-// PrepareStop ends all that a clean stop would wait for, and lets no client in again: mysqld waits 2 s for any
-// session, the manager's own included, and 8 s for replicas that read its binary log. It is the last thing
-// before SIGTERM, when the role is given up. From its end on connections of the manager are closed after use, until WaitReady
-// sees a server.
+// PrepareStop refuses clients and kills every session that would delay a clean shutdown. mysqld waits 2 s for any
+// session, including the manager's own, and 8 s for replicas that read its binary log. Call it last before SIGTERM,
+// after any step-down. Afterwards the manager's connections are closed after each use, until WaitReady sees a server.
 func (s *Server) PrepareStop(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
@@ -71,10 +69,11 @@ func (s *Server) PrepareStop(ctx context.Context) error {
 	}
 }
 
-// endTime is how long one attempt to end all sessions may take.
+// endTime bounds one attempt to kill all sessions.
 const endTime = 2 * time.Second
 
-// cutOff tells that a connection was lost or got no answer. While mysqld 9.7 ends some, that may happen to one that has just come.
+// cutOff reports whether a connection was lost or timed out. That can happen to a new connection while mysqld 9.7 is
+// killing others.
 func cutOff(err error) bool {
 	return hungUp(err) || errors.Is(err, driver.ErrBusyBuffer) || errors.Is(err, context.DeadlineExceeded)
 }
@@ -88,11 +87,11 @@ func (s *Server) endAll(ctx context.Context) error {
 	if err := mayKillSessions(ctx, s); err != nil {
 		return err
 	}
-	s.keepIdle(0, 1) // one does the rest, and has time to see the others off
+	s.keepIdle(0, 1) // keep one connection for the rest, which gives the others time to close
 	if err := s.sessions.Disconnect(ctx, s.sessions.IsClient); err != nil {
 		return err
 	}
-	// What a killed session still has to undo, mysqld would wait for as well, but not longer than this.
+	// mysqld would also wait for killed sessions to roll back. Wait for them here, for at most unwindTime.
 	for until := time.Now().Add(unwindTime); time.Now().Before(until); {
 		list, err := s.sessions.Read(ctx)
 		if err != nil {
@@ -109,7 +108,7 @@ func (s *Server) endAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Last, and nothing after it: replicas are not refused, and come back at once.
+	// This must come last: replicas are not refused, and reconnect at once.
 	return s.sessions.KillAll(ctx, processlist.Living(list, processlist.Highest(list), s.sessions.IsReplica))
 }
 

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/facts"
 )
 
-// Execute runs one statement. Its text is in no error.
+// Execute runs one statement. No error contains its text.
 func (s *Server) Execute(ctx context.Context, statement string) error {
 	if _, err := s.db.ExecContext(ctx, statement); err != nil {
 		return withheld(err)
@@ -31,7 +31,7 @@ func (s *Server) short(ctx context.Context, what, statement string) error {
 	return nil
 }
 
-// step bounds a step of which the caller said nothing.
+// step applies StepTimeout unless ctx already has a deadline.
 func step(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, bounded := ctx.Deadline(); bounded {
 		return context.WithCancel(ctx)
@@ -39,7 +39,7 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, StepTimeout)
 }
 
-// withheld takes the quotation of the statement out of a syntax error: it may hold a password.
+// withheld removes the quoted statement from a syntax error, because it may contain a password.
 func withheld(err error) error {
 	if number(err) == flavor.ErrnoSyntax {
 		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
@@ -47,7 +47,7 @@ func withheld(err error) error {
 	return err
 }
 
-// number is the server's error number, 0 when the error is not the server's.
+// number returns the server's error number, or 0 for any other error.
 func number(err error) uint16 {
 	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
 		return e.Number
@@ -70,5 +70,5 @@ func pairs(rows *sql.Rows) (map[string]string, error) {
 	return out, rows.Err()
 }
 
-// row reads the present row by column names; NULL is absent.
+// row returns the current row by column name. NULL columns are absent.
 func row(rows *sql.Rows) (map[string]string, error) { return facts.Row(rows) }

@@ -55,7 +55,7 @@ func (p *pair) semiSync(t testing.TB) {
 	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(1))
 }
 
-// TestTwoServers goes through the life of two servers, each part from where the last one left them.
+// TestTwoServers runs its parts in order on one pair. Each part starts from the state that the previous one left.
 func TestTwoServers(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
@@ -111,7 +111,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		must(t, p.b.Supervisor.Stop(stop))
 		p.b.Run(t)
 		sent("after a restart")
-		// The relay log stays, and with it the received set, when the source is changed under an applier that runs.
+		// The relay log and the received set survive a change of source while the applier runs.
 		must(t, p.b.SQL.StartReplicaSQL(ctx))
 		p.b.Exec(t, "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'another.invalid'")
 		if r := state(); r.SourceUUID != "" || r.Received.IsEmpty() {
@@ -122,7 +122,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		p.Eventually(func() bool { return state().Connected }).WithTimeout(patience).Should(gomega.BeTrue())
 	})
 	t.Run("its source knows its name", func(t *testing.T) {
-		// It introduces itself only after it is connected.
+		// A replica registers only after it has connected.
 		p.Eventually(func() ([]string, error) { return p.a.SQL.ReplicaHosts(ctx) }).WithTimeout(patience).
 			Should(gomega.ConsistOf(gomega.And(gomega.Not(gomega.BeEmpty()), gomega.Equal(p.b.Query(t, "SELECT @@report_host")))))
 		if hosts, err := p.b.SQL.ReplicaHosts(ctx); err != nil || len(hosts) != 0 {
@@ -180,7 +180,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		p.Eventually(func() string { return state().SQLError }).WithTimeout(patience).Should(gomega.And(
 			gomega.ContainSubstring("app.u"), gomega.ContainSubstring("Duplicate entry '3'")))
 		replicaOnly("DELETE FROM app.u")
-		// An applier that is still about to end would take START REPLICA for being started already.
+		// START REPLICA would treat an applier that is about to stop as already running.
 		p.Eventually(func() bool { return state().SQLRunning }).WithTimeout(patience).Should(gomega.BeFalse())
 		must(t, p.b.SQL.StartReplica(ctx))
 		p.Eventually(func() string { return state().SQLError }).WithTimeout(patience).Should(gomega.BeEmpty())
@@ -221,10 +221,10 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			const begun = `SELECT EXISTS (SELECT 1 FROM performance_schema.replication_applier_status_by_worker WHERE APPLYING_TRANSACTION <> '')
 				OR EXISTS (SELECT 1 FROM app.large)`
 			p.Eventually(func() string { return p.b.Query(t, begun) }).WithTimeout(patience).Should(gomega.Equal("1"), "the applier has begun")
-			// The server gives up after some seconds, and the applier goes on to the end of the transaction.
+			// The statement times out after some seconds, and the applier continues to the end of the transaction.
 			p.Eventually(func() error { return p.b.SQL.StopReplica(ctx) }).WithTimeout(3 * patience).Should(gomega.Succeed())
 		})
-		// Without workers, as in 8.0.26, it rolls back what it has begun and needs no rest.
+		// Without workers, as in 8.0.26, the applier rolls back the partial transaction and does not wait for the rest.
 		goesOn := p.b.Query(t, "SELECT @@replica_parallel_workers") != "0"
 		if m := read(t, p.b); goesOn && !m.Executed.Contains(read(t, p.a).Executed) || m.Replication.IORunning || m.Replication.SQLRunning {
 			t.Errorf("executed %s of %s, %+v", m.Executed, read(t, p.a).Executed, m.Replication)
@@ -240,13 +240,13 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 	})
 }
 
-// onlyAPartArrives stops the receiver of b in the middle of a transaction. Nothing holds the rest back, so it may take another try.
+// onlyAPartArrives stops b's receiver in the middle of a transaction. That is a race, so it may need several attempts.
 func onlyAPartArrives(t *testing.T, p *pair) {
 	t.Helper()
 	for range 5 {
 		must(t, p.b.Follow(t.Context(), p.a.Source(p.client)))
 		aPartArrives(t, p, func() {
-			// The server gives up after some seconds, and the receiver ends all the same.
+			// The statement times out after some seconds, but the receiver still stops.
 			p.Eventually(func() error { return p.b.SQL.StopReplicaIO(t.Context()) }).WithTimeout(patience).Should(gomega.Succeed())
 		})
 		if !read(t, p.b).Held().Contains(read(t, p.a).Executed) {
@@ -256,7 +256,7 @@ func onlyAPartArrives(t *testing.T, p *pair) {
 	t.Fatal("all of it had arrived each time: this shows nothing")
 }
 
-// aPartArrives commits a large transaction on a, and does something when b has received a part of it.
+// aPartArrives commits a large transaction on a, and calls do when b has received part of it.
 func aPartArrives(t *testing.T, p *pair, do func()) {
 	t.Helper()
 	ctx := t.Context()
@@ -291,12 +291,12 @@ func aPartArrives(t *testing.T, p *pair, do func()) {
 
 func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	p.semiSync(t)
-	// A receiver that is started anew has another thread.
+	// A restarted receiver has a new thread ID.
 	receiver := func() string {
 		return p.b.Query(t, byFlavor(t, "SELECT THREAD_ID FROM performance_schema.replication_connection_status",
 			"SELECT MAX(ID) FROM information_schema.processlist WHERE COMMAND = 'Slave_IO'"))
 	}
-	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.BeEmpty()) // it was started anew just now
+	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.BeEmpty()) // it was just restarted
 	before := receiver()
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, true, 0))
 	if now := receiver(); now != before {
@@ -369,7 +369,8 @@ func whatSemiSyncGoesByReachesAServerThatRuns(t *testing.T, p *pair) {
 	p.Eventually(acks).WithTimeout(patience).Should(gomega.Equal(mysql.Acknowledgements{Waiting: before.Waiting + 1, Done: before.Done}))
 	must(t, p.a.SQL.TuneSemiSync(ctx, 500*time.Millisecond, true))
 	go commit()
-	// The first waits for an hour, as it began, and the second stands behind it: somebody has to end that.
+	// The first commit keeps its original timeout of an hour, and the second queues behind it. The manager must release
+	// them.
 	p.Consistently(acks).WithTimeout(2 * time.Second).Should(gomega.Equal(mysql.Acknowledgements{Waiting: before.Waiting + 1, Done: before.Done}))
 	must(t, p.a.SQL.SetSemiSync(ctx, false, false, 0))
 	end(2)
@@ -416,7 +417,7 @@ func theRoleMovesByHand(t *testing.T, p *pair) {
 	must(t, timed(t, "OpenWrites", func() error { return p.b.SQL.OpenWrites(ctx) }))
 	t.Logf("moved after %v", time.Since(began))
 
-	p.b.Exec(t, "INSERT INTO app.t (v) VALUES (2)") // answered only with an acknowledgement of a
+	p.b.Exec(t, "INSERT INTO app.t (v) VALUES (2)") // returns only once a has acknowledged it
 	p.caughtUp(t, p.b, p.a)
 	a, b := read(t, p.a), read(t, p.b)
 	if a.SemiSync.SourceEnabled || a.SemiSync.SourceActive || !a.SemiSync.ReplicaEnabled || !a.SemiSync.ReplicaActive || a.Writable() {
@@ -497,7 +498,7 @@ func noStepOnAReplicaWritesATransaction(t *testing.T, p *pair) {
 			t.Fatalf("%s made transactions: %s", s.name, now.Minus(before))
 		}
 	}
-	// The test can fail: a FLUSH that is not LOCAL does make one.
+	// Control: a FLUSH without LOCAL does create a GTID.
 	p.a.Exec(t, "FLUSH TABLES")
 	if read(t, p.a).Executed.Equal(before) {
 		t.Error("not even FLUSH TABLES made a transaction: what does this test test?")
@@ -531,8 +532,8 @@ func timed(t *testing.T, what string, do func() error) error {
 	return err
 }
 
-// A server that is killed while it forgets its relay log has removed the files, and still has the record of them. It would start
-// no applier ever again.
+// A server that is killed during RESET REPLICA has deleted the relay log files but still has their record. Its applier
+// would never start again.
 func TestAReplicaThatHasLostItsRelayLogFollowsAgain(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "record of its relay log that outlives the files")
 	t.Parallel()
@@ -559,7 +560,7 @@ func TestAReplicaThatHasLostItsRelayLogFollowsAgain(t *testing.T) {
 	p.caughtUp(t, p.a, p.b)
 }
 
-// A server drops what carries its own number, unless it is told not to: it would lack for ever what it had lost itself.
+// By default a replica skips events with its own server_id, so it would never get back the transactions that it lost.
 func TestAFormerPrimaryGetsItsOwnTransactionsBack(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
@@ -573,7 +574,7 @@ func TestAFormerPrimaryGetsItsOwnTransactionsBack(t *testing.T) {
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)", "INSERT INTO app.t (v) VALUES (2)")
 	p.caughtUp(t, p.a, p.b)
 
-	// Its disk has lost the end.
+	// Simulate losing the last transactions on disk.
 	must(t, p.a.Supervisor.Stop(ctx))
 	must(t, errors.Join(os.RemoveAll(p.a.Layout.Data), os.RemoveAll(p.a.Layout.Binlog)))
 	must(t, os.CopyFS(p.a.Layout.Data, os.DirFS(filepath.Join(before, "data"))))

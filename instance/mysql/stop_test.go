@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-// From the role's move on a follows b.
+// After the switchover, a follows b.
 func aCleanStopWaitsForNobody(t *testing.T, p *pair) {
 	stop := func(s *mysqltest.Server) {
 		t.Helper()
@@ -35,10 +35,11 @@ func aCleanStopWaitsForNobody(t *testing.T, p *pair) {
 	p.Eventually(connected).WithTimeout(patience).Should(gomega.BeTrue())
 }
 
-// What mysqld would wait for: 2 s for any session, and 8 s more for a replica that reads the binary log, or is just about to.
+// mysqld would wait 2 s for any session, and 8 s more for a replica that reads the binary log or is about to.
 func aStopLeavesNobodyConnected(t *testing.T, p *pair) {
 	s, ctx := p.a, t.Context()
-	// Of the manager's account, which alone is not ended. While others are, a new connection may be cut off as well.
+	// Use the control account, whose sessions are not killed. Connect first, because a new connection may be dropped
+	// while others are being killed.
 	look, err := s.Local(t, mysqltest.Accounts.Control.User, mysqltest.Accounts.Control.Password).Conn(ctx)
 	must(t, err)
 	defer look.Close()
@@ -53,7 +54,7 @@ func aStopLeavesNobodyConnected(t *testing.T, p *pair) {
 		t.Error("a replica that has just connected may still ask for the binary log")
 	}
 	p.Eventually(func() (left string, err error) {
-		// b comes back at once.
+		// b reconnects at once.
 		err = look.QueryRowContext(ctx, `SELECT COALESCE(GROUP_CONCAT(user, ' ', command), '') FROM information_schema.processlist
 			WHERE id <> CONNECTION_ID() AND command <> 'Daemon' AND user NOT IN ('system user', 'event_scheduler', 'unauthenticated user', ?)`, mysqltest.Accounts.Replication.User).Scan(&left)
 		return left, err

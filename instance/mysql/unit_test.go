@@ -75,7 +75,7 @@ func TestASyntaxErrorDoesNotQuoteTheStatement(t *testing.T) {
 	}
 }
 
-// What is not understood is an error, and above all no writable server.
+// A value that cannot be parsed is an error. Above all, it must not make the server look writable.
 func TestAFactThatCannotBeReadIsAnError(t *testing.T) {
 	good := map[string]string{"uuid": "u", "ro": "1", "sro": "1", "offline": "0", "executed": "", "purged": ""}
 	if m, err := mysql.Globals(good); err != nil || !m.ReadOnly || !m.SuperReadOnly || m.Offline {
@@ -94,7 +94,7 @@ func TestAFactThatCannotBeReadIsAnError(t *testing.T) {
 		}
 		absent := maps.Clone(good)
 		delete(absent, column)
-		if m, err := mysql.Globals(absent); err == nil && column != "executed" && column != "purged" { // an empty set is one
+		if m, err := mysql.Globals(absent); err == nil && column != "executed" && column != "purged" { // an empty set is valid
 			t.Errorf("without %s: %+v", column, m)
 		}
 	}
@@ -143,7 +143,7 @@ func TestSemiSyncIsReadFromWhatTheServerHas(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("%v\n%s", err, diff)
 	}
-	// A number that is not understood is not taken for none.
+	// An unparsable number is not treated as zero.
 	variables["rpl_semi_sync_source_wait_for_replica_count"] = "many"
 	if got, err := mysql.SemiSyncOf(server.SemiSync, variables, status); err == nil || !strings.Contains(err.Error(), "wait_for_replica_count") {
 		t.Errorf("%+v, %v", got, err)

@@ -8,8 +8,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// variables reads global variables that are numbers, or switch a side of semi-synchronous replication; those that the server does
-// not have are absent.
+// variables reads global variables that are numbers or semi-sync switches. Variables that the server lacks are absent.
 func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -30,10 +29,10 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 	return values, nil
 }
 
-// withVariables gives read a statement whose rows are such variables, as SHOW VARIABLES has them. It asks for them by name: to show
-// some, the server first collects all of its many hundreds, which doubles its work for a Read (BenchmarkRead),
-// and clients wait for several of these in a change of primary. A name that the server does not have fails the whole, though:
-// then they are shown after all.
+// withVariables calls read with a query that returns such variables in the format of SHOW VARIABLES. The query selects
+// them by name, because SHOW VARIABLES first collects all of the many hundreds. That doubles the server's work for a
+// Read (BenchmarkRead), and clients wait for several reads during a change of primary. One unknown name fails the whole
+// query, so withVariables then falls back to SHOW VARIABLES.
 func withVariables[T any](d *flavor.Dialect, n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" }) // the flavor has no such variable
 	result, err := read(d.Variables.Select(names, []string{n.SourceEnabled, n.ReplicaEnabled}))

@@ -1,16 +1,12 @@
-// Package mysqld runs the server process: it starts, stops, kills and reaps it,
-// keeps it running, and passes its log on.
+// Package mysqld runs the server process: it starts, stops, kills, reaps and restarts it, and forwards its log.
 //
 // Invariants:
 //
-//   - The Reaper owns every wait of the process it lives in. Whatever the manager
-//     starts is started through it; a process started with os/exec beside it loses
-//     its exit status. There is one Reaper per process.
-//   - A signal is never sent to a process id after the process was reaped, so it
-//     never meets a stranger that was given the same id.
-//   - No server outlives its manager: it is killed when the manager ends, however
-//     that happens.
-//   - The end of the server is known as soon as the kernel tells, without polling.
+//   - The Reaper does all waiting for child processes, and there is one per process. The manager must start every
+//     child through it: a child started with os/exec loses its exit status.
+//   - No signal is sent to a process ID after the process was reaped, so none reaches a process that reused the ID.
+//   - No server outlives its manager. It is killed when the manager exits for any reason.
+//   - The server's exit is noticed as soon as the kernel reports it, without polling.
 //
-// All paths come from the caller. The package knows nothing of SQL.
+// All paths come from the caller. The package uses no SQL.
 package mysqld

@@ -2,11 +2,10 @@ package mysqld
 
 import "syscall"
 
-// Managed is what a Supervisor makes of a command.
+// Managed exposes managed.
 var Managed = managed
 
-// Distract keeps the Reaper from noticing the end of any process until the function that it returns is called, as if the kernel
-// let none end.
+// Distract keeps the Reaper from noticing any exit until end is called, as if the processes were stuck in the kernel.
 func (r *Reaper) Distract(c Command) (end func(), err error) {
 	argv, _, err := c.prepare()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // beforeStopTime bounds BeforeStop.
 const beforeStopTime = 5 * time.Second
 
-// keep runs one server after the other until it is told to stop.
+// keep restarts the server until ctx ends.
 func (s *Supervisor) keep(ctx context.Context, k *keeper) {
 	defer close(k.done)
 	first := wait.Backoff{Duration: s.o.FirstBackoff, Factor: 2, Cap: s.o.MaxBackoff, Steps: math.MaxInt}
@@ -41,7 +41,7 @@ func (s *Supervisor) keep(ctx context.Context, k *keeper) {
 	})
 }
 
-// mayRun waits until no Hold keeps a server from being started. It is false when ctx ends first.
+// mayRun waits until no Hold is in effect. It returns false if ctx ends first.
 func (s *Supervisor) mayRun(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		st, changed := s.Watch()
@@ -60,8 +60,7 @@ func (s *Supervisor) mayRun(ctx context.Context) bool {
 	return false
 }
 
-// runOnce runs one server to its end. It returns how long the server was up and whether it asked to be
-// started again at once.
+// runOnce runs one server until it exits. It returns how long the server ran and whether to restart it at once.
 func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration, again bool) {
 	s.update(func(st *State) { st.Server = protocol.ServerStarting })
 	p, err := s.startProcess(ctx)
@@ -122,7 +121,7 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// hurry ends the time for a clean stop some time after the server was released: whoever did that wants it back.
+// hurry cuts a clean shutdown short ReleasedWithin after Release, whose caller wants the server running again.
 func (s *Supervisor) hurry(by context.Context, end context.CancelFunc) {
 	if _, err := s.Await(by, func(st State) bool { return !st.Held }); err != nil {
 		return
@@ -134,7 +133,7 @@ func (s *Supervisor) hurry(by context.Context, end context.CancelFunc) {
 	}
 }
 
-// endWithin is how long a server that is held may take to end.
+// endWithin returns how long a held server may take to shut down.
 func (s *Supervisor) endWithin() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,7 +159,7 @@ func (s *Supervisor) startProcess(ctx context.Context) (*Process, error) {
 	return p, nil
 }
 
-// awaitReady makes the state running once the server answers. The channel yields whether it ever did.
+// awaitReady sets the state to running once the server responds. The channel yields whether it ever did.
 func (s *Supervisor) awaitReady(p *Process) (<-chan bool, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	answered := make(chan bool, 1)
@@ -210,7 +209,7 @@ func (s *Supervisor) stopProcess(by context.Context, p *Process) {
 	}
 }
 
-// ended tells of an end at once; the last lines of the log may still be on their way.
+// ended publishes an exit at once. The last log lines may not have been read yet.
 func (s *Supervisor) ended(how string, signal int, ran time.Duration, unintended bool) {
 	s.update(func(st *State) {
 		s.process = nil
@@ -232,7 +231,7 @@ func (s *Supervisor) ended(how string, signal int, ran time.Duration, unintended
 	})
 }
 
-// failedToStart counts a server that never answered, once all that it said of it is known.
+// failedToStart counts a server that never responded. Call it after the server's log has been drained.
 func (s *Supervisor) failedToStart() {
 	s.update(func(st *State) {
 		st.FailedStarts++
@@ -242,7 +241,7 @@ func (s *Supervisor) failedToStart() {
 
 func (s *Supervisor) forget() { s.update(func(*State) { s.forgetLocked() }) }
 
-// forgetLocked makes State.LastError empty. s.mu is held.
+// forgetLocked clears State.LastError. The caller holds s.mu.
 func (s *Supervisor) forgetLocked() {
 	s.startError = ""
 	s.log.Forget()

@@ -16,7 +16,7 @@ type LogLine flavor.LogLine
 // ParseLogLine parses a line in the default flavor's format. Any text gives a LogLine.
 func ParseLogLine(line string) LogLine { return LogLine(flavor.Default().Log.Parse(line)) }
 
-// ServerLog passes the server's log lines on and remembers the errors among them.
+// ServerLog forwards the server's log lines and remembers the errors among them.
 type ServerLog struct {
 	log         logr.Logger
 	dialect     *flavor.Dialect
@@ -28,12 +28,13 @@ type ServerLog struct {
 // NewServerLog is NewServerLogFor with the default flavor.
 func NewServerLog(log logr.Logger) *ServerLog { return NewServerLogFor(nil, log) }
 
-// NewServerLogFor passes the lines of a server with this dialect to log. A nil dialect means flavor.Default.
+// NewServerLogFor returns a ServerLog that forwards the lines of a server with this dialect to log. A nil dialect means
+// flavor.Default.
 func NewServerLogFor(d *flavor.Dialect, log logr.Logger) *ServerLog {
 	return &ServerLog{log: log, dialect: d}
 }
 
-// Take is for Command.Output.
+// Take handles one log line. It is meant for Command.Output.
 func (s *ServerLog) Take(line string) {
 	format := s.dialect.OrDefault().Log
 	l := format.Parse(line)
@@ -42,7 +43,7 @@ func (s *ServerLog) Take(line string) {
 			s.log.Info(l.Message, "level", l.Level, "code", l.Code, "subsystem", l.Subsystem)
 			return
 		}
-		// What replication meets ends no server, and is in its own facts.
+		// Replication errors do not stop the server, and the replication status reports them.
 		if l.Subsystem != format.ReplicationSubsystem {
 			preamble := slices.Contains(format.Preambles, l.Code)
 			s.mu.Lock()
@@ -62,29 +63,30 @@ func (s *ServerLog) Take(line string) {
 	s.log.Info(l.Message, "level", l.Level, "code", l.Code, "subsystem", l.Subsystem)
 }
 
-// FirstError is the first error line of the present server, or the first that names a file; empty when there was none. Of one that does not start it is the
-// cause, as a rule, and the others follow from it.
+// FirstError returns the current server's first error line, or "". If that is a generic preamble, it returns the
+// following error, which names the file. For a server that fails to start, this is usually the cause of the other
+// errors.
 func (s *ServerLog) FirstError() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.first
 }
 
-// LastError is the last error line; empty when there was none.
+// LastError returns the last error line, or "".
 func (s *ServerLog) LastError() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last
 }
 
-// Begin tells that another server writes from now on.
+// Begin marks the start of a new server's log.
 func (s *ServerLog) Begin() {
 	s.mu.Lock()
 	s.first = ""
 	s.mu.Unlock()
 }
 
-// Forget makes both empty.
+// Forget clears the first and the last error.
 func (s *ServerLog) Forget() {
 	s.mu.Lock()
 	s.first, s.last = "", ""

@@ -56,7 +56,7 @@ func TestTheLastErrorIsTheOneThatSaysWhy(t *testing.T) {
 	}
 }
 
-// One wrong value of a plugin's option makes the server say that it does not know the plugin's other options.
+// One invalid value of a plugin's option makes the server also report the plugin's other options as unknown.
 func TestTheFirstErrorOfAServerIsWhyItDoesNotStart(t *testing.T) {
 	s := mysqld.NewServerLog(logr.Discard())
 	s.Take("2026-12-09T21:57:03.000000Z 0 [ERROR] [MY-013129] [Server] of the server before")
@@ -78,7 +78,7 @@ func TestTheFirstErrorOfAServerIsWhyItDoesNotStart(t *testing.T) {
 	}
 }
 
-// What mysqld 9.7 says when ibdata1 is gone. Nobody can do anything with its first lines.
+// The log of mysqld 9.7 when ibdata1 is missing. Its first lines do not help the user.
 func TestTheFirstErrorNamesTheFileThatCannotBeRead(t *testing.T) {
 	s := mysqld.NewServerLog(logr.Discard())
 	const begins = "2026-12-19T04:48:59.208802Z 1 [ERROR] "

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-// The test program plays the server when this variable names a part.
+// The test binary acts as a fake server if this variable names a behavior.
 const partVariable = "MYSQLD_TEST_PART"
 
 func TestMain(m *testing.M) {
@@ -46,13 +46,13 @@ func play(part string) {
 		say(os.Getenv("MYSQLD_PARENT_PID") + " " + fmt.Sprint(os.Getppid()))
 	case "print":
 		fmt.Print(argument)
-	case "orphan": // leaves a child behind that ends a little later
+	case "orphan": // leaves a child that exits a little later
 		child("exit-after:50ms")
 	case "family": // a child that would outlive it
 		child("serve")
 		say("ready")
 		forever()
-	case "complain": // of its configuration, as a server does, and ends
+	case "complain": // logs configuration errors like a server, and exits
 		say("2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-000067] [Server] unknown variable 'nonsense=1'.")
 		os.Exit(1)
 	case "exit-after":
@@ -61,17 +61,17 @@ func play(part string) {
 	}
 }
 
-// forever waits without an end. (Go ends a program in which every goroutine waits for another.)
+// forever never returns. It cannot simply block, because Go aborts a program whose goroutines are all blocked.
 func forever() {
 	for {
 		_ = syscall.Pause()
 	}
 }
 
-// ready says so, and on a file that it was given for that.
+// ready signals readiness on the output and on descriptor 3.
 func ready() {
 	say("ready")
-	_, _ = os.NewFile(3, "ready").Write([]byte{1}) // fails where nobody gave it
+	_, _ = os.NewFile(3, "ready").Write([]byte{1}) // fails if the descriptor was not passed
 }
 
 func say(line string) { fmt.Println(line) }
@@ -87,7 +87,7 @@ func child(part string) {
 	}
 }
 
-// reaper is the one of this process.
+// reaper is this process's only Reaper.
 var reaper = sync.OnceValue(func() *mysqld.Reaper { return mysqld.NewReaper(logr.Discard()) })
 
 func command(part string) mysqld.Command {

@@ -10,12 +10,12 @@ import (
 
 const (
 	maxLine = 64 << 10 // bytes
-	// drainTime is how long the output of a process that is gone is waited for: something that it started may
-	// have inherited the pipe and never close it.
+	// drainTime is how long to wait for the output of a process that has exited. A child may have inherited the pipe
+	// and never close it.
 	drainTime = 500 * time.Millisecond
 )
 
-// outputReader hands the lines that a process writes to a function.
+// outputReader passes each line of a process's output to a function.
 type outputReader struct {
 	pipe *os.File
 	take func(string)
@@ -23,7 +23,7 @@ type outputReader struct {
 	once sync.Once
 }
 
-// openOutput makes the pipe; the second file is for the process.
+// openOutput creates the pipe. The returned file is the process's end.
 func openOutput(take func(string)) (*outputReader, *os.File, error) {
 	r, w, err := os.Pipe()
 	if err != nil {

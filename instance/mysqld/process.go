@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// killTime is how long a killed process may take to be gone.
+// killTime is how long a killed process may take to exit.
 const killTime = 10 * time.Second
 
 // Command is what to run.
@@ -29,22 +29,22 @@ type Command struct {
 	Files []*os.File
 	// Stdin replaces the empty standard input. Stdout takes standard output away from Output. Both stay open here.
 	Stdin, Stdout *os.File
-	// Output takes each line of standard output and standard error, without its end, at most 64 KiB of it.
-	// Nil discards them.
+	// Output receives each line of standard output and standard error, without the newline and truncated to 64 KiB. Nil
+	// discards the output.
 	Output func(line string)
 }
 
-// Exit is how a process ended.
+// Exit is how a process exited.
 type Exit struct {
-	// Code is the exit code; -1 when a signal ended it.
+	// Code is the exit code, or -1 if a signal killed the process.
 	Code int
-	// Signal is what ended it, 0 when it exited by itself.
+	// Signal is the signal that killed it, or 0.
 	Signal syscall.Signal
-	// At is when that was noticed.
+	// At is when the exit was noticed.
 	At time.Time
 }
 
-// String says it in words: "exit code 1", "signal 9 (killed)".
+// String returns text such as "exit code 1" or "signal 9 (killed)".
 func (e Exit) String() string {
 	if e.Signal != 0 {
 		return fmt.Sprintf("signal %d (%s)", int(e.Signal), e.Signal)
@@ -138,7 +138,7 @@ func (p *Process) Pid() int { return p.pid }
 // Gone is closed when the process was reaped.
 func (p *Process) Gone() <-chan struct{} { return p.gone }
 
-// Wait waits for the end of the process and of its output.
+// Wait waits until the process has exited and its output is drained.
 func (p *Process) Wait(ctx context.Context) (Exit, error) {
 	select {
 	case <-p.gone:
@@ -149,10 +149,10 @@ func (p *Process) Wait(ctx context.Context) (Exit, error) {
 	return p.exit, nil
 }
 
-// Signal sends a signal to the process alone. It is no error when the process has ended.
+// Signal sends a signal to the process, not to its group. It returns nil if the process has exited.
 func (p *Process) Signal(sig syscall.Signal) error { return p.reaper.signal(p, sig, false) }
 
-// Kill ends the process and what it started, at once. It is no error when it has ended.
+// Kill kills the process group. It returns nil if the process has exited.
 func (p *Process) Kill() error {
 	if err := p.reaper.signal(p, syscall.SIGKILL, true); err != nil {
 		return err
@@ -161,8 +161,8 @@ func (p *Process) Kill() error {
 	return nil
 }
 
-// Stop asks the process to end, waits for it until ctx ends, and then kills it: at once when ctx has ended already. It
-// returns when the process is gone, with an error only when it could not be brought to an end.
+// Stop sends SIGTERM, waits until ctx ends, and then kills the process. If ctx has already ended, it kills the process
+// at once. It returns an error only if the process does not exit even then.
 func (p *Process) Stop(ctx context.Context) (Exit, error) {
 	if ctx.Err() == nil {
 		if err := p.Signal(syscall.SIGTERM); err != nil {

@@ -23,12 +23,12 @@ func TestTheExitCodeOfAProcessIsKnown(t *testing.T) {
 	}
 }
 
-// A busy machine delays some, and for a while perhaps nearly all.
+// A busy machine delays some runs, and for a while perhaps nearly all.
 func TestTheEndOfAKilledProcessIsNoticedWithinMilliseconds(t *testing.T) {
 	quick := 0
 	for n, until := 0, time.Now().Add(time.Minute); time.Now().Before(until); n++ {
 		if n%20 == 0 {
-			quick = 0 // in a minute chance alone would give as many
+			quick = 0 // count per batch: over a whole minute, chance alone would give enough quick runs
 		}
 		p, out := startProcess(t, "serve")
 		out.next(t)
@@ -99,7 +99,7 @@ func TestOrphansAreReaped(t *testing.T) {
 	g.Expect(zombies(t)).To(gomega.BeEmpty())
 }
 
-// zombies are the children of this process that ended and were not waited for.
+// zombies returns the children of this process that have exited but were not reaped.
 func zombies(t *testing.T) []string {
 	t.Helper()
 	entries, err := os.ReadDir("/proc")
@@ -126,7 +126,7 @@ func TestKillEndsTheWholeGroup(t *testing.T) {
 	before := reaper().Orphans()
 	p, out := startProcess(t, "family")
 	out.next(t)
-	out.next(t) // both are there
+	out.next(t) // both processes are running
 	g.Expect(p.Kill()).To(gomega.Succeed())
 	<-p.Gone()
 	g.Eventually(reaper().Orphans).WithTimeout(10 * time.Second).Should(gomega.BeNumerically(">", before))
@@ -175,7 +175,7 @@ func TestAnOverlongLineIsCutAndTheNextOneArrives(t *testing.T) {
 }
 
 func TestOutputThatSomebodyElseHoldsOpenDelaysTheEndOnlyALittle(t *testing.T) {
-	// The child inherits the pipe and ends much later than its parent.
+	// The child inherits the pipe and exits much later than its parent.
 	p, _ := startProcess(t, "orphan")
 	began := time.Now()
 	if _, err := p.Wait(t.Context()); err != nil {

@@ -17,8 +17,8 @@ import (
 // ErrReaperClosed is returned by Start after Close.
 var ErrReaperClosed = errors.New("the reaper is closed")
 
-// Reaper starts processes and waits for all of them, and for the orphans that the kernel hands to this
-// process. It makes this process a subreaper, so that it is handed them when it is not process 1 as well.
+// Reaper starts child processes and reaps them, along with the orphans that the kernel reparents to this process. It
+// makes this process a subreaper, so that it gets the orphans even if it is not PID 1.
 type Reaper struct {
 	log    logr.Logger
 	starts chan startRequest
@@ -43,8 +43,8 @@ type startResult struct {
 	err     error
 }
 
-// NewReaper begins to reap. The one thread that starts processes lives until Close: a process is killed
-// when the thread that started it ends.
+// NewReaper starts reaping. One thread starts all processes and lives until Close, because a process is killed when the
+// thread that started it exits.
 func NewReaper(log logr.Logger) *Reaper {
 	r := &Reaper{
 		log:      log,
@@ -59,13 +59,13 @@ func NewReaper(log logr.Logger) *Reaper {
 	return r
 }
 
-// Close ends the reaping and kills what still runs of the processes that were started.
+// Close stops reaping and kills the started processes that are still running.
 func (r *Reaper) Close() {
 	r.once.Do(func() { close(r.quit) })
 	<-r.done
 }
 
-// Orphans is how many processes were reaped that this process did not start.
+// Orphans returns how many reaped processes were not started by this process.
 func (r *Reaper) Orphans() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,7 +73,7 @@ func (r *Reaper) Orphans() int {
 }
 
 func (r *Reaper) loop(ready chan<- struct{}) {
-	// Never unlocked: the thread ends with this goroutine, and with it what it started.
+	// Never unlocked: the thread exits with this goroutine, which kills the processes that it started.
 	runtime.LockOSThread()
 	defer close(r.done)
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
@@ -97,7 +97,7 @@ func (r *Reaper) loop(ready chan<- struct{}) {
 	}
 }
 
-// fork and reap run on one goroutine, so a child cannot be reaped before it is known.
+// fork and reap run on one goroutine, so a child cannot be reaped before it is registered.
 func (r *Reaper) fork(q startRequest) (*Process, error) {
 	pid, err := syscall.ForkExec(q.argv[0], q.argv, q.attr)
 	if err != nil {
@@ -115,7 +115,7 @@ func (r *Reaper) reap() {
 	}
 }
 
-// reapOne waits under the lock that signal takes: until then the id belongs to nobody else.
+// reapOne reaps under the lock that signal takes. A process ID cannot be reused until it is reaped.
 func (r *Reaper) reapOne() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,10 +17,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// exitRestart is the exit code by which mysqld asks to be started again: after RESTART and after CLONE.
+// exitRestart is the exit code with which mysqld requests a restart, after RESTART and CLONE.
 const exitRestart = 16
 
-// SupervisorOptions are what a Supervisor needs.
+// SupervisorOptions configures a Supervisor.
 type SupervisorOptions struct {
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
@@ -28,46 +28,46 @@ type SupervisorOptions struct {
 	// Prepare is called before each start, to write my.cnf and name the command. The environment gets
 	// MYSQLD_PARENT_PID, without which the server would refuse RESTART. An error counts as a failed start.
 	Prepare func(context.Context) (Command, error)
-	// Ready returns when the server that was just started accepts connections. It is called once per
-	// start; its context ends with that server. Its error is logged, the server goes on as starting.
+	// Ready returns when the newly started server accepts connections. It is called once per start, and its context
+	// ends when that server exits. After an error, which is logged, the state remains starting.
 	Ready func(context.Context) error
-	// BeforeStop is called before the SIGTERM of Stop when the server answers, to make the stop a quick one;
-	// nil means nothing. Its context ends with that of Stop, after 5 s at the latest.
+	// BeforeStop, if not nil, is called before Stop sends SIGTERM to a responsive server, to speed up the shutdown. Its
+	// context ends with that of Stop, or after 5 s.
 	BeforeStop func(context.Context)
 	Log        logr.Logger
-	// FirstBackoff is the pause after an unintended end, doubled with each up to MaxBackoff, and back to
-	// the first after the server ran for SteadyAfter. Defaults: 250 ms, 10 s, 60 s.
+	// FirstBackoff is the delay after an unexpected exit. It doubles with each one up to MaxBackoff, and resets once
+	// the server has run for SteadyAfter. Defaults: 250 ms, 10 s, 60 s.
 	FirstBackoff, MaxBackoff, SteadyAfter time.Duration
-	// ReleasedWithin is how long a server that is still ending may take once it is released; then it is killed, and recovers
-	// when it is started again. Default: 60 s.
+	// ReleasedWithin is how long a shutdown may continue after Release. The server is then killed, and runs crash
+	// recovery at its next start. Default: 60 s.
 	ReleasedWithin time.Duration
 	// EarlyStopWithin is how long a server that is still starting may take to stop, if its flavor can hang there. It is
 	// then killed, which loses nothing: it is read-only and has not replicated. Default: 15 s.
 	EarlyStopWithin time.Duration
 }
 
-// State is what is known of the server.
+// State is the state of the server process.
 type State struct {
 	Server protocol.ServerState
-	// Since is when Server became so.
+	// Since is when Server last changed.
 	Since time.Time
-	// Pid is of the running process; 0 exactly when there is none.
+	// Pid is the server's process ID. It is 0 if and only if there is no process.
 	Pid int
-	// Killed tells that this process was sent SIGKILL. None of its own instructions runs any more, but it stays as long as the
-	// kernel waits for a disk on its behalf, or has much memory to take back.
+	// Killed is true if the process was sent SIGKILL. It runs no more code, but exists for as long as the kernel waits
+	// for its disk I/O or frees its memory.
 	Killed bool
-	// Restarts counts the unintended ends, InARow those since the server last ran steadily or was ended on purpose,
-	// FailedStarts those since a server last answered or was ended on purpose.
+	// Restarts counts unexpected exits. InARow counts those since the server last ran steadily or was stopped on
+	// purpose. FailedStarts counts those since it last responded or was stopped on purpose.
 	Restarts, InARow, FailedStarts int
-	// Held tells that no server is started until Release; see Hold.
+	// Held is true if no server is started until Release; see Hold.
 	Held bool
-	// LastExit is how the server last ended, or why it could not be started.
+	// LastExit is how the server last exited, or why it could not be started.
 	LastExit string
 	// LastSignal is the number of the signal that last killed the server; 0 if it exited by itself.
 	LastSignal int
-	// LastError is the first error line of the last server that did not start; without one, the last error line of the
-	// present server, or of one that ended unintended before it. What was logged before a server answered, or was ended on
-	// purpose, did not keep it from that and is forgotten.
+	// LastError is the first error line of the last server that failed to start. Otherwise it is the last error line of
+	// the current server, or of a predecessor that exited unexpectedly. Errors from before a server responded or was
+	// stopped on purpose were not fatal, and are dropped.
 	LastError string
 }
 
@@ -82,22 +82,22 @@ type Supervisor struct {
 	changed    chan struct{}
 	process    *Process
 	keeper     *keeper
-	// hold is closed while the server is held, holdWithin is how long it may take to end then.
+	// hold is closed while the server is held. holdWithin is how long its shutdown may take.
 	hold       chan struct{}
 	holdWithin time.Duration
-	// restart has the request of Restart.
+	// restart carries the request of Restart.
 	restart chan time.Duration
 }
 
-// keeper is one span from Start to Stop.
+// keeper is the state of one run from Start to Stop.
 type keeper struct {
 	cancel context.CancelFunc
 	done   chan struct{}
-	// stopBy is set by Stop before cancel: until when the server may take to end.
+	// stopBy is the shutdown's deadline. Stop sets it before it calls cancel.
 	stopBy context.Context //nolint:containedctx // handed from Stop to the goroutine that ends the server
 }
 
-// NewSupervisor starts nothing yet.
+// NewSupervisor returns a Supervisor without starting the server.
 func NewSupervisor(o SupervisorOptions) *Supervisor {
 	setDefault(&o.FirstBackoff, pace.FirstRestart)
 	setDefault(&o.MaxBackoff, pace.LastRestart)
@@ -120,7 +120,7 @@ func setDefault(d *time.Duration, to time.Duration) {
 	}
 }
 
-// Start begins to keep a server running and returns at once. It does nothing when that is so already.
+// Start starts supervising and returns at once. It does nothing if the Supervisor is already started.
 func (s *Supervisor) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,9 +133,8 @@ func (s *Supervisor) Start() {
 	go s.keep(ctx, k)
 }
 
-// Stop ends the server and the keeping: SIGTERM, and SIGKILL when ctx ends first. It returns when no
-// process is left, or with an error when the kernel does not end it. It does nothing when nothing was
-// started.
+// Stop stops the server and the supervision. It sends SIGTERM, and SIGKILL when ctx ends. It returns when no process is
+// left, or with an error if the process is stuck in the kernel. It does nothing if the Supervisor is not started.
 func (s *Supervisor) Stop(ctx context.Context) error {
 	s.mu.Lock()
 	k := s.keeper
@@ -162,9 +161,8 @@ func (s *Supervisor) Stop(ctx context.Context) error {
 	}
 }
 
-// Hold ends the server, if one runs, and keeps any from being started until Release. It sends SIGTERM, and SIGKILL when
-// that takes longer than within; with 0 SIGKILL at once. It returns at once. A second Hold changes nothing, but for one
-// with 0.
+// Hold stops the server and keeps it stopped until Release. It sends SIGTERM, and SIGKILL after within; with 0, only
+// SIGKILL. It does not wait. A second Hold has no effect unless within is 0.
 func (s *Supervisor) Hold(within time.Duration) {
 	if within == 0 && s.State().Held {
 		s.Kill()
@@ -179,8 +177,8 @@ func (s *Supervisor) Hold(within time.Duration) {
 	})
 }
 
-// Release ends a Hold: what Start began goes on. A server that is still ending is started again afterwards, and has
-// ReleasedWithin left for its end.
+// Release ends a Hold, and supervision resumes. A server that is still shutting down gets ReleasedWithin to finish, and
+// is then restarted.
 func (s *Supervisor) Release() {
 	s.update(func(st *State) {
 		if !st.Held {
@@ -190,15 +188,15 @@ func (s *Supervisor) Release() {
 	})
 }
 
-// held is a channel that is closed while the server is held.
+// held returns a channel that is closed while the server is held.
 func (s *Supervisor) held() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hold
 }
 
-// Kill ends the present server at once, without a shutdown. Unless it is being stopped, it is started
-// again like after any other end. It does nothing when no server runs.
+// Kill kills the server without a shutdown. Unless it is being stopped, it is restarted as after any other exit. Kill
+// does nothing if no server runs.
 func (s *Supervisor) Kill() {
 	s.mu.Lock()
 	p := s.process
@@ -217,7 +215,7 @@ func (s *Supervisor) Kill() {
 	})
 }
 
-// State is the present state.
+// State returns the current state.
 func (s *Supervisor) State() State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -231,14 +229,15 @@ func (s *Supervisor) stateLocked() State {
 	return st
 }
 
-// Watch is the present state and a channel that is closed when it changes.
+// Watch returns the current state and a channel that is closed when it changes.
 func (s *Supervisor) Watch() (State, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stateLocked(), s.changed
 }
 
-// Await waits until the state fulfils want and returns it, or the last one with ctx's error.
+// Await waits until the state satisfies want and returns it. If ctx ends first, it returns the last state and ctx's
+// error.
 func (s *Supervisor) Await(ctx context.Context, want func(State) bool) (State, error) {
 	for {
 		st, changed := s.Watch()
@@ -253,7 +252,7 @@ func (s *Supervisor) Await(ctx context.Context, want func(State) bool) (State, e
 	}
 }
 
-// update changes the state and tells those who watch.
+// update changes the state and notifies the watchers.
 func (s *Supervisor) update(change func(*State)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,8 +265,8 @@ func (s *Supervisor) update(change func(*State)) {
 	s.changed = make(chan struct{})
 }
 
-// managed adds to the environment what mysqld looks for to believe that somebody will start it again: its
-// parent's process id.
+// managed adds the parent's process ID to the environment. mysqld checks it to decide whether a supervisor will restart
+// it.
 func managed(c Command) Command {
 	const name = "MYSQLD_PARENT_PID="
 	env := c.Env

@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// supervise starts a supervisor of a server that plays the parts one after the other, the last one for ever.
+// supervise supervises a fake server that takes the next behavior at each start, and repeats the last one.
 func supervise(t *testing.T, o mysqld.SupervisorOptions, parts ...string) (*mysqld.Supervisor, *atomic.Int32) {
 	t.Helper()
 	starts := &atomic.Int32{}
@@ -82,7 +82,7 @@ func TestAServerThatKeepsEndingIsStartedWithGrowingPauses(t *testing.T) {
 	s, starts := supervise(t, mysqld.SupervisorOptions{FirstBackoff: 50 * time.Millisecond, MaxBackoff: 200 * time.Millisecond}, "exit:0")
 	began := time.Now()
 	st := await(t, s, func(st mysqld.State) bool { return st.InARow == 5 })
-	// Pauses of 50, 100, 200 and 200 ms lie between five ends.
+	// Five exits are separated by delays of 50, 100, 200 and 200 ms.
 	if took := time.Since(began); took < 550*time.Millisecond {
 		t.Errorf("five starts within %v", took)
 	}
@@ -171,7 +171,7 @@ func stubborn(t *testing.T) mysqld.SupervisorOptions {
 	return listening(t, "stubborn", &atomic.Int32{})
 }
 
-// listening is a server that plays a part and is ready once it has set up what it does with signals.
+// listening is a fake server that is ready once it has installed its signal handlers.
 func listening(t *testing.T, part string, starts *atomic.Int32) mysqld.SupervisorOptions {
 	t.Helper()
 	r, w, err := os.Pipe()
@@ -240,7 +240,7 @@ func TestAStoppedSupervisorCanBeStartedAgain(t *testing.T) {
 			t.Fatalf("%d starts, want %d", starts.Load(), n)
 		}
 		s.Start()
-		s.Start() // twice is once
+		s.Start() // idempotent
 	}
 	await(t, s, running)
 }
@@ -259,7 +259,7 @@ func TestAServerThatCannotBeStartedIsReported(t *testing.T) {
 	}
 }
 
-// A server that was killed while it worked, or ended on purpose, starts again like any other, whatever its log says.
+// A server that was killed while running, or stopped on purpose, does not count as a failed start, whatever it logged.
 func TestOnlyAServerThatNeverAnsweredFailedToStart(t *testing.T) {
 	answers := atomic.Bool{}
 	ready := func(ctx context.Context) error {
@@ -275,7 +275,7 @@ func TestOnlyAServerThatNeverAnsweredFailedToStart(t *testing.T) {
 		t.Errorf("after two that never answered: %+v", st)
 	}
 	answers.Store(true)
-	s.Kill() // the third, if it was begun before it may answer
+	s.Kill() // the third server may have started before answers was set
 	st = await(t, s, running)
 	if st.FailedStarts != 0 || st.LastError != "" {
 		t.Errorf("once it answers: %+v", st)
@@ -307,7 +307,7 @@ func TestTheServerIsToldItsParent(t *testing.T) {
 }
 
 func TestTheLastErrorLineIsInTheState(t *testing.T) {
-	// It never answers: with an answer what was wrong is forgotten.
+	// The server never responds, because a response would clear the error.
 	silent := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	s, _ := supervise(t, mysqld.SupervisorOptions{FirstBackoff: time.Hour, Ready: silent},
 		"print:2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-012592] [InnoDB] Operating system error number 28\n")
@@ -355,7 +355,7 @@ func TestAHoldWithoutTimeEndsAStopThatTakesTooLong(t *testing.T) {
 	}
 }
 
-// mysqld was seen not to end within five minutes when it was asked to right after its replication had been started.
+// mysqld has been seen not to exit within five minutes of a SIGTERM that came right after replication was started.
 func TestAServerThatIsReleasedWhileItEndsIsNotWaitedForForLong(t *testing.T) {
 	o := stubborn(t)
 	o.ReleasedWithin = 50 * time.Millisecond
@@ -369,7 +369,7 @@ func TestAServerThatIsReleasedWhileItEndsIsNotWaitedForForLong(t *testing.T) {
 	}
 }
 
-// With no time at all it is not even asked to end: mysqld would answer clients whose commits nobody has acknowledged.
+// With no time it gets no SIGTERM: a clean shutdown would report success for commits that no replica has acknowledged.
 func TestAHoldWithoutTimeKillsAtOnce(t *testing.T) {
 	s, _ := supervise(t, listening(t, "serve", &atomic.Int32{}))
 	await(t, s, running)
@@ -380,7 +380,7 @@ func TestAHoldWithoutTimeKillsAtOnce(t *testing.T) {
 	}
 }
 
-// The kernel may not let it end, as while its disk hangs.
+// The process may be stuck in the kernel, as when its disk hangs.
 func TestThatAServerWasKilledIsKnownBeforeItHasEnded(t *testing.T) {
 	for name, kill := range map[string]func(*mysqld.Supervisor){
 		"by a kill": (*mysqld.Supervisor).Kill, "by a hold": func(s *mysqld.Supervisor) { s.Hold(0) },

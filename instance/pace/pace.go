@@ -1,77 +1,79 @@
-// Package pace has the pauses and bounds of an instance's manager that the simulator runs with, too: what it shows
-// holds for what is shipped. Those of the primary lease are in package lease.
+// Package pace holds the instance manager's intervals and timeouts. The simulator uses the same values, so its results
+// hold for the shipped code. The primary lease's timings are in package lease.
 //
-// It holds nothing but constants, and imports nothing of ours.
+// The package holds only constants, and imports nothing from this module.
 package pace
 
 import "time"
 
-// Of the role loop: it reads, decides, takes a step, and begins again.
+// Timings of the role loop, which reads, decides, runs a step and repeats.
 const (
-	// ReadTimeout bounds the reading of the server's facts, AskTimeout a question to another instance.
+	// ReadTimeout bounds reading the server's facts. AskTimeout bounds a query to another instance.
 	ReadTimeout = 5 * time.Second
 	AskTimeout  = 2 * time.Second
-	// StepTimeout bounds a step; DemoteTimeout the one that makes the server read-only, OpenTimeout the one that opens it.
+	// StepTimeout bounds a step. DemoteTimeout bounds making the server read-only, and OpenTimeout making it writable.
 	StepTimeout   = 15 * time.Second
 	DemoteTimeout = 30 * time.Second
 	OpenTimeout   = 2 * time.Second
-	// StepDownDrain is how long client transactions may finish by themselves in a planned step-down, FenceDrain in a
-	// fence for a lease that could not be renewed; FenceRetry is the pause after one that failed.
+	// StepDownDrain is how long client transactions may finish in a planned step-down. FenceDrain is the same for
+	// self-fencing. FenceRetry is the delay after a failed attempt to self-fence.
 	StepDownDrain = time.Second
 	FenceDrain    = 500 * time.Millisecond
 	FenceRetry    = 200 * time.Millisecond
-	// MaxSteps is how many steps one turn takes, RestPause the pause where nothing is to be done.
+	// MaxSteps limits the steps of one pass. RestPause is the interval between idle passes.
 	MaxSteps  = 32
 	RestPause = 5 * time.Second
-	// A wait is looked at again after FirstWait, then after twice as long, up to LastWait; one that has lasted for
-	// LongWait is at rest.
+	// A wait is rechecked after FirstWait, doubling up to LastWait. After LongWait it counts as idle.
 	FirstWait = 50 * time.Millisecond
 	LastWait  = time.Second
 	LongWait  = 30 * time.Second
-	// What failed is repeated after FirstRepeat, then after twice as long, up to LastRepeat.
+	// A failed step is retried after FirstRepeat, doubling up to LastRepeat.
 	FirstRepeat = 100 * time.Millisecond
 	LastRepeat  = 5 * time.Second
-	// AnswersLast is how old an answer of another instance may be, RefusalLasts for how long a refused step is not tried
-	// again, RetryBroken the pause between two starts of replication that stopped with an error.
+	// AnswersLast is the maximum age of a peer's answer. RefusalLasts is how long a refused step is not retried.
+	// RetryBroken is the interval between restarts of replication that stopped with an error.
 	AnswersLast  = 5 * time.Second
 	RefusalLasts = 10 * time.Second
 	RetryBroken  = 30 * time.Second
-	// ApplierBound is for how long the applier of an instance that is to take the role may apply nothing before it is looked
-	// whether clients hold it up.
+	// ApplierBound is how long the next primary's applier may make no progress before the manager checks whether
+	// clients block it.
 	ApplierBound = 10 * time.Second
-	// RoutesLag is how long clients may be led to a former primary after the Cluster names another: until the
-	// labels, the endpoints and each node's kube-proxy, which by default programs once a second, have followed.
+	// RoutesLag is how long clients may be routed to a former primary after the Cluster names another. The labels, the
+	// endpoints and each node's kube-proxy must follow, and by default kube-proxy syncs once a second.
 	RoutesLag = 3 * time.Second
-	// ServeOn is how long a primary whose role is moved goes on for the clients that it has, from when it first sees that.
-	// Meanwhile new ones are led away, and each kube-proxy begins the second in which it changes its node no more. The new
-	// primary should be there when that second is over: this leaves 0.45 s of it for the handover and for the news of it.
+	// ServeOn is how long a primary keeps serving its connected clients after it first sees a switchover. Meanwhile new
+	// connections are routed away, which starts the second in which each kube-proxy does not sync again. The new
+	// primary should be ready by the end of that second. This value leaves 0.45 s for the handoff and its propagation.
 	ServeOn = 550 * time.Millisecond
-	// ReassertPause is between two openings of a server that somebody else made read-only, where the Cluster names no
-	// minimum time between failovers. ClockError is how far in the future the record of the last may lie and still count.
+	// ReassertPause is the minimum interval between two reversals of an external change to read-only, if the Cluster
+	// sets no failover cooldown. ClockError is how far in the future the record of the last reversal may be and still
+	// count.
 	ReassertPause = 5 * time.Minute
 	ClockError    = 5 * time.Minute
 )
 
-// Of the end of a server.
+// Timings of a shutdown.
 const (
-	// Unannounced is how long the role may take to be moved where the Pod is not being deleted: a machine that shuts down gives
-	// its Pods what it likes, and some give 15 s.
+	// Unannounced is how long a switchover may take if the Pod is stopped without being deleted. A node that shuts down
+	// chooses its Pods' grace period, and some allow only 15 s.
 	Unannounced = 5 * time.Second
-	// HandoffBound is how long a primary that has stepped down waits for one replica to hold what it executed, from when the nearest
-	// last came closer to that.
+	// HandoffBound is how long a primary that has stepped down waits for one replica to hold all its transactions. It
+	// counts from the closest replica's last progress.
 	HandoffBound = 5 * time.Second
-	// LeaveBound is how long a replica that is being removed waits for its applier to end before it receives nothing more.
+	// LeaveBound is how long a replica that is being removed waits for its applier to stop before it stops the
+	// receiver.
 	LeaveBound = 10 * time.Second
 	// StepDownBound is how long the server may take to become read-only.
 	StepDownBound = 60 * time.Second
-	// HangBound is for how long a server that runs may answer nothing at all before it is killed: it can hand nothing
-	// over, and until its lease is free nobody can take the role. A volume that takes nothing for as long counts as one that hangs.
+	// HangBound is how long a running server may be unresponsive before it is killed. It cannot hand off, and no
+	// instance can be promoted until its lease is free. A volume that accepts no writes for as long also counts as a
+	// hang.
 	HangBound = 10 * time.Second
-	// GraceMargin is kept of the Pod's grace period, for the manager itself.
+	// GraceMargin is the part of the Pod's grace period that is reserved for the manager itself.
 	GraceMargin = 3 * time.Second
 )
 
-// CloseBound is how long a server may take to become read-only. On a volume without room it may never.
+// CloseBound returns how long a server may take to become read-only. On a full volume it may never finish.
 func CloseBound(noRoom bool) time.Duration {
 	if noRoom {
 		return HangBound
@@ -79,15 +81,15 @@ func CloseBound(noRoom bool) time.Duration {
 	return StepDownBound
 }
 
-// ShutdownFor is how long a shutdown takes at most in a grace period: what is left is for the manager itself. A primary
-// waits no longer than half of it for somebody to take the role.
+// ShutdownFor returns the longest time that a shutdown may take in a grace period. The rest is reserved for the
+// manager. A primary waits at most half of it for a successor.
 func ShutdownFor(grace time.Duration) time.Duration {
 	return max(grace-GraceMargin, GraceMargin)
 }
 
-// A server that ended is started again after FirstRestart, then after twice as long, up to LastRestart. FactsEvery is how
-// often the manager reads its facts for the report, AcksEvery how often whether commits are acknowledged. AckMargin is what a
-// server has to end the waiting of a commit by itself.
+// A server that exited is restarted after FirstRestart, doubling up to LastRestart. FactsEvery is how often the manager
+// reads the facts for its report. AcksEvery is how often it checks whether commits are acknowledged. AckMargin is the
+// extra time that the server gets to end a commit's wait by itself.
 const (
 	FirstRestart = 250 * time.Millisecond
 	LastRestart  = 10 * time.Second

@@ -1,4 +1,4 @@
-// Package pki reads certificates as they lie in Secrets and mounted files: in PEM.
+// Package pki parses PEM certificates from Secrets and mounted files.
 package pki
 
 import (
@@ -17,8 +17,8 @@ import (
 
 const blockCertificate = "CERTIFICATE"
 
-// Parse returns the certificates of a text, in its order. Other blocks than certificates are passed over. A text without
-// any, and a certificate that cannot be read, is an error.
+// Parse returns the certificates in a PEM text, in order, and skips other blocks. It returns an error if there is no
+// certificate or one cannot be parsed.
 func Parse(text []byte) ([]*x509.Certificate, error) {
 	var list []*x509.Certificate
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
@@ -37,7 +37,7 @@ func Parse(text []byte) ([]*x509.Certificate, error) {
 	return list, nil
 }
 
-// Encode is the text of certificates, each once: the same ones give the same text, in whatever order they come.
+// Encode returns the certificates as PEM, without duplicates. The result does not depend on their order.
 func Encode(list []*x509.Certificate) []byte {
 	sorted := slices.Clone(list)
 	slices.SortFunc(sorted, func(a, b *x509.Certificate) int {
@@ -51,7 +51,7 @@ func Encode(list []*x509.Certificate) []byte {
 	return text
 }
 
-// Fingerprint tells one text from another, in 16 hexadecimal digits; it is empty for an empty text.
+// Fingerprint returns a hash of text in 16 hexadecimal digits, or "" for an empty text.
 func Fingerprint(text []byte) string {
 	if len(text) == 0 {
 		return ""
@@ -60,11 +60,11 @@ func Fingerprint(text []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Identity is by which one side of a connection proves itself and knows the other, in PEM.
+// Identity is the PEM material with which one side of a connection authenticates itself and verifies the other.
 type Identity struct {
-	// CA are the authorities that sign the other side's certificate.
+	// CA holds the CAs that sign the other side's certificate.
 	CA []byte
-	// Certificate and Key are one's own.
+	// Certificate and Key are this side's own.
 	Certificate, Key []byte
 }
 
@@ -73,11 +73,11 @@ func (i Identity) Equal(j Identity) bool {
 	return bytes.Equal(i.CA, j.CA) && bytes.Equal(i.Certificate, j.Certificate) && bytes.Equal(i.Key, j.Key)
 }
 
-// Now is the date by which certificates are judged, an hour ahead: one that was just made is good at once, also where the date is behind
-// that of its maker.
+// Now returns the time at which certificates are validated. It is an hour ahead, so that a new certificate is valid at
+// once even if the local clock is behind its issuer's.
 func Now() time.Time { return time.Now().Add(time.Hour) }
 
-// Client is for connections to servers of the control API: TLS 1.3, both sides proved. Errors name the key of the Secret.
+// Client returns the configuration for clients of the control API: mutual TLS 1.3. Errors name the key in the Secret.
 func (i Identity) Client() (*tls.Config, error) {
 	pair, err := tls.X509KeyPair(i.Certificate, i.Key)
 	if err != nil {

@@ -28,7 +28,7 @@ type Archive struct {
 	PurgedUncovered gtid.Set `json:"purgedUncovered,omitzero"`
 }
 
-// StoreCheck tells whether a recovery to the latest point could be planned and read with the Cluster's present store,
+// StoreCheck is whether a recovery to the latest point could be planned and read with the Cluster's current store,
 // credentials, key and server version.
 type StoreCheck struct {
 	// Generation is the currentPrimaryGeneration in which the check ran.
@@ -85,7 +85,7 @@ type Window struct {
 	To   time.Time `json:"to"`
 }
 
-// Coarse is the report without what changes with every upload.
+// Coarse returns the report without the fields that change with every upload.
 func (a *Archive) Coarse() *Archive {
 	if a == nil || a.State == nil {
 		return a

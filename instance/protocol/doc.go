@@ -1,12 +1,10 @@
-// Package protocol is the control API of an instance manager: the paths and the
-// values that travel between the operator, the instances and the plugin.
+// Package protocol defines an instance manager's control API: the paths and the values that the operator, the instances
+// and the plugin exchange.
 //
-// The API is served on api.PortControl over mutual TLS. Clients present a
-// certificate of the Cluster's own authority: the operator's (subject
-// cnmsql-control) may do everything, another instance's (its server
-// certificate) may read, and ask it to vouch for its own hold of the primary
-// lease.
+// The API is served on api.PortControl over mutual TLS. Clients present a certificate from the Cluster's own CA. The
+// operator's (subject cnmsql-control) allows everything. Another instance's server certificate allows reading, and
+// requesting confirmation of that instance's own primary lease.
 //
-// The package is pure. It imports gtid and the standard library. Unknown fields
-// are ignored on both sides, so that either may be a version ahead.
+// The package is pure. It imports gtid and the standard library. Both sides ignore unknown fields, so either may be a
+// version ahead.
 package protocol

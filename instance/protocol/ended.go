@@ -2,15 +2,15 @@ package protocol
 
 import "strings"
 
-// bootMark stands before a manager's boot in the message that its container leaves behind.
+// bootMark precedes a manager's Boot in its container's termination message.
 const bootMark = "instance manager "
 
-// EndedMessage is the line by which a container tells, once it has ended, which manager process it was. The kubelet
-// shows it as the container's termination message.
+// EndedMessage returns the line that identifies the manager process of a terminated container. The kubelet shows it as
+// the termination message.
 func EndedMessage(boot string) string { return bootMark + boot + "\n" }
 
-// EndedBoot is the Boot of the manager that left this termination message, and the rest of it; empty when it names none. The
-// kubelet may put words of its own before it, and cuts the beginning off when a message is long.
+// EndedBoot splits a termination message into the manager's Boot, or "" if it has none, and the rest. The kubelet may
+// prepend its own text, and truncates a long message at the start.
 func EndedBoot(message string) (boot, rest string) {
 	before, after, ok := strings.Cut(message, bootMark)
 	if !ok {

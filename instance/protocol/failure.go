@@ -58,7 +58,7 @@ func Failf(cause Cause, format string, args ...any) error {
 	return &Failure{Cause: cause, Message: fmt.Sprintf(format, args...)}
 }
 
-// CauseOf is the cause of the first Failure in err's chain, CauseOther without one, and empty for nil.
+// CauseOf returns the cause of the first Failure in err's chain, CauseOther if there is none, and "" for nil.
 func CauseOf(err error) Cause {
 	if err == nil {
 		return ""
@@ -69,7 +69,7 @@ func CauseOf(err error) Cause {
 	return CauseOther
 }
 
-// FailureOf is err with its whole message, for a report; nil for nil.
+// FailureOf converts err, with its whole message, for a report. It returns nil for nil.
 func FailureOf(err error) *Failure {
 	if err == nil {
 		return nil

@@ -86,7 +86,7 @@ func (g *Group) HasMajority() bool {
 // Serves reports whether the server is ONLINE with a majority, which is what makes it Ready.
 func (g *Group) Serves() bool { return g.HasMajority() && g.State == api.MemberOnline }
 
-// Primary returns the instance that the server takes for the primary; empty for none.
+// Primary returns the primary in the server's view, or "".
 func (g *Group) Primary() string {
 	if g == nil {
 		return ""
@@ -118,7 +118,7 @@ func (g *Group) coarse() *Group {
 	return &out
 }
 
-// Group returns what the server says of its group; nil if it was not read, and in other replication modes.
+// Group returns the server's view of its group. It is nil if that was not read, and in other replication modes.
 func (r *Report) Group() *Group {
 	if r == nil || r.MySQL == nil {
 		return nil
@@ -126,7 +126,7 @@ func (r *Report) Group() *Group {
 	return r.MySQL.Group
 }
 
-// Membership is what a manager says about its work in a group.
+// Membership is a manager's report on its work in a group.
 type Membership struct {
 	// Bootstrap answers the pending bootstrap transition. It is absent until there is an answer, and whenever the answer
 	// no longer holds.

@@ -2,7 +2,7 @@ package protocol
 
 import "strings"
 
-// HostInstance is the instance that a replication source's host name belongs to: its first label.
+// HostInstance returns the instance of a replication source's host name, which is its first label.
 func HostInstance(host string) string {
 	name, _, _ := strings.Cut(host, ".")
 	return name

@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// errUnsaid is of a report that leaves out by what a server is taken for writable.
+// errUnsaid is returned for a report that omits the read-only fields.
 var errUnsaid = errors.New("the report does not state whether the server is read-only")
 
-// ParseReport reads a report as an instance sent it. One that leaves out readOnly or superReadOnly is an error: absent, they
-// would read as those of a server that takes writes.
+// ParseReport parses an instance's report. A report without readOnly or superReadOnly is an error, because their zero
+// values describe a writable server.
 func ParseReport(raw []byte) (*Report, error) {
 	var said struct {
 		Report

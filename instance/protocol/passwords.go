@@ -55,7 +55,7 @@ func (p BuiltinAccount) InUse() string {
 	return p.Current
 }
 
-// PasswordsReport is what an instance has made of the last Passwords request.
+// PasswordsReport is an instance's progress on the last Passwords request.
 type PasswordsReport struct {
 	// Version is that of the request.
 	Version string `json:"version"`

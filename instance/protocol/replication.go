@@ -23,7 +23,8 @@ type Replication struct {
 	SQLError string `json:"sqlError,omitempty"`
 	// IOCause classifies IOErrno where the number alone is ambiguous; empty if the flavor does not classify it.
 	IOCause ReceiverCause `json:"ioCause,omitempty"`
-	// Retried is the error for which replication was started again, until it is known to have got past it; nil otherwise.
+	// Retried is the error after which replication was restarted, until it is known to have got past it. Otherwise it
+	// is nil.
 	Retried *ReplicationFault `json:"retried,omitempty"`
 
 	// Received is what the relay log holds or held since replication was configured.
@@ -32,11 +33,11 @@ type Replication struct {
 	Replaying bool `json:"replaying,omitempty"`
 	// HeartbeatAgeMillis is how long ago the source last sent anything, by the replica's clock; -1 when never.
 	HeartbeatAgeMillis int64 `json:"heartbeatAgeMillis"`
-	// Queueing reports whether a part of a transaction has come and the rest has not. The age is then that of its beginning.
+	// Queueing is true while a transaction is only partly received. The heartbeat age then counts from its start.
 	Queueing bool `json:"queueing,omitempty"`
-	// SecondsBehind is the server's own figure, nil when it says NULL.
+	// SecondsBehind is Seconds_Behind_Source, or nil for NULL.
 	SecondsBehind *int64 `json:"secondsBehind,omitempty"`
-	// DelaySeconds is how late somebody wants everything to be applied.
+	// DelaySeconds is the configured replication delay.
 	DelaySeconds int `json:"delaySeconds,omitempty"`
 }
 
@@ -53,7 +54,7 @@ const (
 
 // ReplicationFault is an error at which replication stopped.
 type ReplicationFault struct {
-	// Applier reports whether it was the applier's; else it was the receiver's.
+	// Applier is true for an applier error, and false for a receiver error.
 	Applier bool   `json:"applier,omitempty"`
 	Errno   int    `json:"errno"`
 	Text    string `json:"text"`
@@ -67,7 +68,8 @@ func (f ReplicationFault) String() string {
 	return fmt.Sprintf("its %s stopped with %s", thread, f.Brief())
 }
 
-// Brief is the fault without the server's words, which are many. Of these it has the table whose rows a change did not fit.
+// Brief summarizes the fault without the server's long message. From that it keeps only the table on which a row change
+// failed.
 func (f ReplicationFault) Brief() string {
 	_, where, _ := strings.Cut(f.Text, " event on table ")
 	if table, _, found := strings.Cut(where, ";"); found {
@@ -76,8 +78,8 @@ func (f ReplicationFault) Brief() string {
 	return fmt.Sprintf("error %d", f.Errno)
 }
 
-// Fault is the error at which the channel stopped, also when it was started again and is not known to have got past it; nil when
-// there is none.
+// Fault returns the error that stopped the channel, or nil. It still returns the error after a restart, until the
+// channel is known to have got past it.
 func (r *Replication) Fault() *ReplicationFault {
 	switch {
 	case r == nil:
@@ -96,13 +98,13 @@ func (r *Replication) Broken() bool {
 	return r != nil && (r.SQLErrno != 0 || (!r.IORunning && r.IOErrno != 0))
 }
 
-// Unconnected is why the receiver, which tries for ever, has no connection to the source; empty when it has one, or nothing has
-// failed yet. The server's text counts the attempts before it says that.
+// Unconnected returns why the receiver, which retries forever, is not connected. It returns "" if the receiver is
+// connected or has not failed yet. It strips the attempt count that starts the server's message.
 func (r *Replication) Unconnected() string {
 	if r == nil || !r.IORunning || r.Connected || r.IOErrno == 0 {
 		return ""
 	}
-	for _, counted := range []string{" Message: ", " message: "} { // the latter in older words
+	for _, counted := range []string{" Message: ", " message: "} { // older servers use the latter
 		if _, cause, found := strings.Cut(r.IOError, counted); found {
 			return cause
 		}
@@ -110,21 +112,21 @@ func (r *Replication) Unconnected() string {
 	return r.IOError
 }
 
-// errAccessDenied is of a receiver whose account the source does not let in.
+// errAccessDenied is the receiver's error if the source rejects its login.
 const errAccessDenied = 1045
 
-// Refused reports whether the source does not let this replica in.
+// Refused reports whether the source rejects this replica's login.
 func (r *Replication) Refused() bool { return r.Unconnected() != "" && r.IOErrno == errAccessDenied }
 
-// Error numbers of a receiver whose source could not go on reading its binary logs: what the source sends, and what the
-// receiver makes of it.
+// Error numbers for a source that cannot read on in its binary logs: the one that the source sends, and the one that
+// the receiver reports.
 const (
 	errSourceReading   = 1236
 	errReceiverReading = 13114
 )
 
-// SourcePurged reports whether the receiver stopped because the source has purged binary logs that this replica needs: it
-// never goes on from there. Only the text tells that from other reasons for the same number.
+// SourcePurged reports whether the receiver stopped because the source has purged binary logs that this replica needs.
+// The receiver never recovers from that. Only the message distinguishes it from other causes of the same error number.
 func (r *Replication) SourcePurged() bool {
 	if r != nil && r.IOCause != "" {
 		return !r.IORunning && r.IOCause == ReceiverPurged
@@ -135,11 +137,11 @@ func (r *Replication) SourcePurged() bool {
 // Forked reports whether the receiver stopped because the source does not have this replica's last transaction.
 func (r *Replication) Forked() bool { return r != nil && !r.IORunning && r.IOCause == ReceiverForked }
 
-// errNoApplier is of a server that cannot make its applier ready: what it has recorded of its relay log is not there.
+// errNoApplier means that the server cannot initialize its applier, because the recorded relay log is missing.
 const errNoApplier = 13124
 
-// RelayLogLost reports whether the server starts no applier until it forgets its relay log. Who is killed while forgetting it comes
-// back so: the files go before their record does.
+// RelayLogLost reports whether the applier cannot start until the relay log is reset. A server that is killed during
+// such a reset restarts in this state, because the files are deleted before their record.
 func (r *Replication) RelayLogLost() bool {
 	return r != nil && !r.SQLRunning && r.SQLErrno == errNoApplier
 }

@@ -2,7 +2,7 @@ package protocol
 
 import "testing"
 
-// Who shows it would write it anew with each attempt.
+// Otherwise every attempt would rewrite a status that shows the message.
 func TestWhyAReplicaHasNoConnectionIsSaidWithoutTheNumberOfAttempts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		r    *Replication
@@ -23,7 +23,7 @@ func TestWhyAReplicaHasNoConnectionIsSaidWithoutTheNumberOfAttempts(t *testing.T
 }
 
 func TestASourceThatHasPurgedWhatAReplicaNeedsIsToldFromOtherFaults(t *testing.T) {
-	// As MySQL 9.7 and 8.0 say it.
+	// The messages of MySQL 9.7 and 8.0.
 	const (
 		now    = "Got fatal error 1236 from source when reading data from binary log: 'Cannot replicate because the source purged required binary logs. Replicate the missing transactions from elsewhere, or provision a new replica from backup.'"
 		before = "Got fatal error 1236 from master when reading data from binary log: 'The slave is connecting using CHANGE MASTER TO MASTER_AUTO_POSITION = 1, but the master has purged binary logs containing GTIDs that the slave requires.'"

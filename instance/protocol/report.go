@@ -8,31 +8,31 @@ import (
 
 // Paths of the control API.
 const (
-	// PathStatus answers GET with one Report; with ?watch=true with a stream of them as JSON lines: the
-	// present one at once, then one per change and at least one every WatchHeartbeat.
+	// PathStatus answers GET with one Report. With ?watch=true it streams Reports as JSON lines: the current one at
+	// once, then one per change and at least one every WatchHeartbeat.
 	PathStatus = "/v1/status"
-	// PathSemiSync takes PUT of a SemiSyncSettings. The operator only.
+	// PathSemiSync takes PUT of a SemiSyncSettings. Only the operator may call it.
 	PathSemiSync = "/v1/semisync"
-	// PathVouch takes POST of a VouchQuestion and answers with a VouchAnswer. Only the instance that the
-	// question names.
+	// PathVouch takes POST of a VouchQuestion and answers with a VouchAnswer. Only the instance that the request names
+	// may call it.
 	PathVouch = "/v1/lease/vouch"
 )
 
-// WatchHeartbeat is the longest time between two reports of a watch. A reader that hears nothing for SilentAfter takes the
-// instance as silent.
+// WatchHeartbeat is the longest interval between two reports of a watch. A reader that receives nothing for SilentAfter
+// treats the instance as unreachable.
 const (
 	WatchHeartbeat = 2 * time.Second
 	SilentAfter    = 3 * WatchHeartbeat
 )
 
-// MaxReport bounds one report, in bytes: sets of transactions can be long.
+// MaxReport bounds one report, in bytes. GTID sets can be long.
 const MaxReport = 16 << 20
 
-// RefreshTimeout bounds one round of the operator's questions to all instances of a Cluster.
+// RefreshTimeout bounds one round of the operator's queries to all instances of a Cluster.
 const RefreshTimeout = time.Second
 
-// StalledAfter is for how long commits may wait without one being acknowledged before a replica counts as lost that should
-// acknowledge: about a hundred times what an acknowledgement takes.
+// StalledAfter is how long commits may wait without any acknowledgement before an acker counts as lost. It is about a
+// hundred times the latency of an acknowledgement.
 const StalledAfter = 300 * time.Millisecond
 
 // ServerState is the state of the mysqld process.
@@ -40,37 +40,38 @@ type ServerState string
 
 // The states of the server.
 const (
-	// ServerProvisioning: the data directory is being made; clients cannot connect.
+	// ServerProvisioning: the data directory is being created; clients cannot connect.
 	ServerProvisioning ServerState = "provisioning"
 	// ServerStarting: mysqld was started and does not accept connections yet.
 	ServerStarting ServerState = "starting"
-	// ServerRunning: mysqld answers.
+	// ServerRunning: mysqld responds.
 	ServerRunning ServerState = "running"
-	// ServerDown: mysqld ended and will be started again after a pause, or cannot be started.
+	// ServerDown: mysqld exited and will be restarted after a delay, or cannot be started.
 	ServerDown ServerState = "down"
-	// ServerFenced: the instance is fenced; mysqld was stopped and is not started before that ends.
+	// ServerFenced: the instance is fenced; mysqld is kept stopped until the fence is lifted.
 	ServerFenced ServerState = "fenced"
 	// ServerStopping: mysqld is being stopped on purpose.
 	ServerStopping ServerState = "stopping"
 )
 
-// Report is everything that an instance manager says of itself and its server at one moment. A fact that
-// could not be read is absent, never zero: the MySQL part is nil unless the server answered.
+// Report is the state of an instance manager and its server at one moment. A value that could not be read is absent,
+// never zero: MySQL is nil unless the server responded.
 type Report struct {
-	// Instance and PodUID are who speaks; ClusterUID is of the Cluster it belongs to.
+	// Instance and PodUID identify the sender, and ClusterUID its Cluster.
 	Instance   string `json:"instance"`
 	PodUID     string `json:"podUID"`
 	ClusterUID string `json:"clusterUID"`
 	// Sequence grows with each report of one manager process, Boot identifies that process.
 	Boot     string `json:"boot"`
 	Sequence uint64 `json:"sequence"`
-	// ReadAt is when the facts were read, by the instance's clock. For people; age is judged by the receiver.
+	// ReadAt is when the facts were read, by the instance's clock. It is only for display; the recipient measures age
+	// by its own clock.
 	ReadAt time.Time `json:"readAt"`
 	// ManagerVersion is the version of the instance manager.
 	ManagerVersion string `json:"managerVersion"`
 	// Capabilities are the optional features of this manager.
 	Capabilities []Capability `json:"capabilities,omitempty"`
-	// Stopping reports whether the manager was told to end. The API server may learn only afterwards that its machine shuts down.
+	// Stopping is true once the manager has been asked to stop. The API server may learn of a node shutdown only later.
 	Stopping bool `json:"stopping,omitempty"`
 
 	Server Server `json:"server"`
@@ -82,7 +83,7 @@ type Report struct {
 	Heartbeat *Heartbeat `json:"heartbeat,omitempty"`
 	Role      Role       `json:"role"`
 	Lease     Lease      `json:"lease"`
-	// Certificates are those in use; absent while there are none, and of a manager that does not tell.
+	// Certificates are those in use. It is absent while there are none, and in the reports of older managers.
 	Certificates *Certificates `json:"certificates,omitempty"`
 	// Archive is present while the Cluster has a backup store. Older managers report it only with archiving, or never.
 	Archive *Archive `json:"archive,omitempty"`
@@ -106,41 +107,43 @@ type Report struct {
 	Membership *Membership `json:"membership,omitempty"`
 }
 
-// Certificates are fingerprints (pki.Fingerprint) of the certificates that a manager and its server use: those that they have
-// read and, where it runs, the server was told of.
+// Certificates holds the fingerprints (pki.Fingerprint) of the certificates in use. A certificate is in use once the
+// manager has read it and a running server has reloaded it.
 type Certificates struct {
-	// Manager is of the one that the control API shows, Server of the server's, Replication of the one by which the
-	// server logs in as a replica.
+	// Manager is the control API's certificate, Server is mysqld's, and Replication is the client certificate with
+	// which mysqld logs in as a replica.
 	Manager     string              `json:"manager"`
 	Server      string              `json:"server,omitempty"`
 	Replication string              `json:"replication,omitempty"`
 	Trusted     TrustedCertificates `json:"trusted"`
 }
 
-// TrustedCertificates are fingerprints of the values in the Secret of trusted authorities, each empty while it is not there.
+// TrustedCertificates holds the fingerprints of the values in the Secret of trusted CAs. Each is empty while its value
+// is missing.
 type TrustedCertificates struct {
 	Control string `json:"control,omitempty"`
 	Servers string `json:"servers,omitempty"`
 	Clients string `json:"clients,omitempty"`
 }
 
-// Heartbeat is what an instance knows by the stamps that the primary writes.
+// Heartbeat is what an instance derives from the primary's heartbeat writes.
 type Heartbeat struct {
-	// LagMillis is how old the newest stamp of the latest primary is that this replica has applied: by this machine's
-	// clock, of a time by the primary's. Absent on the primary, and while there is no stamp or it cannot be read.
+	// LagMillis is the age of the latest primary's newest heartbeat that this replica has applied. It compares this
+	// node's clock with the primary's. It is absent on the primary, and while no heartbeat can be read.
 	LagMillis *int64 `json:"lagMillis,omitempty"`
-	// WaitingMillis is how long a stamp has waited, as other commits may wait for acknowledgements; 0 when none
-	// does. StampError is why the last one could not be written. Both are the primary's.
+	// WaitingMillis is how long the pending heartbeat write has waited, such as for acknowledgements, or 0. StampError
+	// is why the last write failed. Only the primary sets them.
 	WaitingMillis int64  `json:"waitingMillis,omitempty"`
 	StampError    string `json:"stampError,omitempty"`
-	// Unacknowledged reports whether the stamp is not begun, because nobody would acknowledge it.
+	// Unacknowledged is true if the heartbeat write is skipped because too few replicas are connected to acknowledge
+	// it.
 	Unacknowledged bool `json:"unacknowledged,omitempty"`
 	// Passive reports whether the flavor writes no heartbeat (ADR 18). LagMillis is then the age of the newest sample of
 	// the primary's position that this replica has executed, and WaitingMillis how long acknowledgements have been missing.
 	Passive bool `json:"passive,omitempty"`
 }
 
-// Coarse is what is known without what only grows with time.
+// Coarse returns the heartbeat without the values that only grow with time.
 func (h *Heartbeat) Coarse() *Heartbeat {
 	if h == nil {
 		return nil
@@ -148,17 +151,17 @@ func (h *Heartbeat) Coarse() *Heartbeat {
 	return &Heartbeat{StampError: h.StampError}
 }
 
-// commitsWaitAfter is how long a stamp may take before all commits count as waiting.
+// commitsWaitAfter is how long a heartbeat write may take before all commits count as blocked.
 const commitsWaitAfter = 5 * time.Second
 
-// CommitsWait reports whether commits wait on a primary, and not for acknowledgements: for room on a volume, which a server that
-// found none looks for once a minute, for a lock, or for the disk. False where nobody stamps.
+// CommitsWait reports whether a primary's commits are blocked by something other than acknowledgements: a lock, disk
+// I/O, or a full volume, which mysqld rechecks once a minute. It is false without heartbeat writes.
 func (r *Report) CommitsWait() bool {
 	return r.stampWaits() && !r.Heartbeat.Unacknowledged && r.MySQL.SemiSync.Waiting == 0
 }
 
-// AcksMissing reports whether commits wait on a primary for acknowledgements that do not come, or the next one would. False
-// where nobody stamps, and while the replicas of a new primary are about to connect.
+// AcksMissing reports whether a primary's commits wait for acknowledgements that do not come, or the next commit would.
+// It is false without heartbeat writes, and while the replicas of a new primary are about to connect.
 func (r *Report) AcksMissing() bool {
 	return r.stampWaits() && (r.MySQL.SemiSync.Waiting > 0 || !r.MySQL.SemiSync.CanAcknowledge())
 }
@@ -167,7 +170,7 @@ func (r *Report) stampWaits() bool {
 	return r != nil && r.Heartbeat != nil && r.MySQL != nil && r.Heartbeat.WaitingMillis >= commitsWaitAfter.Milliseconds()
 }
 
-// Lag is how far a replica is behind; known is false on a primary, and where there is no reading.
+// Lag returns a replica's lag. known is false on a primary and without a measurement.
 func (r *Report) Lag() (lag time.Duration, known bool) {
 	if r == nil || r.Heartbeat == nil || r.Heartbeat.LagMillis == nil {
 		return 0, false
@@ -175,10 +178,10 @@ func (r *Report) Lag() (lag time.Duration, known bool) {
 	return time.Duration(*r.Heartbeat.LagMillis) * time.Millisecond, true
 }
 
-// ConfigInvalid stands in the place of a hash for a specification that no my.cnf can be made from.
+// ConfigInvalid replaces the hash if no my.cnf can be rendered from the spec.
 const ConfigInvalid = "invalid"
 
-// NotStarted begins the LastExit of a server for which there was not even a process.
+// NotStarted is the prefix of LastExit if the process could not be created.
 const NotStarted = "not started: "
 
 // Server is the state of the mysqld process.
@@ -188,40 +191,42 @@ type Server struct {
 	Since time.Time `json:"since"`
 	// Version is the server's version text, when known.
 	Version string `json:"version,omitempty"`
-	// Restarts counts the unintended ends of the server since the manager started, EndsInARow those since it last ran for a
-	// minute or was ended on purpose, FailedStarts those since it last answered or was ended on purpose.
+	// Restarts counts the server's unexpected exits since the manager started. EndsInARow counts those since it last
+	// ran for a minute or was stopped on purpose. FailedStarts counts those since it last responded or was stopped on
+	// purpose.
 	Restarts     int `json:"restarts,omitempty"`
 	EndsInARow   int `json:"endsInARow,omitempty"`
 	FailedStarts int `json:"failedStarts,omitempty"`
-	// LastExit says how the server last ended, LastError quotes the last error line of its log since it last began to
-	// answer or was ended on purpose.
+	// LastExit is how the server last exited. LastError is the last error in its log since it last became ready or was
+	// stopped on purpose.
 	LastExit  string `json:"lastExit,omitempty"`
 	LastError string `json:"lastError,omitempty"`
 	// LastSignal is the number of the signal that last killed the server. It is 0 if the server exited by itself, and
 	// in the reports of older managers.
 	LastSignal int `json:"lastSignal,omitempty"`
-	// LoginRefused reports whether a server that starts answers, and does not let its manager in: the password in the Secret is
-	// another than the account's.
+	// LoginRefused is true if a starting server responds but rejects the manager's login, because the password in the
+	// Secret is not the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`
-	// ConfigHash is of the my.cnf that is in effect in the running server; WantedConfigHash of what this instance's
-	// revision renders to. They differ until a reload or a restart.
+	// ConfigHash is the hash of the my.cnf in effect in the running server. WantedConfigHash is the hash of the my.cnf
+	// rendered from this instance's revision. They differ until a reload or a restart.
 	ConfigHash       string `json:"configHash,omitempty"`
 	WantedConfigHash string `json:"wantedConfigHash,omitempty"`
-	// ConfigError is why the server would not start with what the present specification asks for: it renders to no my.cnf,
-	// or mysqld was asked beforehand. That is checked even if this instance's revision is still an earlier one.
-	// ConfigGeneration is the latest generation of the Cluster for which that is known; 0 when it never was.
+	// ConfigError is why the server would not start with the current spec: no my.cnf can be rendered, or mysqld
+	// rejected it in a validation run. That is checked even while this instance has an earlier revision.
+	// ConfigGeneration is the latest generation of the Cluster that was checked, or 0.
 	ConfigError      string `json:"configError,omitempty"`
 	ConfigGeneration int64  `json:"configGeneration,omitempty"`
 	// Reload is absent until the manager knows what is wanted, and without CapabilityReload.
 	Reload *Reload `json:"reload,omitempty"`
 }
 
-// Outdated reports whether the server runs with another my.cnf than the present specification renders to, as far as both are known.
+// Outdated reports whether the server's my.cnf differs from the one that the current spec renders. It is false unless
+// both are known.
 func (s Server) Outdated() bool {
 	return s.ConfigHash != "" && s.WantedConfigHash != "" && s.ConfigHash != s.WantedConfigHash
 }
 
-// NoRoom says why the server cannot write to its volumes; empty when it can, or nobody knows.
+// NoRoom returns why the server cannot write to its volumes, or "" if it can or that is unknown.
 func (r *Report) NoRoom() string {
 	if r == nil {
 		return ""
@@ -234,7 +239,7 @@ func (r *Report) NoRoom() string {
 	return ""
 }
 
-// CoarseVolumes are volumes in no more detail than whether a server can write there.
+// CoarseVolumes reduces volumes to whether the server can write to them.
 func CoarseVolumes(list []Volume) []Volume {
 	out := make([]Volume, 0, len(list))
 	for _, v := range list {
@@ -243,19 +248,19 @@ func CoarseVolumes(list []Volume) []Volume {
 	return out
 }
 
-// The steps of a provisioning.
+// The provisioning steps.
 const (
-	// StepLocking: the volume is not locked yet, so that nobody has looked whether it has data.
+	// StepLocking: the volume is not locked yet, so it has not been checked for data.
 	StepLocking = "locking"
 	// StepWaiting: something else must happen first.
 	StepWaiting = "waiting"
-	// StepFenced: nothing is made while the instance is fenced.
+	// StepFenced: provisioning is suspended while the instance is fenced.
 	StepFenced = "fenced"
-	// StepInitialising: an empty server is made, or filled with what the Cluster asks for.
+	// StepInitialising: an empty server is initialized, or populated as the Cluster specifies.
 	StepInitialising = "initialising"
-	// StepCloning: the primary's data are copied.
+	// StepCloning: the primary's data is copied.
 	StepCloning = "cloning"
-	// StepRestarting: the server starts on the data that were copied.
+	// StepRestarting: the server starts on the copied data.
 	StepRestarting = "restarting"
 	// StepPlanning: a recovery reads the store's catalog.
 	StepPlanning = "planning"
@@ -265,13 +270,13 @@ const (
 	StepReplaying = "replaying"
 )
 
-// Provision is the making of the data directory; absent once it is complete.
+// Provision is the progress of creating the data directory. It is absent once that is complete.
 type Provision struct {
 	// Step is one of the steps above, or the reason of a refusal.
 	Step string `json:"step"`
 	// Percent of a clone, 0 to 100.
 	Percent int32 `json:"percent,omitempty"`
-	// Stalled reports whether no byte of a clone has come for some seconds.
+	// Stalled is true if a clone has received no data for several seconds.
 	Stalled bool `json:"stalled,omitempty"`
 	// Attempts counts the tries, LastError is why the last one failed.
 	Attempts  int32  `json:"attempts,omitempty"`
@@ -284,10 +289,11 @@ type Provision struct {
 	VolumeOf string `json:"volumeOf,omitempty"`
 }
 
-// Unseen reports whether nobody has looked at the data yet: they may be complete.
+// Unseen reports whether the volume has not been checked yet. Its data may be complete.
 func (p *Provision) Unseen() bool { return p != nil && p.Step == StepLocking }
 
-// Busy reports whether data are being made, or kept from that by a person, however long it takes: who makes them bounds it.
+// Busy reports whether provisioning is in progress or suspended by the user. It has no time limit, because the
+// provisioner applies its own.
 func (p *Provision) Busy() bool {
 	if p == nil {
 		return false
@@ -299,13 +305,13 @@ func (p *Provision) Busy() bool {
 	return false
 }
 
-// MySQL is what the running server answered.
+// MySQL is the state read from the running server.
 type MySQL struct {
 	ServerUUID string `json:"serverUUID"`
 	// ReadOnly and SuperReadOnly are the server's variables.
 	ReadOnly      bool `json:"readOnly"`
 	SuperReadOnly bool `json:"superReadOnly"`
-	// Offline reports whether the server refuses the sessions of clients.
+	// Offline is true if the server refuses client connections.
 	Offline bool `json:"offline,omitempty"`
 	// Executed is gtid_executed, Purged gtid_purged.
 	Executed gtid.Set `json:"executed"`
@@ -338,11 +344,11 @@ func (m *MySQL) Settled() bool {
 	return m != nil && (m.Writable() || m.Replication != nil && m.Replication.Connected || m.Group.Serves())
 }
 
-// Closed reports whether nobody writes, and nobody's commit is still to come. Either variable alone says less: while
-// SET GLOBAL super_read_only = ON waits for statements that run, it shows as ON already.
+// Closed reports whether the server refuses all writes and has no commit in flight. Neither variable proves that alone:
+// super_read_only already shows ON while the SET GLOBAL still waits for running statements.
 func (m *MySQL) Closed() bool { return m != nil && m.ReadOnly && m.SuperReadOnly }
 
-// Held is everything the server has, applied or not: the answer to every question "how far is it?".
+// Held returns everything that the server has, applied or not. Every comparison of positions must use it.
 func (m *MySQL) Held() gtid.Set {
 	if m == nil {
 		return gtid.Set{}
@@ -356,25 +362,25 @@ func (m *MySQL) Held() gtid.Set {
 	return m.Executed.Union(m.Replication.Received)
 }
 
-// Strays are the transactions that a server which cannot be written to has made itself. They stay the same unless somebody
-// writes there in spite of that.
+// Strays returns the transactions that a read-only server originated itself. The set changes only if a session writes
+// there despite read-only.
 func (m *MySQL) Strays() gtid.Set {
 	return m.StraysIn(gtid.Timeline{})
 }
 
-// Steady is the facts without what changes while nothing happens.
+// Steady returns the facts without the values that change on an idle server.
 func (m *MySQL) Steady() *MySQL {
 	if m == nil || m.Replication == nil {
 		return m
 	}
 	out, r := *m, *m.Replication
 	r.HeartbeatAgeMillis, r.Queueing, r.SecondsBehind = 0, false, nil
-	r.IOError = "" // it counts the attempts to connect; IOErrno stays
+	r.IOError = "" // it includes the number of connection attempts; IOErrno stays
 	out.Replication = &r
 	return &out
 }
 
-// Coarse is what the server answered without what changes with time or with each transaction.
+// Coarse returns the facts without the values that change with time or with each transaction.
 func (m *MySQL) Coarse() *MySQL {
 	if m == nil {
 		return nil
@@ -390,7 +396,7 @@ func (m *MySQL) Coarse() *MySQL {
 	return &out
 }
 
-// Unapplied is what was received and is not executed.
+// Unapplied returns the transactions that were received but not executed.
 func (m *MySQL) Unapplied() gtid.Set {
 	if m != nil && m.Group != nil {
 		return m.Group.Received.Minus(m.Executed)
@@ -401,10 +407,9 @@ func (m *MySQL) Unapplied() gtid.Set {
 	return m.Replication.Received.Minus(m.Executed)
 }
 
-// ReceivedFrom is what was received while this server replicated from the one with that UUID; empty when its source is
-// another, or none. All of it was the source's: that sent it, but for what is left from before this server was attached to it,
-// which was compared with the source then. Changing the source makes the server forget the UUID until the new one has
-// answered, even where the relay log stays.
+// ReceivedFrom returns the received set if the source has this UUID, and otherwise the empty set. The source had all of
+// that set: it either sent the transactions, or they predate the attachment and were compared with it then. After a
+// change of source the server has no source UUID until the new source responds, even if the relay log stays.
 func (m *MySQL) ReceivedFrom(serverUUID string) gtid.Set {
 	if m == nil || m.Replication == nil || serverUUID == "" || m.Replication.SourceUUID != serverUUID {
 		return gtid.Set{}
@@ -414,70 +419,70 @@ func (m *MySQL) ReceivedFrom(serverUUID string) gtid.Set {
 
 // SemiSync is the running server's semi-synchronous replication.
 type SemiSync struct {
-	// SourceEnabled and ReplicaEnabled are which sides are switched on.
+	// SourceEnabled and ReplicaEnabled report which sides are enabled.
 	SourceEnabled  bool `json:"sourceEnabled"`
 	ReplicaEnabled bool `json:"replicaEnabled"`
-	// SourceMissing and ReplicaMissing report whether the side cannot be switched on: its plugin is not loaded.
+	// SourceMissing and ReplicaMissing are true if that side cannot be enabled because its plugin is not loaded.
 	SourceMissing  bool `json:"sourceMissing,omitempty"`
 	ReplicaMissing bool `json:"replicaMissing,omitempty"`
 	// SourceActive is the source side's status: false while it commits without acknowledgements.
 	SourceActive bool `json:"sourceActive"`
 	// ReplicaActive reports whether this replica acknowledges.
 	ReplicaActive bool `json:"replicaActive"`
-	// Clients is how many replicas with semi-sync are connected; WaitFor how many must acknowledge. Outsiders are those of them that
-	// are no instances, as account@host; only a server whose source side is on is asked for them.
+	// Clients is how many semi-sync replicas are connected, and WaitFor how many must acknowledge. Outsiders lists the
+	// external replicas among them, as account@host. It is read only while the source side is enabled.
 	Clients   int      `json:"clients"`
 	WaitFor   int      `json:"waitFor"`
 	Outsiders []string `json:"outsiders,omitempty"`
-	// TimeoutMillis is how long a commit waits for acknowledgements. CommitsUnsynced reports whether a commit may be answered
-	// before it is on this server's disk, RelayLogUnsynced whether one may be acknowledged before.
+	// TimeoutMillis is how long a commit waits for acknowledgements. CommitsUnsynced is true if a commit may return
+	// before it is on this server's disk. RelayLogUnsynced is true if this server may acknowledge a transaction before
+	// it is on its disk.
 	TimeoutMillis    int64 `json:"timeoutMillis,omitempty"`
 	CommitsUnsynced  bool  `json:"commitsUnsynced,omitempty"`
 	RelayLogUnsynced bool  `json:"relayLogUnsynced,omitempty"`
-	// Waiting is how many sessions now wait for an acknowledgement. Stalled reports whether some have for StalledAfter while none
-	// came; only a primary looks for that which waits for more than one replica.
+	// Waiting is how many sessions are waiting for an acknowledgement. Stalled is true if some have waited for
+	// StalledAfter without any acknowledgement. Only a primary that waits for more than one replica checks that.
 	Waiting int  `json:"waiting"`
 	Stalled bool `json:"stalled,omitempty"`
-	// Done is how many commits have ended their waiting, for whoever reads the server itself.
+	// Done is how many commits have finished waiting. It is only available locally.
 	Done uint64 `json:"-"`
-	// Lapses is how often the source side went off since the server started, by itself or by a statement.
+	// Lapses counts how often the source side turned off since the server started, by timeout or by a statement.
 	Lapses uint64 `json:"-"`
 }
 
-// CanAcknowledge reports whether a commit need not wait for replicas which are not there.
+// CanAcknowledge reports whether a commit can complete without waiting for replicas that are not connected.
 func (s SemiSync) CanAcknowledge() bool {
 	return !s.SourceEnabled || !s.SourceActive || s.Clients >= s.WaitFor
 }
 
-// Names of roles that are neither the primary's nor a replica's.
+// Roles other than primary and replica.
 const (
 	// RoleNone: the instance is not up, or it is fenced.
 	RoleNone = "none"
-	// RoleLeaving: it knows that it is being removed, and receives nothing more from when its receiver has stopped.
+	// RoleLeaving: the instance knows that it is being removed, and receives nothing once its receiver has stopped.
 	RoleLeaving = "leaving"
 )
 
-// Role is what the manager's role loop does.
+// Role is the state of the manager's role loop.
 type Role struct {
 	// Name is primary, replica, RoleNone or RoleLeaving.
 	Name string `json:"name"`
-	// Generation is the currentPrimaryGeneration it acts in.
+	// Generation is the currentPrimaryGeneration that the manager acts in.
 	Generation int64 `json:"generation"`
-	// Doing is the step it is at, or what it waits for, in a sentence.
+	// Doing describes the current step or wait, in a sentence.
 	Doing string `json:"doing,omitempty"`
-	// ResumeRefused is why a former primary does not open for writes by itself.
+	// ResumeRefused is why a former primary does not make itself writable.
 	ResumeRefused string `json:"resumeRefused,omitempty"`
-	// PromotionRefused is why the target of a transition does not take the role, with the attempt it is
-	// about: another instance holds more, the applier stopped with an error.
+	// PromotionRefused is why the target of a transition refuses its promotion, such as a peer that holds more or an
+	// applier error. PromotionRefusedAttempt identifies the attempt.
 	PromotionRefused        string `json:"promotionRefused,omitempty"`
 	PromotionRefusedAttempt string `json:"promotionRefusedAttempt,omitempty"`
-	// Errant is what this instance holds and the current primary does not; empty when contained or unknown.
+	// Errant is what this instance holds and the current primary does not. It is empty if that is unknown.
 	Errant gtid.Set `json:"errant"`
-	// Reasserts is how often this manager process opened a running server again that somebody else had made
+	// Reasserts counts how often this manager process made a running server writable again after an external change to
 	// read-only.
 	Reasserts int64 `json:"reasserts,omitempty"`
-	// Attempt is the change of primary that it knows to be under way; empty when it knows of none, absent of a manager that
-	// does not tell.
+	// Attempt is the transition that the manager knows to be in progress, or empty. Older managers omit it.
 	Attempt *string `json:"attempt,omitempty"`
 	// IntentAgeMillis is how old the manager's view of the Cluster is; -1 when it never had one.
 	IntentAgeMillis int64 `json:"intentAgeMillis"`
@@ -485,19 +490,21 @@ type Role struct {
 
 // Lease is the manager's view of the primary lease.
 type Lease struct {
-	// Held reports whether this very Pod holds it and its deadline has not passed.
+	// Held is true if this Pod holds the lease and its deadline has not passed.
 	Held bool `json:"held"`
 	// RenewedAgoMillis is the age of the last successful renewal; -1 when never.
 	RenewedAgoMillis int64 `json:"renewedAgoMillis"`
 	// Fenced reports whether the manager made the server read-only because it could not renew.
 	Fenced bool `json:"fenced,omitempty"`
-	// Vouched reports whether it could not be renewed in time and is in force by the word of all other instances.
+	// Vouched is true if the lease could not be renewed in time, and is valid only because all peers confirm it.
 	Vouched bool `json:"vouched,omitempty"`
-	// Peers are the instances that a holder asks before it goes on without a renewal: each of them promises
-	// not to take the lease. Whoever is not among them has promised nothing. Absent when it holds no lease.
+	// Peers lists the instances that the holder asks for confirmation before it continues without a renewal. Each
+	// promises not to acquire the lease; an instance that is not listed has promised nothing. It is absent unless this
+	// instance holds the lease.
 	Peers []string `json:"peers,omitempty"`
-	// Vouching reports whether a holder may still accept writes by this instance's word: it vouched for one a moment ago, or was
-	// started since and does not know. A holder needs the word of all, so one that says no shows that nobody writes by it.
+	// Vouching is true if a holder may still accept writes on this instance's confirmation: it gave one recently, or
+	// restarted too recently to know. A holder needs all its peers, so one false proves that no primary is writable
+	// through peer confirmation.
 	Vouching bool `json:"vouching,omitempty"`
 	// Surrendered asks the operator to release the lease, because this manager is stopping and could not. Its server is
 	// read-only or has exited, and this process never acquires the lease again.

@@ -2,7 +2,7 @@ package protocol
 
 import "testing"
 
-// The first stamp of a new primary is due before its replicas have connected to it.
+// A new primary's first heartbeat write is due before its replicas have connected.
 func TestAcknowledgementsAreMissedOnlyWhenTheyDoNotComeForLong(t *testing.T) {
 	for _, tc := range []struct {
 		name             string

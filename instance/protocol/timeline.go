@@ -59,8 +59,8 @@ func (m *MySQL) Resolved(t gtid.Timeline) *MySQL {
 	if m.Replication != nil {
 		r := *m.Replication
 		received, r.Received = r.Received, t.Resolve(r.Received)
-		// A MariaDB position includes all that the replica had before it connected, so the source vouches for it only
-		// if it accepted the position and still has the same data.
+		// A MariaDB position includes everything that the replica had before it connected. The source is known to have
+		// all of that only if it accepted the position and still has the same data.
 		if r.Forked() || !t.CouldSend(r.SourceUUID, r.Received) {
 			r.SourceUUID = ""
 		}
@@ -78,10 +78,10 @@ func (m *MySQL) StraysIn(t gtid.Timeline) gtid.Set {
 	return t.BySource(m.Executed, m.ServerUUID)
 }
 
-// Errant is what this server holds and a primary never had, of which it is known what it had executed when it was last read.
-// Since then it may have committed more, and replicas have that: so what the primary is the author of does not count, nor
-// what this server received from it, whoever is the author. Who replays a binary log through the primary keeps the
-// numbers that are in it.
+// Errant returns what this server holds and a primary never had. executed is the primary's executed set at its last
+// read. The primary may have committed and replicated more since, so Errant excludes the transactions with the
+// primary's UUID. It also excludes everything received from the primary under any UUID, because a binary log that is
+// replayed through the primary keeps its original GTIDs.
 func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
 	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
 }

@@ -4,22 +4,23 @@ package protocol
 type Volume struct {
 	// Name is VolumeData, or VolumeBinlog where the binary logs have one of their own.
 	Name string `json:"name"`
-	// SizeBytes is the whole, AvailableBytes what the server may still use: not what is kept for root.
+	// SizeBytes is the total size. AvailableBytes is what the server can still use, without the blocks reserved for
+	// root.
 	SizeBytes      uint64 `json:"sizeBytes"`
 	AvailableBytes uint64 `json:"availableBytes"`
-	// ReadOnly reports whether nothing can be written, as after an error of the disk, and Full whether there is no room; see
+	// ReadOnly is true if the file system is read-only, as after a disk error. Full is true if it is out of space; see
 	// JudgeVolumes.
 	ReadOnly bool `json:"readOnly,omitempty"`
 	Full     bool `json:"full,omitempty"`
-	// Hangs reports whether what was written some seconds ago is not on the disk yet.
+	// Hangs is true if a write from several seconds ago has not reached the disk yet.
 	Hangs bool `json:"hangs,omitempty"`
 	// Stalled reports whether the volume was full and has space again, but mysqld still waits to retry a write to its
 	// binary log. It does that once a minute, and commits nothing meanwhile.
 	Stalled bool `json:"stalled,omitempty"`
-	// Error is how the disk fails when something is written; empty when it takes it. See JudgeVolumes.
+	// Error is the disk's write error, or empty if writes succeed. See JudgeVolumes.
 	Error string `json:"error,omitempty"`
 
-	// strikes tell how much speaks against the disk.
+	// strikes is the score of recent write errors.
 	strikes int
 }
 
@@ -29,22 +30,23 @@ const (
 	VolumeBinlog = "binlog"
 )
 
-// A volume with less than fullBelow bytes left is full: commits wait for room in the binary log. It stays so until
-// roomAgain bytes are free, so that one that others fill and empty, too, is not now this and now that.
+// A volume with less than fullBelow bytes free is full: commits wait for disk space for the binary log. It stays full
+// until roomAgain bytes are free, so that a volume shared with other writers does not flap.
 const (
 	fullBelow = 1 << 20
 	roomAgain = 16 << 20
 )
 
-// A disk fails after some errors in a row, or one now and then for longer, and has recovered after many writes without one: a single
-// error is none yet, and a single success does not mend a disk that is about to die.
+// A disk counts as failed after several consecutive errors, or after sporadic errors over a longer time. It recovers
+// after many successful writes. One error does not prove a failure, and one success does not prove that a dying disk
+// has recovered.
 const (
 	strike    = 4
 	failsFrom = 3 * strike
 	strikesUp = 10 * strike
 )
 
-// JudgeVolumes marks which volumes, as they were read now, are full, and whose disks fail. That depends on what they were before.
+// JudgeVolumes marks the volumes in now that are full or failing. The result depends on their state in before.
 func JudgeVolumes(now, before []Volume) []Volume {
 	was := map[string]Volume{}
 	for _, v := range before {
@@ -69,7 +71,7 @@ func JudgeVolumes(now, before []Volume) []Volume {
 	return now
 }
 
-// Trouble says why a server cannot write there; empty when it can.
+// Trouble returns why the server cannot write to the volume, or "".
 func (v Volume) Trouble() string {
 	switch {
 	case v.ReadOnly:

@@ -67,7 +67,7 @@ func TestAVolumeThatCannotBeWrittenIsTrouble(t *testing.T) {
 	}
 }
 
-// Else each write of the server would be told, and would wake the operator.
+// Otherwise every write of the server would change the report and wake the operator.
 func TestCoarseVolumesChangeOnlyWithWhetherThereIsRoom(t *testing.T) {
 	at := func(available uint64, full bool) []Volume {
 		return CoarseVolumes([]Volume{{Name: VolumeData, SizeBytes: 1 << 30, AvailableBytes: available, Full: full}})

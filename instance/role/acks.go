@@ -6,9 +6,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// AcksRefused says why this instance must not wait for as many acknowledgements as the operator asks for; empty when it may.
-// semiSync is whether these are configured. An election counts on the number that is published, and one that is announced may be
-// published at any moment, so that nobody may wait for fewer: what an operator asks that stood still may be long out of date.
+// AcksRefused returns why this instance must reject the acknowledgement count that the operator requests, or "" if it
+// may apply it. semiSync is true if semi-sync is configured. Elections rely on the published count, and an announced
+// count may be published at any moment, so the primary never waits for fewer. A request from a paused operator may be
+// long out of date.
 func AcksRefused(instance string, semiSync bool, i Intent, want protocol.SemiSyncSettings) string {
 	switch {
 	case i.CurrentPrimary != instance:
@@ -23,8 +24,8 @@ func AcksRefused(instance string, semiSync bool, i Intent, want protocol.SemiSyn
 	return ""
 }
 
-// WaitFor is the number of acknowledgements that the step SourceSemiSync sets. A server that takes writes goes back to fewer
-// only by an intent that is confirmed; for any other that is done before it opens.
+// WaitFor returns the acknowledgement count that the step SourceSemiSync sets. A writable server lowers its count only
+// on a live intent. A read-only server needs no such check, because the intent is reread before it becomes writable.
 func WaitFor(f Facts, i Intent) int {
 	if f.MySQL.Writable() && !i.Live {
 		return max(f.MySQL.SemiSync.WaitFor, i.AckCount)

@@ -2,11 +2,11 @@ package role
 
 import "time"
 
-// claimNeeds is for how long the lease must still be in force when a claim is sent.
+// claimNeeds is how long the lease must still be valid when a claim is sent.
 const claimNeeds = time.Second
 
-// Claimable says why a claim that was decided must not be written any more; empty when it may. decided is the intent
-// that it was decided from, now the Cluster as it has just been read, left for how long the lease is still in force.
+// Claimable returns why a decided claim must no longer be written, or "" if it may be. decided is the intent that the
+// decision used, now is the Cluster as just read, and left is the lease's remaining validity.
 func Claimable(instance string, decided, now Intent, d Decision, left time.Duration) string {
 	t := now.Transition
 	switch {
@@ -26,8 +26,8 @@ func Claimable(instance string, decided, now Intent, d Decision, left time.Durat
 	return ""
 }
 
-// KeepsAnswers tells of the steps on the way from the lease to open writes: nobody can write meanwhile, so what the
-// other instances held stays what they hold.
+// KeepsAnswers reports whether the peers' answers stay valid after this step. That holds for the steps between
+// acquiring the lease and enabling writes: no instance can write meanwhile, so the peers' GTID sets do not grow.
 func (k StepKind) KeepsAnswers() bool {
 	switch k {
 	case StopReceiver, Claim, TuneSemiSync, SourceSemiSync, RecordReassert:
@@ -37,7 +37,7 @@ func (k StepKind) KeepsAnswers() bool {
 	}
 }
 
-// Refused is what a decision refuses in this generation, to be remembered; nil when it refuses nothing.
+// Refused returns the decision's refusal in this generation for the caller to remember, or nil if there is none.
 func (d Decision) Refused(generation int64) *Refusal {
 	switch {
 	case d.PromotionRefused != "":

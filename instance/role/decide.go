@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// Decide returns the one step that is due.
+// Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
 	if !i.Known || !f.Lease.Known {
 		return unaware(f)
@@ -41,7 +41,7 @@ func Decide(f Facts, i Intent) Decision {
 	}
 }
 
-// unaware is an instance that has not seen the Cluster or the Lease since its manager started.
+// unaware decides for an instance that has not read the Cluster or the Lease since its manager started.
 func unaware(f Facts) Decision {
 	if f.MySQL.Writable() {
 		return do(None, Demote, "writable before the Cluster was read")
@@ -49,7 +49,8 @@ func unaware(f Facts) Decision {
 	return wait(None, "the Cluster and its Lease have not been read yet")
 }
 
-// guard holds what goes before every role: nobody writes who may not, and nobody keeps a lease it has no use for.
+// guard applies the checks that precede every role. It demotes a server that must not be writable, and releases a lease
+// that this instance does not need.
 func guard(f Facts, i Intent) (Decision, bool) {
 	t := i.pending()
 	current := i.CurrentPrimary == f.Instance
@@ -74,7 +75,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	}
 	switch {
 	case f.ServerGone, f.ServerStarting, f.ServerKilled:
-		// It may take long to recover, and starts read-only.
+		// Crash recovery may take long, and mysqld starts read-only.
 		return do(None, ReleaseLease, "releasing the primary lease because mysqld does not accept connections"), true
 	case !f.MySQL.Closed():
 		return Decision{}, false
@@ -86,12 +87,12 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	return do(Replica, ReleaseLease, "releasing the primary lease because this instance is neither the primary nor being promoted"), true
 }
 
-// standBy keeps a server as it is, read-only, with its relay log untouched.
+// standBy keeps a server read-only and preserves its relay log.
 func standBy(f Facts, why string) Decision {
 	if !f.MySQL.Closed() {
 		return do(Replica, Demote, "setting super_read_only because this instance is not the primary")
 	}
-	// What was received must be applied whoever becomes the primary.
+	// Received transactions must be applied, whichever instance becomes the primary.
 	if r := f.MySQL.Replication; r != nil && (r.SQLErrno == 0 || f.RetryDue) && !f.MySQL.Unapplied().IsEmpty() {
 		if d, due := committing(f); due {
 			return d
@@ -115,7 +116,7 @@ func rest(role, why string) Decision {
 	return Decision{Step: Step{Kind: Rest}, Role: role, Why: why}
 }
 
-// takeLease returns the step towards holding the lease, or false when it is held.
+// takeLease returns the next step towards holding the lease, or false if it is held.
 func takeLease(f Facts, role string) (Decision, bool) {
 	l := f.Lease
 	switch {
@@ -129,7 +130,7 @@ func takeLease(f Facts, role string) (Decision, bool) {
 	return wait(role, fmt.Sprintf("the primary lease is held by %s until it is released or expires", l.Holder)), true
 }
 
-// transactions says how many transactions a set holds.
+// transactions formats the number of transactions in a set.
 func transactions(s gtid.Set) string {
 	if n := s.Count(); n != 1 {
 		return fmt.Sprintf("%d transactions", n)

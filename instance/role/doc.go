@@ -1,21 +1,15 @@
-// Package role decides what an instance does about the primary role.
+// Package role decides how an instance takes, keeps and gives up the primary role.
 //
-// Decide is a pure function: the facts of this instance and the intent of the
-// Cluster go in, one Step comes out. The role loop carries the step out, reads
-// the facts again and asks again, until the answer is Rest or Wait. A step may
-// be repeated at any time: what was done is seen in the facts, never
-// remembered.
+// Decide is a pure function from this instance's facts and the Cluster's intent to one Step. The role loop runs the
+// step, rereads the facts and calls Decide again, until the result is Rest or Wait. Any step may be repeated, because
+// progress is read from the facts and never remembered.
 //
-// What must stay true, whatever the facts:
+// Invariants, for any facts:
+//   - Only the Cluster's currentPrimary enables writes. It must hold the primary lease, and must first reread the
+//     Cluster and the Lease from the API server.
+//   - The lease is released only when the server is provably not writable.
+//   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing.
+//   - An instance with transactions that the primary lacks is neither promoted nor attached.
 //
-//   - Writes are opened only by the instance that the Cluster names as
-//     currentPrimary, while it holds the primary lease, and after both were
-//     read once more from the API server itself.
-//   - The lease is given back only when the server is provably not writable.
-//   - A replica's relay log with transactions that are not applied yet is never
-//     discarded while its source is gone or the primary is being changed.
-//   - An instance that holds transactions which the primary does not is neither
-//     promoted nor attached.
-//
-// The package imports gtid, protocol and pace. It knows no clock, no client, no SQL.
+// The package imports gtid, protocol and pace. It uses no clock, client or SQL.
 package role

@@ -7,78 +7,79 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Facts is what this instance knows of itself and its peers at one moment.
+// Facts is what this instance knows about itself and its peers at one moment.
 type Facts struct {
 	// Instance is this instance's name.
 	Instance string
-	// ServerRunning tells that mysqld answers; ServerGone that no mysqld process exists. Between the two
-	// lies a server that is starting or hanging.
+	// ServerRunning is true if mysqld responds, and ServerGone if no mysqld process exists. Both are false while mysqld
+	// starts or hangs.
 	ServerRunning bool
 	ServerGone    bool
-	// ServerStarting tells that mysqld was started and does not accept connections yet: it takes no writes.
-	// ServerStuck tells that it runs and has for too long answered nothing, or not become read-only for a fence.
+	// ServerStarting is true if mysqld was started but does not accept connections yet, so it takes no writes.
+	// ServerStuck is true if it runs but has been unresponsive for too long, or has not become read-only in time for
+	// fencing.
 	ServerStarting bool
 	ServerStuck    bool
-	// ServerKilled tells that it was killed so long ago that nobody is answered any more, though its process is still there.
+	// ServerKilled is true if mysqld was killed so long ago that it cannot answer clients, although its process still
+	// exists.
 	ServerKilled bool
-	// ServerHeld tells that the server is kept stopped, or being stopped for that: it is not started again by itself.
+	// ServerHeld is true if mysqld is kept stopped, or is stopping for that purpose. It is not restarted automatically.
 	ServerHeld bool
-	// MySQL is what the server answered; nil unless ServerRunning.
+	// MySQL is the server's state. It is nil unless ServerRunning.
 	MySQL *protocol.MySQL
-	// SemiSync tells that semi-synchronous replication is configured.
+	// SemiSync is true if semi-synchronous replication is configured.
 	SemiSync bool
 	// PurgesRelayLog reports whether changing the source or the delay deletes the relay log: the flavor lacks KeepsRelayLog.
 	PurgesRelayLog bool
 	Lease          LeaseFacts
-	// Peers is what the other instances answered when last asked; nil when they were not asked since the
-	// last step that changed something.
+	// Peers holds the other instances' latest answers. It is nil if they have not been queried since the last step that
+	// changed something.
 	Peers *Peers
-	// ApplierLocked tells that the applier has waited for long for a lock that somebody else has.
+	// ApplierLocked is true if the applier has long been waiting for another session's lock.
 	ApplierLocked bool
-	// RetryDue tells that a replication thread that stopped with an error may be started again.
+	// RetryDue is true if a replication thread that stopped with an error may be restarted.
 	RetryDue bool
 	// StaleLogin reports whether the replication channel should be given another password.
 	StaleLogin bool
-	// LatelyPrimary tells that this instance was the primary until a moment ago: clients of the primary may
-	// still be led here.
+	// LatelyPrimary is true if this instance was the primary so recently that the primary's clients may still be routed
+	// here.
 	LatelyPrimary bool
-	// Misled tells that clients are connected whose writes were refused. It is looked at only where MayMislead.
+	// Misled is true if clients whose writes were refused are still connected. It is only used if MayMislead.
 	Misled bool
-	// HandoverOverdue tells that a fenced primary has waited long enough for a replica that holds everything.
+	// HandoverOverdue is true if a fenced primary has timed out waiting for a replica to hold all its transactions.
 	HandoverOverdue bool
-	// LeavingOverdue tells that an instance that is being removed has waited long enough for its applier to end.
+	// LeavingOverdue is true if an instance that is being removed has timed out waiting for its applier to stop.
 	LeavingOverdue bool
-	// LetGo tells that the operator asked, a moment ago, to let commits go that wait for acknowledgements which do not
-	// come.
+	// LetGo is true if the operator has just asked to release commits that wait for acknowledgements that cannot come.
 	LetGo bool
-	// NoRoom tells that the server's volume takes no more: commits wait.
+	// NoRoom is true if the data volume is full, so commits block.
 	NoRoom bool
-	// TransitionKnown is for how long this manager has known of the attempt of the transition that is under way.
+	// TransitionKnown is how long this manager has known of the current transition attempt.
 	TransitionKnown time.Duration
-	// AcksOverdue tells that commits have waited for acknowledgements for longer than Intent.AckTimeoutMillis.
+	// AcksOverdue is true if commits have waited for acknowledgements for longer than Intent.AckTimeoutMillis.
 	AcksOverdue bool
-	// Closed is set when somebody else made the running server read-only, which this manager had opened.
+	// Closed is set if this manager made the running server writable and something else then made it read-only.
 	Closed *Closed
-	// Refusal is what this manager refused a moment ago; it stands until the operator makes another attempt
-	// or, for a resume, until it is looked at again.
+	// Refusal is this manager's recent refusal. It stands until the operator makes another attempt or, for a resume,
+	// until it is re-evaluated.
 	Refusal *Refusal
-	// ShuttingDown tells that the Pod is being stopped: the role is not taken any more. StepDownDue tells
-	// that the operator had its time to move the role away, and that this instance now gives it up itself.
+	// ShuttingDown is true if the Pod is being stopped, so the instance no longer takes the primary role. StepDownDue
+	// is true once the operator's time for a switchover has passed, and the instance steps down by itself.
 	ShuttingDown bool
 	StepDownDue  bool
 }
 
-// Closed is a primary that somebody else made read-only.
+// Closed describes a primary that was made read-only outside the operator.
 type Closed struct {
-	// Wait is how long it must stay so, since the same has happened before.
+	// Wait is how long the server must stay read-only, because this has happened before.
 	Wait time.Duration
-	// Recorded tells that the opening which is due is recorded on the Lease.
+	// Recorded is true if the Lease records that the server is about to be made writable again.
 	Recorded bool
 }
 
-// Refusal is why this instance did not take, or take up again, the role.
+// Refusal is why this instance did not take or resume the primary role.
 type Refusal struct {
-	// Attempt is the transition that was refused; empty for a resume, which Generation then names.
+	// Attempt identifies the refused transition. It is empty for a resume, which Generation identifies.
 	Attempt    string
 	Generation int64
 	Why        string
@@ -92,66 +93,66 @@ func (r *Refusal) ofResume(generation int64) bool {
 	return r != nil && r.Attempt == "" && r.Generation == generation
 }
 
-// LeaseFacts is the primary lease as last seen, and what it means to this instance.
+// LeaseFacts is the primary lease as this instance last saw it.
 type LeaseFacts struct {
-	// Known is false until the Lease was read once.
+	// Known is false until the Lease has been read.
 	Known bool
-	// Holder is the instance that holds it; empty when it is free.
+	// Holder is the instance that holds the lease, or "" if it is free.
 	Holder string
-	// Mine tells that this very Pod is the holder; InForce that its renewal deadline has not passed, and Left is how long
-	// that is away.
+	// Mine is true if this Pod is the holder. InForce is true until the renewal deadline, and Left is the time to that
+	// deadline.
 	Mine    bool
 	InForce bool
 	Left    time.Duration
-	// Expired tells that another's lease was watched for a whole TTL without a renewal.
+	// Expired is true if another instance's lease was observed for a full TTL without a renewal.
 	Expired bool
-	// PromisedTo is the holder that this instance has vouched for a moment ago: until the promise ends, it does
-	// not take the lease. Empty when there is none.
+	// PromisedTo is the holder whose lease this instance recently confirmed, or "". This instance does not acquire the
+	// lease until that promise expires.
 	PromisedTo string
-	// Unwatched tells that nobody would kill the server if its manager stood still.
+	// Unwatched is true if no watchdog would kill the server if its manager stalled.
 	Unwatched bool
-	// Handoff is what the last holder had executed when it was read-only; nil when none is recorded or it
-	// cannot be read. HandoffAttempt is the transition it was recorded for.
+	// Handoff is what the last holder had executed once it was read-only. It is nil if missing or unreadable.
+	// HandoffAttempt is the transition that it was recorded for.
 	Handoff        *gtid.Set
 	HandoffAttempt string
 }
 
 func (l LeaseFacts) held() bool { return l.Known && l.Mine && l.InForce }
 
-// handedOver tells that the old primary recorded what it had executed, for this very attempt.
+// handedOver reports whether the old primary recorded its handoff for this attempt.
 func (l LeaseFacts) handedOver(attempt string) bool {
 	return l.Handoff != nil && l.HandoffAttempt == attempt
 }
 
-// Peers is one round of questions to every other instance of the Cluster.
+// Peers is the result of one round of queries to all other instances of the Cluster.
 type Peers struct {
-	// SinceLease tells that they were asked after this instance took the lease: from then on nobody can
-	// write, and what they hold is final.
+	// SinceLease is true if the round began after this instance acquired the lease. No instance can write from then on,
+	// so the answers are final.
 	SinceLease bool
-	// Answers holds those that answered, Silent names those that did not.
+	// Answers holds the instances that answered. Silent names the unreachable ones.
 	Answers []Peer
 	Silent  []string
 }
 
-// Peer is what one other instance answered.
+// Peer is another instance's answer.
 type Peer struct {
 	Instance   string
 	ServerUUID string
 	Generation int64
 	Executed   gtid.Set
 	Held       gtid.Set
-	// Received is what it received of the server with SourceUUID, which it follows or followed last.
+	// Received is what the peer received from SourceUUID, its current or last source.
 	Received   gtid.Set
 	SourceUUID string
-	// ReadOnly tells that its server takes no writes of clients.
+	// ReadOnly is true if the peer's server refuses client writes.
 	ReadOnly bool
-	// Errant is what the operator has marked of what it holds: that no primary had, or a person has given up. It is no reason
-	// against a promotion; whatever else this instance holds is.
+	// Errant is the peer's transactions that the operator has marked: no primary had them, or the user accepted their
+	// loss. They do not block a promotion. Any other transaction that the peer holds can.
 	Errant gtid.Set
 }
 
-// PeerOf is what an instance answered, of which that much is marked as errant; false when its server did not answer: then it
-// says nothing of what it holds.
+// PeerOf converts an instance's report and its marked errant transactions to a Peer. It returns false if the instance's
+// mysqld did not respond, because its GTID sets are then unknown.
 func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	m := r.MySQL
 	if m == nil {
@@ -167,7 +168,7 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	return p, true
 }
 
-// sentBy is what it received of a server and nobody has given up.
+// sentBy returns what the peer received from a server, without the marked errant transactions.
 func (p Peer) sentBy(serverUUID string) gtid.Set {
 	if p.SourceUUID != serverUUID {
 		return gtid.Set{}
@@ -187,7 +188,7 @@ func (p *Peers) find(instance string) (Peer, bool) {
 	return Peer{}, false
 }
 
-// holding is how many of them hold all of a set.
+// holding counts the peers that hold all of set.
 func (p *Peers) holding(set gtid.Set) int {
 	n := 0
 	for _, a := range p.Answers {
@@ -200,33 +201,34 @@ func (p *Peers) holding(set gtid.Set) int {
 
 // Intent is the Cluster as last seen.
 type Intent struct {
-	// Known is false until the Cluster was read once.
+	// Known is false until the Cluster has been read.
 	Known bool
-	// Live tells that the Cluster and the Lease were read from the API server itself in this very pass.
+	// Live is true if this pass read the Cluster and the Lease directly from the API server.
 	Live           bool
 	CurrentPrimary string
 	Generation     int64
 	Transition     *Transition
-	// PromotionExecuted is what the current primary had executed at its promotion; nil when none is
-	// recorded, PromotionUnreadable when what is recorded does not parse.
+	// PromotionExecuted is what the current primary had executed at its promotion, or nil if that is not recorded.
+	// PromotionUnreadable is true if the recorded set does not parse.
 	PromotionExecuted   *gtid.Set
 	PromotionUnreadable bool
-	// Diverged tells that the operator found this instance to hold what the primary does not.
+	// Diverged is true if the operator found errant transactions on this instance.
 	Diverged bool
-	// Leaving tells that scaling down takes this instance out, or has: what it holds is to be final.
+	// Leaving is true if a scale-down is removing or has removed this instance. Its held set must stop growing.
 	Leaving bool
 	// Awaited is set while a switchover that the user requested waits for this instance to catch up.
 	Awaited bool
-	// Fenced tells that a person took this instance out of service: its server is to be stopped.
+	// Fenced is true if the user took this instance out of service. Its mysqld must be stopped.
 	Fenced bool
-	// FenceAsked tells that the person's own words name this instance, whatever the operator has made of them: a server that
-	// is kept stopped is not started.
+	// FenceAsked is true if the user's fencing request names this instance, whether or not the operator has accepted
+	// it. A mysqld that is kept stopped is then not started.
 	FenceAsked bool
-	// AckCount is how many acknowledgements the primary waits for, AckTimeoutMillis for how long; 0 as its server has it.
+	// AckCount is how many acknowledgements the primary waits for. AckTimeoutMillis is how long it waits; 0 keeps the
+	// server's setting.
 	AckCount         int
 	AckTimeoutMillis int64
-	// AcksBeginWith is how many replicas must be able to acknowledge before the commits of a primary that takes writes
-	// begin to wait for them; 0 once they have waited, from when on they always do.
+	// AcksBeginWith is how many replicas must be able to acknowledge before a writable primary first enables semi-sync.
+	// It is 0 once commits have waited for acknowledgements; from then on they always wait.
 	AcksBeginWith int
 	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.
 	Timeline gtid.Timeline `json:"-"`
@@ -234,7 +236,7 @@ type Intent struct {
 	RelayLogChosen bool
 }
 
-// Kind says why the primary changes.
+// Kind is the reason for a change of primary.
 type Kind string
 
 // The kinds, as in the API.
@@ -244,20 +246,19 @@ const (
 	Failover   Kind = "failover"
 )
 
-// Transition is the one change of primary that is under way. To is empty while the primary has still to stop, so that
-// another can be elected.
+// Transition is the change of primary in progress. To is empty while the primary must still stop before an election.
 type Transition struct {
 	Attempt    string
 	Kind       Kind
 	From, To   string
 	Generation int64
-	// Unserved tells that clients are not led to the old primary any more, whatever it does.
+	// Unserved is true if clients are no longer routed to the old primary, whatever its state.
 	Unserved bool
 	// Elected is the GTID set or position that the target of a failover held when it was chosen.
 	Elected string
 }
 
-// successor is who is to take the role, in words.
+// successor describes the next primary, for messages.
 func (t *Transition) successor() string {
 	if t.To == "" {
 		return "the next elected replica"
@@ -265,8 +266,8 @@ func (t *Transition) successor() string {
 	return t.To
 }
 
-// pending returns the transition that is still to be carried out. One whose target is already the primary
-// in its generation, or that belongs to an earlier generation, is over.
+// pending returns the unfinished transition, or nil. A transition is finished once the Cluster has reached or passed
+// its generation.
 func (i Intent) pending() *Transition {
 	t := i.Transition
 	if t == nil || t.Generation != i.Generation+1 {

@@ -2,12 +2,12 @@ package role
 
 import "cnmsql.co/operator/instance/gtid"
 
-// fenced takes an instance out of service: nobody writes, the lease goes, then the server stops and is kept so. The
-// manager lives on, and the data stay as they are.
+// fenced takes an instance out of service: it makes the server read-only, releases the lease, then stops mysqld and
+// keeps it stopped. The manager keeps running and the data is untouched.
 //
-// A server that has stopped sends nothing more. So one that was the primary waits, for a bounded time, until a replica
-// holds everything, after it has become read-only: only then is a clean stop safe, too, which would answer clients
-// whose commits nobody has acknowledged.
+// A stopped server sends no binary log. A fenced primary therefore becomes read-only and then waits, with a timeout,
+// until a replica holds all its transactions. Only then is a clean shutdown safe, too: a shutdown reports success to
+// clients whose commits no replica has acknowledged.
 func fenced(f Facts, i Intent) Decision {
 	switch {
 	case f.ServerGone && f.ServerHeld:
@@ -17,13 +17,13 @@ func fenced(f Facts, i Intent) Decision {
 	case f.ServerHeld:
 		return wait(None, "fenced: mysqld is stopping")
 	case f.ServerStarting && f.Lease.Mine:
-		// Recovery may take long, and until the lease is given back nobody can take the role.
+		// Crash recovery may take long, and no instance can be promoted until the lease is released.
 		return do(None, KillServer, "fenced: killing the starting mysqld so that the primary lease can be released")
 	case f.ServerStarting:
-		// It takes no writes before it is opened.
+		// A starting server is read-only.
 		return do(None, StopServer, "fenced")
 	case f.ServerStuck:
-		// Asked to end, it would answer clients whose commits nobody has acknowledged.
+		// A clean shutdown would report success to clients whose commits no replica has acknowledged.
 		return do(None, KillServer, "fenced: killing mysqld because it hangs or does not become read-only")
 	case !f.ServerRunning || f.MySQL == nil:
 		return wait(None, "fenced: waiting for mysqld to respond")
@@ -42,19 +42,19 @@ func fenced(f Facts, i Intent) Decision {
 	return do(Replica, StopServer, "fenced")
 }
 
-// handOver gives the lease back with what the server has executed, which is read-only for good.
+// handOver releases the lease with the server's executed set as the handoff. The server must stay read-only from here
+// on.
 func handOver(f Facts, i Intent, why string) Decision {
 	d := do(Replica, ReleaseLease, why)
 	d.Step.Executed = &f.MySQL.Executed
 	if t := i.pending(); t != nil && i.CurrentPrimary == f.Instance {
-		// The target of a switchover waits for the handoff of this very attempt.
+		// The target of a switchover waits for the handoff of this attempt.
 		d.Step.Attempt = t.Attempt
 	}
 	return d
 }
 
-// somebodyHolds tells that one of the others, which has not diverged, has all that this server has executed, or that there
-// are no others.
+// somebodyHolds reports whether a peer without errant transactions holds all of executed, or there are no peers.
 func somebodyHolds(p *Peers, executed gtid.Set) bool {
 	for _, a := range p.Answers {
 		if a.Errant.IsEmpty() && a.Held.Contains(executed) {
@@ -64,13 +64,13 @@ func somebodyHolds(p *Peers, executed gtid.Set) bool {
 	return len(p.Answers) == 0 && len(p.Silent) == 0
 }
 
-// HandingOver tells that a fenced primary has given everything back but its server: the time runs in which it waits for
-// a replica that holds everything.
+// HandingOver reports whether a fenced primary is read-only and has released the lease, but still runs mysqld. The
+// timeout for a replica to catch up runs in this state.
 func HandingOver(f Facts, i Intent) bool {
 	return i.Fenced && i.CurrentPrimary == f.Instance && f.ServerRunning && f.MySQL.Closed() && !f.Lease.Mine
 }
 
-// Unclosed tells that a fenced server is not known to be read-only yet.
+// Unclosed reports whether a fenced server is not yet known to be read-only.
 func Unclosed(f Facts, i Intent) bool {
 	return i.Fenced && !f.ServerGone && !f.ServerStarting && !f.ServerHeld && !f.MySQL.Closed()
 }

@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// fencedPrimary is a writable primary that a person fences, fencedReplica a replica.
+// fencedPrimary is a writable primary that the user fences. fencedReplica is a fenced replica.
 func fencedPrimary(t testing.TB) *scenario { return fence(healthyPrimary(t)) }
 func fencedReplica(t testing.TB) *scenario { return fence(healthyReplica(t)) }
 
@@ -15,7 +15,7 @@ func fence(s *scenario) *scenario {
 	return s
 }
 
-// gaveBack is a fenced primary that has become read-only and holds the lease no more.
+// gaveBack is a fenced primary that has become read-only and released the lease.
 func gaveBack(t testing.TB) *scenario {
 	s := fencedPrimary(t)
 	s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true

@@ -20,7 +20,8 @@ func follow(f Facts, i Intent) Decision {
 	return replicate(f, i, attached)
 }
 
-// renewLogin configures the channel as for a new source. It keeps running unless the primary is known to be there.
+// renewLogin reconfigures the channel as for a new source. The channel keeps running unless the primary is known to be
+// reachable.
 func renewLogin(f Facts, i Intent) Decision {
 	if f.Peers == nil {
 		return do(Replica, AskPeers, "checking "+i.CurrentPrimary+" before reconnecting with another password")
@@ -42,7 +43,7 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 		return leave(f)
 	}
 	if attached && r.SourcePurged() && r.SQLRunning {
-		// To start the receiver again would be in vain. Another primary may have what it needs.
+		// Restarting the receiver cannot help. A later primary may still have the binary logs.
 		return wait(Replica, i.CurrentPrimary+" has purged binary logs that this replica needs; re-clone the replica with kubectl cnmsql reinit")
 	}
 	if d, due := awaitRetry(f, i); attached && due {
@@ -103,9 +104,10 @@ func keepReplica(f Facts, i Intent) Decision {
 	return rest(Replica, "replicating from "+i.CurrentPrimary)
 }
 
-// MayMislead reports whether a stale route may have led clients of the primary to this replica, where a pooled connection would stay for
-// good: it lets clients in, and once was the primary, as transactions of its own tell also to a manager that was started since.
-// While the role moves, and until it follows the new primary, commits may wait for it: nothing else is looked at then.
+// MayMislead reports whether a stale route may have sent the primary's clients to this replica, where a pooled
+// connection would stay forever. That is so if the replica admits clients and was once the primary. Its own GTIDs prove
+// the latter, even after a manager restart. The result is false during a transition and until the replica follows the
+// new primary, because commits may be waiting for it and that comes first.
 func MayMislead(f Facts, i Intent) bool {
 	m := f.MySQL
 	if m == nil || m.Offline || i.CurrentPrimary == f.Instance || i.Transition != nil && i.Transition.Generation > i.Generation {
@@ -115,13 +117,13 @@ func MayMislead(f Facts, i Intent) bool {
 	return follows && !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty()
 }
 
-// notLoaded says why a side of semi-synchronous replication cannot be switched on, and what helps.
+// notLoaded returns the cause and the remedy for a semi-sync side whose plugin is not loaded.
 func notLoaded(side string) string {
 	return fmt.Sprintf("the plugin semisync_%s is not loaded; delete the Pod to restart mysqld with it", side)
 }
 
-// tuning brings into a server that runs what semi-synchronous replication goes by, before a side of it is switched on: what was
-// specified later than the server started, too.
+// tuning applies the semi-sync settings to a running server before either side is enabled. That includes settings that
+// were specified after the server started.
 func tuning(f Facts, i Intent, name string) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	timeout := i.AckTimeoutMillis != 0 && s.TimeoutMillis != i.AckTimeoutMillis && !s.SourceMissing
@@ -131,8 +133,8 @@ func tuning(f Facts, i Intent, name string) (Decision, bool) {
 	return Decision{}, false
 }
 
-// acknowledging switches the replica side of semi-synchronous replication on. Where its plugin is not loaded the
-// instance follows all the same: a replica that does not acknowledge is better than none.
+// acknowledging enables the replica side of semi-sync. Without the plugin the instance still replicates, because a
+// replica that does not acknowledge is better than none.
 func acknowledging(f Facts, i Intent) (Decision, bool) {
 	if d, due := tuning(f, i, Replica); due {
 		return d, true
@@ -143,8 +145,8 @@ func acknowledging(f Facts, i Intent) (Decision, bool) {
 	return Decision{}, false
 }
 
-// committing switches a former primary's source side off, behind which its applier waits for acknowledgements
-// of its own. That takes a second in the server, and the receiver acknowledges before it.
+// committing disables the semi-sync source on a former primary, where it would make the applier wait for
+// acknowledgements. The server takes a second to do this, so the receiver starts acknowledging first.
 func committing(f Facts) (Decision, bool) {
 	if f.MySQL.SemiSync.SourceEnabled {
 		return do(Replica, ReplicaSemiSync, "disabling the semi-sync source on this replica"), true
@@ -152,8 +154,9 @@ func committing(f Facts) (Decision, bool) {
 	return Decision{}, false
 }
 
-// leaveSource makes ready to leave an instance that is not the primary any more. What it sent and is not applied stays, under an
-// applier that runs: the new primary's commits need not wait until that has caught up. The rest is done by Follow, which looks again.
+// leaveSource prepares to stop replicating from a former primary. Unapplied transactions stay in the relay log with the
+// applier running, so the new primary's commits need not wait for it to catch up. The step Follow rechecks the state
+// and does the rest.
 func leaveSource(f Facts) (Decision, bool) {
 	r := f.MySQL.Replication
 	switch {
@@ -200,8 +203,7 @@ func BacklogDelaysFollow(f Facts, i Intent) bool {
 		(f.StaleLogin || protocol.HostInstance(f.MySQL.Replication.SourceHost) != i.CurrentPrimary)
 }
 
-// attach starts replication from the current primary once this instance is known to hold nothing that the
-// primary does not.
+// attach starts replication from the current primary once this instance is known to have no errant transactions.
 func attach(f Facts, i Intent, attached bool) Decision {
 	m := f.MySQL
 	p, answered := f.Peers.find(i.CurrentPrimary)
@@ -209,7 +211,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	case f.Peers == nil:
 		return do(Replica, AskPeers, "comparing GTID sets with "+i.CurrentPrimary)
 	case (!answered || p.Generation != i.Generation) && !attached && m.Replication != nil && m.Replication.IORunning:
-		// A former primary that comes back may send what nobody else has.
+		// A former primary that returns may send transactions that no other instance has.
 		return do(Replica, StopReceiver, "stopping replication from "+protocol.HostInstance(m.Replication.SourceHost))
 	case !answered && m.Replication != nil && !m.Replication.SQLRunning && (m.Replication.SQLErrno == 0 || f.RetryDue) && !m.Unapplied().IsEmpty():
 		if d, due := committing(f); due {
@@ -229,7 +231,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	if attached {
 		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
 	}
-	// Before the receiver starts, which it would otherwise have to do twice.
+	// Enable acknowledgements first, or the receiver would have to start twice.
 	if d, due := acknowledging(f, i); due {
 		return d
 	}
@@ -239,7 +241,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	return d
 }
 
-// stayOut keeps a diverged instance out of replication, with its data as it is.
+// stayOut keeps a diverged instance out of replication and leaves its data untouched.
 func stayOut(f Facts, i Intent) Decision {
 	if r := f.MySQL.Replication; r != nil && (r.IORunning || r.SQLRunning) {
 		return do(Replica, StopReplica, "diverged from the primary")
@@ -255,16 +257,16 @@ func stayOut(f Facts, i Intent) Decision {
 	return d
 }
 
-// leave makes final what an instance holds that is being removed: from when its receiver has stopped it acknowledges nothing. By
-// the role the operator knows that it will not start again. What is not applied by then stays as it is: an instance that takes the
-// role all the same applies it first.
+// leave freezes the held set of an instance that is being removed. Once its receiver stops, it acknowledges nothing.
+// The role Leaving shows the operator that the receiver will not restart. Unapplied transactions stay in the relay log;
+// if the instance is promoted after all, it applies them first.
 func leave(f Facts) Decision {
 	d := wait(Replica, "being removed: replication is stopped")
 	switch r := f.MySQL.Replication; {
 	case r == nil || !r.IORunning:
 	case r.Connected && r.SQLRunning && !f.LeavingOverdue:
-		// The applier ends first, while the rest of the transaction that it is in still comes. Else the server would wait for that
-		// for a minute before it stops. One that is busy for longer is left alone.
+		// Stop the applier first, while the rest of its current transaction can still arrive. Otherwise the server
+		// waits a minute for that rest at shutdown. An applier that stays busy past the timeout is left running.
 		d = do(Replica, StopReplica, "being removed")
 	default:
 		d = do(Replica, StopReceiver, "being removed")

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// newPrimary makes c the primary, which was asked and holds everything; b still follows a.
+// newPrimary makes c the primary. c has answered and holds everything; b still follows a.
 func newPrimary(s *scenario) {
 	s.i.CurrentPrimary, s.i.Generation = "c", 4
 	s.f.MySQL.Replication.IORunning, s.f.MySQL.Replication.SQLRunning = false, false

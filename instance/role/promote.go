@@ -6,9 +6,9 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// promote takes the role that the transition gives to this instance. The order is the safety argument:
-// the handoff of a switchover, lease, then everything received is applied, then in a failover the others are compared, then
-// the claim; writes are opened by resume, once the claim is stored.
+// promote makes this instance, the transition's target, the primary. Safety depends on the order: wait for the handoff
+// (switchover), acquire the lease, apply everything received, compare with the peers (failover), then claim. resume
+// enables writes once the claim is stored.
 func promote(f Facts, i Intent, t *Transition) Decision {
 	m := f.MySQL
 	if !m.Closed() {
@@ -49,8 +49,8 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 			return d
 		}
 	}
-	// An applier that still runs has nothing more to apply. To stop it could take a minute: where the dead primary had
-	// sent a part of a transaction, it waits that long for the rest.
+	// A running applier has nothing left to apply. Stopping it could take a minute: if the dead primary sent part of a
+	// transaction, the applier waits that long for the rest.
 	d := do(Replica, Claim, fmt.Sprintf("recording the promotion to generation %d", t.Generation))
 	d.Step.Executed, d.Step.Attempt = &m.Executed, t.Attempt
 	return d
@@ -69,8 +69,8 @@ func lostSinceElection(f Facts, t *Transition) string {
 	return ""
 }
 
-// compare asks the others whether they hold more. After a switchover nobody need be asked: who hands over says all that it
-// had, and what another holds beyond that was never the primary's.
+// compare checks that no peer holds more than this instance. A switchover needs no comparison: the handoff lists
+// everything the old primary executed, so anything beyond it never came from the primary.
 func compare(f Facts, t *Transition) (Decision, bool) {
 	if why := lostSinceElection(f, t); why != "" {
 		return refuse(f, t, why), true
@@ -79,7 +79,7 @@ func compare(f Facts, t *Transition) (Decision, bool) {
 		return do(Replica, AskPeers, "comparing GTID sets with the other instances"), true
 	}
 	for _, p := range f.Peers.Answers {
-		// One that may not be promoted itself may be the only one that holds what was acknowledged last.
+		// An ineligible peer may have the only copy of the last acknowledged commits.
 		if missing := p.Held.Minus(p.Errant).Minus(f.MySQL.Executed); !missing.IsEmpty() {
 			return refuse(f, t, fmt.Sprintf("%s has %s that this instance lacks: %s", p.Instance, transactions(missing), missing)), true
 		}
@@ -87,12 +87,13 @@ func compare(f Facts, t *Transition) (Decision, bool) {
 	return Decision{}, false
 }
 
-// awaitHandoff waits while the old primary still holds its lease. One that let it go in any other way than by
-// handing over has not said what it had executed: the operator then decides anew, on what is known.
+// awaitHandoff waits while the old primary still holds its lease. If the lease ends without a handoff, the old
+// primary's executed set is unknown. The promotion is then refused, and the operator decides again.
 func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 	if f.Lease.Holder != "" && !f.Lease.Mine && !f.Lease.Expired {
 		if f.TransitionKnown == 0 && !i.Live {
-			// For hours it may have asked the API server for nothing. Once the old primary has closed, clients wait for each answer.
+			// Warm up the API server connection, which may have been idle for hours. Once the old primary is read-only,
+			// every request adds to the write downtime.
 			return do(Replica, Confirm, "connecting to the API server before the handoff from "+t.From)
 		}
 		return wait(Replica, "waiting for the handoff from "+t.From)
@@ -103,8 +104,8 @@ func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 	return refuse(f, t, fmt.Sprintf("%s released or lost its lease without a handoff for this switchover", t.From))
 }
 
-// receiveHandoff waits, in a switchover, for everything that the old primary had executed when it had
-// become read-only. The receiver runs until then; a failover has no handoff, and stops it at once.
+// receiveHandoff keeps the receiver running in a switchover until it has everything that the old primary executed. A
+// failover has no handoff, so it stops the receiver at once.
 func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
 	m := f.MySQL
 	if t.Kind == Switchover {
@@ -121,7 +122,7 @@ func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
 	return Decision{}, false
 }
 
-// receive keeps both threads running while something is still to come.
+// receive keeps both replication threads running while transactions are outstanding.
 func receive(f Facts, why string) Decision {
 	if d, due := replaying(f); due {
 		return d
@@ -154,7 +155,7 @@ func applyAll(f Facts) (Decision, bool) {
 	return wait(Replica, why), true
 }
 
-// refuse says why the role is not taken, and gives the lease back: another instance may need it.
+// refuse records why the promotion is refused, and releases the lease because another instance may need it.
 func refuse(f Facts, t *Transition, why string) Decision {
 	d := wait(Replica, "cannot be promoted: "+why)
 	if f.Lease.Mine {

@@ -180,7 +180,7 @@ func anyIntent(t *rapid.T) role.Intent {
 	return i
 }
 
-// what the properties ask of facts and intent, written anew rather than taken from the package.
+// These predicates are deliberately independent of the package's own.
 
 func holds(f role.Facts) bool { return f.Lease.Known && f.Lease.Mine && f.Lease.InForce }
 
@@ -196,7 +196,8 @@ func target(f role.Facts, i role.Intent) bool {
 	return t != nil && t.To == f.Instance
 }
 
-// fromElsewhere reports whether the source is no instance of the Cluster: those differ in their numbers alone.
+// fromElsewhere reports whether the source is outside the Cluster. The names of a Cluster's instances differ only in
+// their numbers.
 func fromElsewhere(f role.Facts) bool {
 	const digits = "0123456789"
 	return strings.TrimRight(protocol.HostInstance(f.MySQL.Replication.SourceHost), digits) != strings.TrimRight(f.Instance, digits)
@@ -214,7 +215,7 @@ func readOnly(f role.Facts) bool {
 
 func comparedSinceLease(f role.Facts) bool { return f.Peers != nil && f.Peers.SinceLease }
 
-// promises are what each kind of step guarantees about the facts it was chosen for.
+// promises maps each kind of step to the preconditions that its facts must meet.
 var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) string{
 	role.OpenWrites: func(f role.Facts, i role.Intent, _ role.Decision) string {
 		switch {
@@ -429,7 +430,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 	},
 }
 
-// compared says why an instance may not attach to the primary.
+// compared returns why an instance may not attach to the primary.
 func compared(f role.Facts, i role.Intent) string {
 	if f.Peers == nil {
 		return "the primary was not asked"
@@ -486,7 +487,7 @@ func TestAWritableServerIsEitherThePrimaryWithTheLeaseOrDemoted(t *testing.T) {
 	})
 }
 
-// servesOn tells that a primary goes on for a moment before it hands over, with the lease in force until that has passed.
+// servesOn reports whether a primary keeps serving briefly before its handoff, with a lease that outlasts the delay.
 func servesOn(f role.Facts, i role.Intent, d role.Decision) bool {
 	t := pending(i)
 	return t != nil && t.Kind == role.Switchover && i.CurrentPrimary == f.Instance && holds(f) && !i.Fenced && !f.StepDownDue &&

@@ -9,8 +9,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// resume makes the instance that the Cluster names as its primary writable: after its promotion, after a
-// restart of the server or the container, after a fence of its own, or after a switchover that was ended.
+// resume makes the Cluster's current primary writable: after its promotion, a restart of mysqld or the container,
+// self-fencing, or an aborted switchover.
 func resume(f Facts, i Intent) Decision {
 	m := f.MySQL
 	if m.Writable() {
@@ -32,8 +32,9 @@ func resume(f Facts, i Intent) Decision {
 		return do(Replica, AskPeers, "comparing GTID sets with the replicas")
 	}
 	for _, p := range f.Peers.Answers {
-		// Its own numbers would be given out a second time, and whoever has the first ones would skip the second. What else it
-		// sent, and lost, would be errant from now on where it is, and nobody would see that: see protocol.MySQL.Errant.
+		// The server would reuse its lost GTIDs, and a replica that has the originals would skip the new transactions.
+		// Any other transaction that it sent and then lost would become errant on the replica without being detected;
+		// see protocol.MySQL.Errant.
 		if lost := i.Timeline.BySource(p.Held, m.ServerUUID).Union(p.sentBy(m.ServerUUID)).Minus(m.Executed); !lost.IsEmpty() {
 			return refuseResume(f, fmt.Sprintf("%s has %s that this server has lost: %s", p.Instance, transactions(lost), lost))
 		}
@@ -58,13 +59,13 @@ func resume(f Facts, i Intent) Decision {
 	return do(Replica, OpenWrites, "making the server writable")
 }
 
-// followsNobody ends the replication of a primary that opens.
+// followsNobody stops replication on a primary that is about to become writable.
 func followsNobody(f Facts) (Decision, bool) {
 	r := f.MySQL.Replication
 	if r == nil {
 		return Decision{}, false
 	}
-	// What a person replicates from elsewhere is applied once that person starts it again.
+	// The relay log of an external source is applied when the user restarts that replication.
 	ours := siblings(f.Instance, protocol.HostInstance(r.SourceHost))
 	if rest := f.MySQL.Unapplied(); ours && !rest.IsEmpty() {
 		return refuseResume(f, fmt.Sprintf("its relay log has %s left to apply: %s", transactions(rest), rest)), true
@@ -75,7 +76,8 @@ func followsNobody(f Facts) (Decision, bool) {
 	return Decision{}, false
 }
 
-// unresumable says why this instance may not open again, whatever the others hold, before the lease is asked for.
+// unresumable returns why this instance may not become writable, whatever the peers hold. It is checked before the
+// lease is acquired.
 func unresumable(f Facts, i Intent) string {
 	switch {
 	case i.Diverged:
@@ -95,9 +97,9 @@ func unresumable(f Facts, i Intent) string {
 	return ""
 }
 
-// reassert is what comes before a server is opened again that somebody else made read-only. Whoever did that may
-// know something that this manager does not: so every other instance has to be seen read-only and to hold nothing
-// more, and it is not done over and over.
+// reassert guards making a server writable again after an external change to read-only. That change may have had a
+// reason that this manager cannot see. So every peer must be seen to be read-only and to hold nothing more, and repeats
+// are rate-limited.
 func reassert(f Facts) (Decision, bool) {
 	c := f.Closed
 	if c == nil {
@@ -137,17 +139,17 @@ func keepPrimary(f Facts, i Intent) Decision {
 	case f.AcksOverdue && s.SourceEnabled && s.Waiting > 0:
 		return do(Primary, EndWait, fmt.Sprintf("releasing commits that have waited more than %d ms for a semi-sync acknowledgement", i.AckTimeoutMillis))
 	case f.LetGo && s.SourceEnabled && s.Waiting > 0:
-		// It is opened again as after any other step-down.
+		// The server becomes writable again as after any other step-down.
 		return do(Primary, Demote, fmt.Sprintf("disconnecting clients to release %d commits that are waiting for a semi-sync acknowledgement that cannot come", s.Waiting))
 	}
 	if f.MySQL.Offline {
 		return do(Primary, AdmitClients, "admitting clients")
 	}
 	if !f.SemiSync && s.SourceEnabled {
-		return stopWaiting(i) // after all else that clients wait for, since it needs the API server
+		return stopWaiting(i) // after everything that clients wait for, because it needs the API server
 	}
 	if replicationLeftOver(f) && s.CanAcknowledge() {
-		// It can take a minute, in which the operator's request to wait for fewer replicas would not be taken.
+		// This can take a minute, during which the operator could not lower the acknowledgement count.
 		return do(Primary, ResetReplica, "removing the old replication configuration")
 	}
 	if f.SemiSync && s.SourceMissing {
@@ -156,16 +158,16 @@ func keepPrimary(f Facts, i Intent) Decision {
 	return rest(Primary, fmt.Sprintf("primary in generation %d", i.Generation))
 }
 
-// replicationLeftOver reports whether a primary is still set to follow another instance, of which it receives nothing and has
-// applied everything.
+// replicationLeftOver reports whether a primary is still configured to follow another instance, with its receiver
+// stopped and everything applied.
 func replicationLeftOver(f Facts) bool {
 	r := f.MySQL.Replication
 	return r != nil && !r.IORunning && f.MySQL.Unapplied().IsEmpty() && siblings(f.Instance, protocol.HostInstance(r.SourceHost))
 }
 
-// beginToWait has the commits of a primary that takes writes wait for acknowledgements: for the first time only once enough
-// replicas have received what it had executed a moment ago. One that has just been cloned may have hours of the binary log to
-// receive before it acknowledges anything.
+// beginToWait enables the semi-sync source on a writable primary. The first time, it waits until enough replicas have
+// received what the primary had recently executed. A fresh clone may need to receive hours of binary log before it
+// acknowledges anything.
 func beginToWait(f Facts, i Intent) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	switch {
@@ -181,7 +183,8 @@ func beginToWait(f Facts, i Intent) (Decision, bool) {
 	return do(Primary, SourceSemiSync, "enabling the semi-sync source"), true
 }
 
-// stopWaiting switches acknowledgements off, but not on the word of a watch: they may have been asked for again since.
+// stopWaiting disables the semi-sync source, but only on a live intent. A watch may be stale, and semi-sync may have
+// been requested again.
 func stopWaiting(i Intent) Decision {
 	if !i.Live {
 		return do(Primary, Confirm, "rereading the Cluster before disabling semi-sync")
@@ -189,14 +192,14 @@ func stopWaiting(i Intent) Decision {
 	return do(Primary, SourceSemiSync, "disabling the semi-sync source")
 }
 
-// siblings tells that two instances are of one Cluster: their names differ in the number only. From any other
-// source, a person replicates.
+// siblings reports whether two instances belong to one Cluster: their names differ only in the number. Any other source
+// was configured by the user.
 func siblings(a, b string) bool {
 	const digits = "0123456789"
 	return strings.TrimRight(a, digits) == strings.TrimRight(b, digits)
 }
 
-// lostHistory says why the executed set is not that of the primary which was promoted.
+// lostHistory returns why the executed set cannot be that of the promoted primary, or "".
 func lostHistory(executed gtid.Set, i Intent) string {
 	switch {
 	case i.PromotionUnreadable:
@@ -212,8 +215,8 @@ func lostHistory(executed gtid.Set, i Intent) string {
 	return ""
 }
 
-// refuseResume says why the role is not taken up again, and gives the lease back: the operator may promote
-// another instance.
+// refuseResume records why the primary stays read-only, and releases the lease so that the operator can promote another
+// instance.
 func refuseResume(f Facts, why string) Decision {
 	d := wait(Replica, "stays read-only: "+why)
 	if f.Lease.Mine {

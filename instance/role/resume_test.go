@@ -160,14 +160,14 @@ func TestAPrimaryThatLostSomethingDoesNotOpen(t *testing.T) {
 	})
 }
 
-// semiSync is a source side that waits for two.
+// semiSync enables the source side with two acknowledgements.
 func semiSync(s *scenario) {
 	s.f.SemiSync = true
 	s.i.AckCount = 2
 	s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, WaitFor: 2}
 }
 
-// nobodyAcknowledges has three commits wait for replicas that are not there.
+// nobodyAcknowledges makes three commits wait with no replica connected.
 func nobodyAcknowledges(s *scenario) {
 	semiSync(s)
 	s.f.MySQL.SemiSync.SourceActive, s.f.MySQL.SemiSync.Clients, s.f.MySQL.SemiSync.Waiting = true, 0, 3

@@ -24,7 +24,7 @@ func set(t testing.TB, text string) gtid.Set {
 	return s
 }
 
-// scenario is an instance "b" of a Cluster with a primary "a", before a mutator makes it a case.
+// scenario is instance "b" of a Cluster with primary "a". Mutators turn it into a test case.
 type scenario struct {
 	t testing.TB
 	f role.Facts
@@ -54,7 +54,8 @@ func healthyReplica(t testing.TB) *scenario {
 	return s
 }
 
-// promotable is b, named by a failover, with the lease, everything applied, and all peers asked since.
+// promotable is b as the target of a failover. It holds the lease, has applied everything, and has since queried all
+// peers.
 func promotable(t testing.TB) *scenario {
 	s := healthyReplica(t)
 	s.f.MySQL.Replication.IORunning, s.f.MySQL.Replication.SQLRunning = false, false
@@ -106,7 +107,7 @@ type ruleCase struct {
 	start func(testing.TB) *scenario
 	alter func(*scenario)
 	want  role.StepKind
-	// check looks at the rest of the decision.
+	// check verifies the rest of the decision.
 	check func(*testing.T, *scenario, role.Decision)
 }
 

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// says checks that a decision names a plugin and what to do.
+// says checks that a decision names a plugin and the remedy.
 func says(plugin string) func(*testing.T, *scenario, role.Decision) {
 	return func(t *testing.T, _ *scenario, d role.Decision) {
 		t.Helper()
@@ -18,7 +18,7 @@ func says(plugin string) func(*testing.T, *scenario, role.Decision) {
 	}
 }
 
-// A Cluster of one, without semi-sync, becomes one of three with it: its first server goes on running.
+// A single-instance Cluster without semi-sync grows to three with semi-sync. Its first server is not restarted.
 func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 	on := func(s *scenario) { s.f.SemiSync = true }
 	runCases(t, []ruleCase{
@@ -57,7 +57,7 @@ func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 	})
 }
 
-// What semi-sync goes by may be specified after the servers have started. It is in effect before a side of it is on.
+// Semi-sync settings may be specified after the servers have started. They take effect before either side is enabled.
 func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
 	longer := func(s *scenario) {
 		s.f.SemiSync, s.i.AckTimeoutMillis, s.f.MySQL.SemiSync.TimeoutMillis = true, 1000, 3_600_000
@@ -103,7 +103,7 @@ func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
 	})
 }
 
-// An applier that has a part of a transaction of the dead primary takes a minute to stop, and no other step is taken meanwhile.
+// An applier with a partial transaction from the dead primary takes a minute to stop, which blocks all other steps.
 func TestWhatIsLeftOfReplicationHoldsNoCommitUp(t *testing.T) {
 	leftOver := func(clients int, asked bool) func(*scenario) {
 		return func(s *scenario) {

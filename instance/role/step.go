@@ -7,21 +7,21 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// StepKind names one thing to do.
+// StepKind names an action.
 type StepKind string
 
-// The steps. Rest and Wait change nothing: with Rest all is as it should be, with Wait something else must
-// happen first.
+// The steps. Rest and Wait change nothing. Rest means that the desired state is reached, and Wait that something else
+// must happen first.
 const (
 	Rest StepKind = "rest"
 	Wait StepKind = "wait"
-	// Demote makes a server read-only that is not supposed to be writable, or whose commits wait in vain, ending client
-	// sessions.
+	// Demote makes the server read-only and kills client sessions. It applies to a server that must not be writable, or
+	// whose commits wait for acknowledgements that cannot come.
 	Demote StepKind = "demote"
-	// ReleaseLease gives the lease back, with Step.Executed as the handoff for Step.Attempt when given.
+	// ReleaseLease releases the lease. If Step.Executed is set, it is recorded as the handoff for Step.Attempt.
 	ReleaseLease StepKind = "release lease"
 	AcquireLease StepKind = "acquire lease"
-	// AskPeers asks every other instance what it holds, then decides again on the same facts.
+	// AskPeers queries every other instance for its GTID sets, then decides again on the same facts.
 	AskPeers StepKind = "ask peers"
 	// Confirm reads the Cluster and the Lease from the API server, then decides again.
 	Confirm      StepKind = "confirm"
@@ -29,68 +29,67 @@ const (
 	StopReplica  StepKind = "stop replica"
 	StartReplica StepKind = "start replica"
 	StartApplier StepKind = "start applier"
-	// ApplyAtOnce ends the delay of an applier that is to apply late.
+	// ApplyAtOnce removes the replication delay.
 	ApplyAtOnce StepKind = "apply at once"
-	// EndSessions ends those of all clients.
+	// EndSessions kills all client sessions.
 	EndSessions  StepKind = "end sessions"
 	ResetReplica StepKind = "reset replica"
-	// Follow leaves the present source for Step.Source, when everything received from it is applied, or being applied, and no
-	// more than Step.Executed, which was compared with the new source.
+	// Follow changes the source to Step.Source. Everything received from the old source must be applied or being
+	// applied, and must be within Step.Executed, the set that was compared with the new source.
 	Follow StepKind = "follow"
-	// TuneSemiSync sets what semi-synchronous replication goes by, whichever side of it is on: Intent.AckTimeoutMillis, and
-	// that commits are on disk.
+	// TuneSemiSync applies the settings that both semi-sync sides need: Intent.AckTimeoutMillis and durable commits.
 	TuneSemiSync StepKind = "tune semi-sync"
 	// SourceSemiSync makes commits wait for acknowledgements as configured, or not at all.
 	SourceSemiSync StepKind = "semi-sync as source"
-	// EndWait lets commits go on without acknowledgements, as they do when their time is over. SourceSemiSync follows, at once
-	// where commits have waited before.
+	// EndWait lets commits proceed without acknowledgements, as the semi-sync timeout does. SourceSemiSync follows, at
+	// once if commits have waited before.
 	EndWait StepKind = "end the wait for acknowledgements"
-	// Acknowledge switches the replica side of semi-synchronous replication on.
+	// Acknowledge enables the replica side of semi-sync.
 	Acknowledge StepKind = "acknowledge"
-	// ReplicaSemiSync switches the source side off and the replica side as configured.
+	// ReplicaSemiSync disables the source side and sets the replica side as configured.
 	ReplicaSemiSync StepKind = "semi-sync as replica"
 	// Claim writes currentPrimary, the generation and Step.Executed to the Cluster.
 	Claim      StepKind = "claim"
 	OpenWrites StepKind = "open writes"
-	// RecordReassert writes on the Lease that a server is opened again which somebody else made read-only.
+	// RecordReassert records on the Lease that the server is made writable again after an external change to read-only.
 	RecordReassert StepKind = "record the re-assert"
-	// StopServer ends the server cleanly and keeps it stopped; KillServer does so without a shutdown. StartServer ends
-	// that.
+	// StopServer shuts mysqld down cleanly and keeps it stopped. KillServer kills it and keeps it stopped. StartServer
+	// lets it run again.
 	StopServer  StepKind = "stop server"
 	KillServer  StepKind = "kill server"
 	StartServer StepKind = "start server"
-	// AdmitClients lets clients connect that a starting or demoted server refuses. OpenWrites does so, too.
+	// AdmitClients admits the clients that a starting or demoted server refuses. OpenWrites does so too.
 	AdmitClients StepKind = "admit clients"
-	// EndMisled ends the sessions of clients whose writes were refused, so that they connect anew.
+	// EndMisled kills the sessions of clients whose writes were refused, so that they reconnect.
 	EndMisled StepKind = "end misled sessions"
 )
 
-// Step is one thing to do, with what it needs.
+// Step is an action with its arguments.
 type Step struct {
 	Kind StepKind
 	// Source is the instance to follow.
 	Source string
-	// Executed accompanies Claim, Follow and ReleaseLease: what this server has executed. Nil on a release without
+	// Executed is the server's executed set, for Claim, Follow and ReleaseLease. It is nil for a release without a
 	// handoff.
 	Executed *gtid.Set
-	// Attempt is the transition that Claim and ReleaseLease belong to, and Demote where that is all it is for.
+	// Attempt identifies the transition of a Claim or ReleaseLease, and of a Demote that has no other cause.
 	Attempt string
-	// Reads has Demote let clients in again, to read: nobody else is about to serve them.
+	// Reads makes Demote readmit clients for reading, because no other instance is about to serve them.
 	Reads bool
 }
 
-// Decision is a step with what is to be said about it.
+// Decision is a step and what to report about it.
 type Decision struct {
 	Step Step
 	// Role is primary, replica or none.
 	Role string
-	// Why is a sentence for people: what is being done, or what is waited for.
+	// Why is a message for the user: what the step does or waits for.
 	Why string
-	// Again is when to decide anew although nothing has happened; 0 leaves that to the loop.
+	// Again is the delay after which to decide again without an event. 0 leaves that to the loop.
 	Again time.Duration
-	// ResumeRefused is why a former primary may not open for writes by itself.
+	// ResumeRefused is why a former primary may not make itself writable.
 	ResumeRefused string
-	// PromotionRefused is why the target of a transition does not take the role.
+	// PromotionRefused is why the target of a transition refuses its promotion.
 	PromotionRefused        string
 	PromotionRefusedAttempt string
 	// Errant is what this instance holds and the current primary does not.

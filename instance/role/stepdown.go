@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// stepDown gives the role up to the target of a transition: read-only first, then the handoff.
+// stepDown gives the primary role to the transition's target: read-only first, then the handoff.
 func stepDown(f Facts, i Intent, t *Transition) Decision {
 	if left := servesOn(f, i, t); left > 0 {
 		d := wait(Primary, "serving existing clients while new connections are routed away, then stepping down for "+t.successor())
@@ -27,8 +27,8 @@ func stepDown(f Facts, i Intent, t *Transition) Decision {
 	return standBy(f, fmt.Sprintf("stepped down; waiting for %s to become the primary", t.successor()))
 }
 
-// servesOn is for how long a primary whose role is to be moved still serves the clients that it has: pace.ServeOn says what
-// for. It is 0 where that would help nobody, or somebody waits for the step-down.
+// servesOn returns how much longer an outgoing primary keeps serving its connected clients; see pace.ServeOn. It is 0
+// if the delay would not help, or if something is waiting for the step-down.
 func servesOn(f Facts, i Intent, t *Transition) time.Duration {
 	left := pace.ServeOn - f.TransitionKnown
 	switch {
@@ -37,10 +37,10 @@ func servesOn(f Facts, i Intent, t *Transition) time.Duration {
 	case f.ShuttingDown || i.FenceAsked || f.LetGo:
 		return 0
 	case !f.MySQL.Writable() || f.MySQL.Offline || f.NoRoom || !f.MySQL.SemiSync.CanAcknowledge():
-		// Nothing can be written here.
+		// The server cannot commit anyway.
 		return 0
 	case f.Lease.Left < left+pace.StepDownDrain:
-		// The fence for a lease that was not renewed would come before the handoff.
+		// Without a renewal, self-fencing would start before the handoff.
 		return 0
 	}
 	return max(left, 0)

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// servingOn is the primary b that has known for a moment that c is to have its role.
+// servingOn is the primary b just after it learned of a switchover to c.
 func servingOn(t testing.TB) *scenario {
 	s := steppingDown(t)
 	s.f.Lease.Left = 5 * time.Second

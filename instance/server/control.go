@@ -17,11 +17,11 @@ const (
 	maxRequestBody = 64 << 10 // bytes
 )
 
-// Reporter says what the instance is.
+// Reporter supplies the instance's reports.
 type Reporter interface {
-	// Fresh reads the server's facts for this very question.
+	// Fresh reads the server's facts for this request.
 	Fresh(ctx context.Context) protocol.Report
-	// Subscribe is a stream of reports as JSON lines, beginning with the present one; the function ends it.
+	// Subscribe returns a stream of reports as JSON lines, starting with the current one, and a function that ends it.
 	Subscribe() (<-chan []byte, func())
 }
 
@@ -30,7 +30,7 @@ type Settings interface {
 	SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) error
 }
 
-// Voter vouches for the holder of the primary lease, or does not.
+// Voter answers requests to confirm the primary lease.
 type Voter interface {
 	Vouch(q protocol.VouchQuestion) protocol.VouchAnswer
 }
@@ -55,13 +55,14 @@ type Control struct {
 	Passwords Passwords
 	// Accounts may be nil; protocol.PathAccounts is then not served.
 	Accounts *Accounts
-	// Refused is the error by which Settings says that the request itself is wrong, not the carrying out.
+	// Refused is the error by which Settings reports that it rejects a request, as opposed to failing to apply it.
 	Refused error
 	// Done ends the streams.
 	Done <-chan struct{}
 }
 
-// Handler serves protocol's paths. The certificate of the client was verified by TLS; who it is, is looked at here.
+// Handler serves the paths of package protocol. TLS has verified the client's certificate; the handler authorizes its
+// subject.
 func (c *Control) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+protocol.PathStatus, c.reader(c.status))
@@ -92,7 +93,7 @@ func (c *Control) Handler() http.Handler {
 	return mux
 }
 
-// subject is the common name that the client proved.
+// subject returns the common name of the client's verified certificate.
 func subject(r *http.Request) string {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return ""
@@ -129,7 +130,7 @@ func (c *Control) status(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, c.Reporter.Fresh(r.Context()))
 }
 
-// watch streams until the client goes, the server ends, or a line cannot be written in time.
+// watch streams until the client disconnects, the server stops, or a write times out.
 func (c *Control) watch(w http.ResponseWriter, r *http.Request) {
 	lines, end := c.Reporter.Subscribe()
 	defer end()
@@ -155,7 +156,7 @@ func (c *Control) watch(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// vouch answers an instance that asks for itself.
+// vouch answers a lease confirmation request. An instance may only ask for itself.
 func (c *Control) vouch(w http.ResponseWriter, r *http.Request) {
 	var q protocol.VouchQuestion
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestBody)).Decode(&q); err != nil {
@@ -194,6 +195,6 @@ func problem(w http.ResponseWriter, code int, text string) {
 func answer(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
-	// A client that has gone does not need the rest.
+	// An error means that the client has disconnected.
 	_ = json.NewEncoder(w).Encode(body)
 }

@@ -23,7 +23,7 @@ import (
 
 var errRefused = errors.New("refused")
 
-// fakeInstance is what stands behind the control API.
+// fakeInstance is the backend of the control API.
 type fakeInstance struct {
 	mu    sync.Mutex
 	asked int
@@ -69,7 +69,7 @@ func (f *fakeInstance) state() (asked, ended int, want protocol.SemiSyncSettings
 	return f.asked, f.ended, f.want
 }
 
-// control is a control API that listens, with the authority of its Cluster.
+// control is a listening control API with its Cluster's CA.
 type control struct {
 	t    *testing.T
 	pki  *mysqltest.PKI
@@ -126,7 +126,7 @@ func (c *control) pool() *x509.CertPool {
 	return pool
 }
 
-// as is a client with a certificate of the Cluster's authority for this name.
+// as returns a client with a certificate for this name from the Cluster's CA.
 func (c *control) as(name string) *http.Client {
 	c.t.Helper()
 	transport := &http.Transport{TLSClientConfig: &tls.Config{

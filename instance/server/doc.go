@@ -1,14 +1,13 @@
-// Package server is the HTTP side of an instance manager: the control API over
-// mutual TLS, the probes and the metrics in the clear.
+// Package server is an instance manager's HTTP side: the control API over mutual TLS, and the probes and metrics over
+// plain HTTP.
 //
-// What must stay true:
+// Invariants:
 //
-//   - Probes answer from what the manager already knows. They ask neither the API server nor the database.
-//   - Liveness fails for one thing only: a former holder of the primary lease that had to fence its server
-//     and has not reached the API server since. A replica's liveness depends on nothing, and a server that
-//     is down is no reason to restart its manager.
-//   - No probe ends the making of data, however large they are.
-//   - Nobody changes anything through the control API but the operator; instances may read.
+//   - Probes answer from cached state. They query neither the API server nor the database.
+//   - Liveness fails in one case only: a former lease holder has self-fenced and has not reached the API server since.
+//     A replica's liveness never fails, and a server that is down is no reason to restart its manager.
+//   - No probe aborts provisioning, however large the data is.
+//   - Only the operator can change anything through the control API. Instances may read.
 //
-// The package knows no SQL.
+// The package uses no SQL.
 package server

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// exchangeTimeout bounds the reading of a request, and from then on the answer to it. Those who ask the manager give up earlier.
-// Without a bound, clients that stop reading would keep others from the metrics. A watch sets deadlines of its own.
+// exchangeTimeout bounds reading a request, and then writing its response. The manager's clients time out earlier.
+// Without it, clients that stop reading would block other scrapes. A watch sets its own deadlines.
 const exchangeTimeout = 15 * time.Second
 
 // Listener is one HTTP server of the manager.
@@ -20,13 +20,13 @@ type Listener struct {
 	// Address is host:port to listen on.
 	Address string
 	Handler http.Handler
-	// TLS is nil for a server in the clear.
+	// TLS is nil for plain HTTP.
 	TLS *tls.Config
-	// Errors takes what goes wrong on single connections.
+	// Errors logs the errors of individual connections.
 	Errors *log.Logger
 }
 
-// Run listens and serves until ctx ends, then ends all connections.
+// Run listens and serves until ctx ends, then closes all connections.
 func (l *Listener) Run(ctx context.Context) error {
 	socket, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.Address)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/server"
 )
 
-// pipes is a listener for connections in memory, which know a bubble's time.
+// pipes is a listener for in-memory connections, which work with synctest's fake time.
 type pipes chan net.Conn
 
 func (p pipes) Accept() (net.Conn, error) {
@@ -31,7 +31,7 @@ func (p pipes) Accept() (net.Conn, error) {
 func (p pipes) Close() error { close(p); return nil }
 func (pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// get serves with h, and returns the connection on which a path was asked for.
+// get serves h, and returns a connection on which path was requested.
 func get(t *testing.T, h http.Handler, path string) net.Conn {
 	t.Helper()
 	ctx, end := context.WithCancel(t.Context())

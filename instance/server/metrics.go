@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// Metrics serves /metrics: the manager's own process, what it reports, and what further collectors have. When one of them
-// fails, what the others have is served all the same, and promhttp_metric_handler_errors_total counts it.
+// Metrics serves /metrics for the manager's process, its report and the further collectors. If one collector fails, the
+// others are still served, and promhttp_metric_handler_errors_total counts the failure.
 func Metrics(present Present, further ...prometheus.Collector) http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
@@ -55,7 +55,8 @@ var (
 
 var reasserts = ofCluster("primary_reasserts_total", "Times the primary was made writable again after an external change to read-only, since the instance manager started.")
 
-// ofCluster is a metric that is named as the operator's are: it is about the Cluster's replication, whichever instance tells.
+// ofCluster describes a metric that is named like the operator's. It is about the Cluster's replication, whichever
+// instance exports it.
 func ofCluster(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("cnmsql_"+name, help, nil, nil)
 }
@@ -64,7 +65,7 @@ func description(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("cnmsql_instance_"+name, help, labels, nil)
 }
 
-// instance turns the present report into metrics when they are asked for.
+// instance converts the current report to metrics at each scrape.
 type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.

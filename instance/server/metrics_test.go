@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/server"
 )
 
-// scraped is what an instance with this report serves.
+// scraped returns the metrics that an instance with this report serves.
 func scraped(t *testing.T, r protocol.Report, further ...prometheus.Collector) string {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -78,7 +78,7 @@ func TestAnInstanceThatHasFencedItselfSaysSo(t *testing.T) {
 	}
 }
 
-// Dashboards know these.
+// Dashboards use these names.
 func TestAReplicaIsShownUnderItsFormerNamesToo(t *testing.T) {
 	for _, c := range []struct {
 		change func(*protocol.Replication)

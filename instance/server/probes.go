@@ -10,10 +10,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// fencedTooLong is when a fenced former holder's container is restarted.
+// fencedTooLong is how long a former lease holder may stay self-fenced before its container is restarted.
 const fencedTooLong = 30 * time.Second
 
-// Present is what the probes and metrics look at: reports without asking the server anew.
+// Present supplies the cached report to the probes and metrics, without querying the server.
 type Present interface {
 	Report() protocol.Report
 }
@@ -21,14 +21,15 @@ type Present interface {
 // Probes answers the kubelet.
 type Probes struct {
 	Present Present
-	// Fenced is for how long the server has been fenced, negative when it is not. It is nil without a lease.
+	// Fenced returns how long the server has been self-fenced, or a negative value if it is not. It is nil without a
+	// lease.
 	Fenced func() time.Duration
 	// Readiness returns why the instance is not ready, or "" if it is. Each replication mode has its own. If it is
 	// nil, Ready is called with Primary and MaxLag.
 	Readiness func(protocol.Report) string
 	// Primary is the instance that a replica should follow; empty when there is none.
 	Primary func() string
-	// MaxLag is how far behind a replica may be and be ready; 0 for however far.
+	// MaxLag returns the highest lag at which a replica is ready. 0 means no limit.
 	MaxLag func() time.Duration
 
 	started atomic.Bool
@@ -53,7 +54,7 @@ func (p *Probes) ready() string {
 	return Ready(r, p.Primary(), p.MaxLag(), time.Now())
 }
 
-// Alive says why the container is to be restarted; empty when it is not.
+// Alive returns why the container must be restarted, or "".
 func (p *Probes) Alive() string {
 	if p.Fenced == nil {
 		return ""
@@ -64,10 +65,9 @@ func (p *Probes) Alive() string {
 	return ""
 }
 
-// Started says why the server does not count as started; empty once it has accepted connections, while it is kept
-// stopped by a fence, and while its data are being made. The kubelet counts a start in seconds, and a container that it restarts in the middle of
-// a clone begins the clone from nothing: how long that may take is bounded by provision, which sees whether it
-// goes on.
+// Started returns why the startup probe fails. It returns "" once the server has accepted connections, while fencing
+// keeps it stopped, and during provisioning. The kubelet gives a start a fixed time, and a container restart would
+// start a clone from scratch. Package provision bounds a clone instead, because it can see the progress.
 func (p *Probes) Started() string {
 	if p.started.Load() {
 		return ""
@@ -80,7 +80,7 @@ func (p *Probes) Started() string {
 	return state(r)
 }
 
-// state says what the server does instead of running.
+// state describes a server that is not running.
 func state(r protocol.Report) string {
 	text := "mysqld is " + string(r.Server.State)
 	if r.Server.State == protocol.ServerFenced {

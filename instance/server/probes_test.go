@@ -37,7 +37,7 @@ func TestReadinessSaysWhyNot(t *testing.T) {
 		name  string
 		start func() protocol.Report
 		alter func(*protocol.Report)
-		why   string // a part of what is said; empty when ready
+		why   string // a substring of the reason; empty if ready
 	}{
 		{"a replica that follows the primary", replica, func(*protocol.Report) {}, ""},
 		{"a primary that is writable", primary, func(*protocol.Report) {}, ""},
@@ -117,7 +117,7 @@ func TestABoundOfTheLagHoldsReplicasBack(t *testing.T) {
 	}
 }
 
-// probing is the probes with a present report and a fence.
+// probing returns the probes for a report and a self-fencing duration.
 func probing(p *present, fenced *time.Duration) func(path string) (int, string) {
 	probes := &server.Probes{Present: p, Fenced: func() time.Duration { return *fenced }, Primary: func() string { return "c-1" }, MaxLag: func() time.Duration { return 0 }}
 	h := probes.Handler()
@@ -176,7 +176,7 @@ func TestTheServerHasStartedOnceItAnswered(t *testing.T) {
 	}
 }
 
-// The kubelet would otherwise restart the container of an instance that is fenced for longer than a start may take.
+// Otherwise the kubelet would restart the container of an instance that is fenced for longer than the startup timeout.
 func TestAFencedInstanceHasStartedIsAliveAndNotReady(t *testing.T) {
 	notFenced := -time.Millisecond
 	ask := probing(&present{report: protocol.Report{Server: protocol.Server{State: protocol.ServerFenced}}}, &notFenced)

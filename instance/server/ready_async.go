@@ -8,10 +8,10 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// factsTooOld is when a report's facts say nothing about now.
+// factsTooOld is the age at which a report's facts are stale.
 const factsTooOld = 10 * time.Second
 
-// Ready says why an instance is not ready; empty when it is.
+// Ready returns why an instance is not ready, or "".
 func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Time) string {
 	if why := unresponsive(r, now); why != "" {
 		return why
@@ -46,7 +46,8 @@ func unresponsive(r protocol.Report, now time.Time) string {
 	return ""
 }
 
-// tooFarBehind says that a replica is not to be read from yet. One whose lag is not known may be hours behind.
+// tooFarBehind returns why a replica lags too much to serve reads, or "". A replica with unknown lag may be hours
+// behind.
 func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
 	switch lag, known := r.Lag(); {
 	case maxLag <= 0:
@@ -59,7 +60,7 @@ func tooFarBehind(r *protocol.Report, maxLag time.Duration) string {
 	return ""
 }
 
-// admits says why clients cannot connect to a server that is as it should be otherwise.
+// admits returns why an otherwise healthy server refuses clients, or "".
 func admits(r protocol.Report) string {
 	if r.MySQL.Offline {
 		return "clients are not admitted yet (offline_mode): " + r.Role.Doing

@@ -2,8 +2,8 @@ package server
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// formerNames are the three facts of a replica that every dashboard and alert for MySQL looks at, under the names that they
-// had while a replica was a slave. The server itself gives its present names (mysql_slave_status_replica_io_running).
+// formerNames exports the three replica metrics that every MySQL dashboard and alert uses, under their old names with
+// "slave". The server's own columns give the current names (mysql_slave_status_replica_io_running).
 type formerNames struct{ present Present }
 
 var (

@@ -21,7 +21,7 @@ func scrape(t *testing.T, r protocol.Report) string {
 	return w.Body.String()
 }
 
-// A volume is told of whether the server runs or not: one that is full may be why it does not.
+// Volumes are exported even while the server is down, because a full one may be the cause.
 func TestVolumesAreInTheMetricsAlsoWithoutAServer(t *testing.T) {
 	running := replica()
 	running.Volumes = []protocol.Volume{
@@ -46,7 +46,7 @@ func TestVolumesAreInTheMetricsAlsoWithoutAServer(t *testing.T) {
 	}
 }
 
-// What is not known is not told, rather than as nothing.
+// An unknown value is omitted, not exported as zero.
 func TestTheHeartbeatIsInTheMetricsOfWhomItConcerns(t *testing.T) {
 	behind := replica()
 	behind.Heartbeat = &protocol.Heartbeat{LagMillis: new(int64(1500))}

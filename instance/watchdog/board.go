@@ -13,12 +13,12 @@ import (
 // boardSize is one page.
 const boardSize = 4096
 
-// words is what stands on the Board.
+// words is the layout of the Board.
 type words struct {
 	deadline atomic.Int64 // nanoseconds of CLOCK_BOOTTIME; 0 when there is none
-	pid      atomic.Int64 // of the server; 0 when there is none
-	start    atomic.Int64 // when that process was started, as the kernel tells it
-	beat     atomic.Int64 // counts the watchdog's looks
+	pid      atomic.Int64 // the server's; 0 if there is none
+	start    atomic.Int64 // that process's start time, as the kernel reports it
+	beat     atomic.Int64 // counts the watchdog's checks
 }
 
 // Board is the memory that a manager shares with its watchdog.
@@ -27,7 +27,7 @@ type Board struct {
 	w    *words
 }
 
-// NewBoard makes one that a process can be given; see Board.File.
+// NewBoard creates a Board that can be passed to a child process; see Board.File.
 func NewBoard() (*Board, error) {
 	fd, err := unix.MemfdCreate("cnmsql-watchdog", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -41,8 +41,7 @@ func NewBoard() (*Board, error) {
 	return OpenBoard(f)
 }
 
-// OpenBoard is the Board of another process, which has given this one its file. It stays mapped until the
-// process ends.
+// OpenBoard maps the Board whose file another process passed to this one. It stays mapped until the process exits.
 func OpenBoard(f *os.File) (*Board, error) {
 	memory, err := unix.Mmap(int(f.Fd()), 0, boardSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
@@ -51,22 +50,22 @@ func OpenBoard(f *os.File) (*Board, error) {
 	return &Board{file: f, w: (*words)(unsafe.Pointer(&memory[0]))}, nil
 }
 
-// File is to be given to the watchdog.
+// File returns the file to pass to the watchdog.
 func (b *Board) File() *os.File { return b.file }
 
 // Arm sets the deadline.
 func (b *Board) Arm(at time.Duration) { b.w.deadline.Store(int64(max(at, 1))) }
 
-// Disarm takes it away.
+// Disarm clears the deadline.
 func (b *Board) Disarm() { b.w.deadline.Store(0) }
 
-// Deadline is the moment at which the server is killed; false when there is none.
+// Deadline returns when the server is killed, or false if there is no deadline.
 func (b *Board) Deadline() (time.Duration, bool) {
 	at := b.w.deadline.Load()
 	return time.Duration(at), at != 0
 }
 
-// SetServer names the process that is the server, 0 for none. One that has ended already counts as none.
+// SetServer records the server's process ID, or 0 for none. A process that has already exited counts as none.
 func (b *Board) SetServer(pid int) {
 	b.w.pid.Store(0)
 	if pid == 0 {
@@ -78,10 +77,11 @@ func (b *Board) SetServer(pid int) {
 	}
 }
 
-// Server is the process that is the server; 0 when there is none.
+// Server returns the server's process ID, or 0 if there is none.
 func (b *Board) Server() int { return int(b.w.pid.Load()) }
 
-// process is the server with the time of its start; false while that is being changed or when there is none.
+// process returns the server's process ID and start time. It returns false if there is no server or it is being
+// changed.
 func (b *Board) process() (pid int, start int64, ok bool) {
 	p := b.w.pid.Load()
 	start = b.w.start.Load()

@@ -1,16 +1,14 @@
-// Package watchdog is the dead man's switch of an instance: a small process beside the server that kills it when
-// its manager has let a deadline pass, because it hangs, was stopped, or slept with the whole machine.
+// Package watchdog is an instance's dead man's switch. A small process kills mysqld when the manager misses a deadline
+// because it hangs, was stopped, or was suspended with the whole machine.
 //
-// Manager and watchdog share one page of memory, the Board. The manager writes the deadline, by the clock that
-// goes on while the machine is suspended (CLOCK_BOOTTIME), and which process the server is. The watchdog writes
-// that it lives. Neither ever waits for the other.
+// Manager and watchdog share one page of memory, the Board. The manager writes the server's process ID and the
+// deadline, in CLOCK_BOOTTIME, which keeps running during a suspend. The watchdog writes a heartbeat. Neither ever
+// waits for the other.
 //
-// What must stay true:
-//
-//   - The watchdog does nothing but look at the Board, and needs nothing but that and the right to send a signal.
-//   - A deadline that passes kills the server that ran then, and no other: not one that was started later, which
-//     is read-only until a living manager opens it, and no stranger that got its process id.
-//   - A manager whose watchdog has ended or stands still starts another, and does not keep a server writable
-//     without one (Guard.Trusted).
-//   - The watchdog ends with its manager: the kernel kills both it and the server then.
+// Invariants:
+//   - The watchdog only polls the Board. It needs nothing else, except permission to send a signal.
+//   - A missed deadline kills only the server that was running at that time. It spares a later server, which is
+//     read-only until a live manager makes it writable, and an unrelated process that reused the process ID.
+//   - The manager replaces a watchdog that exits or stalls, and keeps no server writable without one (Guard.Trusted).
+//   - When the manager exits, the kernel kills both the watchdog and the server.
 package watchdog

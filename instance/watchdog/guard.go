@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// beatCheck is how often the manager looks whether the watchdog lives, deafAfter how many looks in a row
-	// without a sign of life make it count as standing still. Looks are counted and not time: a manager that
-	// stood still itself has seen nothing.
+	// beatCheck is how often the manager checks the watchdog's heartbeat. After deafAfter consecutive checks without
+	// one, the watchdog counts as stalled. The limit counts checks and not time, because a manager that stalled itself
+	// has observed nothing.
 	beatCheck = 250 * time.Millisecond
 	deafAfter = 8
-	// restartPause is between the end of a watchdog and the start of the next.
+	// restartPause is the delay between a watchdog's exit and the start of the next.
 	restartPause = 100 * time.Millisecond
-	// trustAfter is how many looks in a row a watchdog may be missing before the server must not be writable.
+	// trustAfter is the number of consecutive checks without a watchdog after which the server must not be writable.
 	trustAfter = 16
 )
 
-// Options are what a Guard needs.
+// Options configures a Guard.
 type Options struct {
 	Reaper *mysqld.Reaper
-	// Command is the watchdog's; the Board is its descriptor 3.
+	// Command returns the watchdog's command. The Board is passed as descriptor 3.
 	Command func() mysqld.Command
 	Log     logr.Logger
 }
@@ -38,11 +38,11 @@ type Guard struct {
 	o Options
 
 	alive   atomic.Bool
-	missing atomic.Int32 // looks in a row without a living one
+	missing atomic.Int32 // consecutive checks without a live watchdog
 	starts  atomic.Int32
 }
 
-// NewGuard makes the Board; nothing runs yet.
+// NewGuard creates the Board. It does not start the watchdog.
 func NewGuard(o Options) (*Guard, error) {
 	b, err := NewBoard()
 	if err != nil {
@@ -51,10 +51,10 @@ func NewGuard(o Options) (*Guard, error) {
 	return &Guard{Board: b, o: o}, nil
 }
 
-// ErrUnwatched tells that the server must not be opened for writes now.
+// ErrUnwatched means that the server must not be made writable now.
 var ErrUnwatched = errors.New("the watchdog process is not running or does not monitor mysqld yet")
 
-// Ready says why a server with this process id must not be opened for writes.
+// Ready returns an error if the server with this process ID must not be made writable.
 func (g *Guard) Ready(pid int) error {
 	if _, armed := g.Deadline(); !armed || !g.alive.Load() || g.Server() != pid {
 		return ErrUnwatched
@@ -62,10 +62,10 @@ func (g *Guard) Ready(pid int) error {
 	return nil
 }
 
-// Trusted tells that a server may stay writable: there is a living watchdog, or was one a moment ago.
+// Trusted reports whether a server may stay writable: a watchdog is alive, or was very recently.
 func (g *Guard) Trusted() bool { return g.alive.Load() || g.missing.Load() < trustAfter }
 
-// Starts is how many watchdogs have been started.
+// Starts returns how many watchdogs have been started.
 func (g *Guard) Starts() int { return int(g.starts.Load()) }
 
 // Run keeps a watchdog running until ctx ends.
@@ -82,7 +82,7 @@ func (g *Guard) Run(ctx context.Context) error {
 	return nil
 }
 
-// once is one watchdog from its start to its end.
+// once runs one watchdog until it exits or stalls.
 func (g *Guard) once(ctx context.Context) error {
 	command := g.o.Command()
 	command.Files = append(command.Files, g.File())

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// lookEvery is the longest time between two looks: a deadline that comes nearer is noticed as late.
+	// lookEvery is the longest interval between checks. A deadline that moves earlier may be noticed this late.
 	lookEvery = 500 * time.Millisecond
-	// killRetry is the pause until a server that was killed is looked at again.
+	// killRetry is the delay before a killed server is checked again.
 	killRetry = 20 * time.Millisecond
 )
 
-// Run is the watchdog. It says in out what it does, and returns only when it cannot go on.
+// Run runs the watchdog and logs its actions to out. It returns only on a fatal error.
 func Run(b *Board, out io.Writer) error {
 	var shot struct {
 		deadline time.Duration
@@ -39,9 +39,9 @@ func Run(b *Board, out io.Writer) error {
 		case armed:
 			pid, start, there := b.process()
 			if !there || (at == shot.deadline && pid != shot.pid) {
-				break // nothing runs that ran when the deadline passed
+				break // the server that missed the deadline is gone
 			}
-			err := kill(pid, start) // before anything is said: nobody may be listening
+			err := kill(pid, start) // before logging, which may block without a reader
 			if at != shot.deadline {
 				say(out, now-at, err)
 			}
@@ -60,13 +60,13 @@ func say(out io.Writer, late time.Duration, err error) {
 	_, _ = fmt.Fprintln(out, text)
 }
 
-// kill ends exactly the process that was started then.
+// kill kills the process only if both its ID and its start time match.
 func kill(pid int, start int64) error {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if errors.Is(err, unix.ESRCH) {
 		return nil
 	}
-	// The descriptor is of one process for good; if this is another than was meant, it is left alone.
+	// A pidfd always refers to the same process. If that is not the intended one, leave it alone.
 	if is, ok := startOf(pid); !ok || is != start {
 		return nil
 	}
@@ -75,7 +75,7 @@ func kill(pid int, start int64) error {
 		err = unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
 	}
 	if err != nil {
-		// A sandbox may forbid these two calls. The process was there a moment ago, so the number is still its own.
+		// A sandbox may forbid the pidfd calls. The process existed a moment ago, so its ID has not been reused.
 		err = unix.Kill(pid, unix.SIGKILL)
 	}
 	if err != nil && !errors.Is(err, unix.ESRCH) {
@@ -84,13 +84,13 @@ func kill(pid int, start int64) error {
 	return nil
 }
 
-// startOf is when a process was started, in the kernel's own units since the machine was.
+// startOf returns a process's start time, in clock ticks since boot.
 func startOf(pid int) (int64, bool) {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return 0, false
 	}
-	// The second field, in parentheses, may hold anything; the start is the 22nd, the 20th after it.
+	// The second field, in parentheses, may contain anything. The start time is field 22, the 20th after it.
 	const start = 19
 	_, rest, found := strings.Cut(string(text[strings.LastIndexByte(string(text), ')')+1:]), " ")
 	fields := strings.Fields(rest)
@@ -109,7 +109,7 @@ func bootTime() (time.Duration, error) {
 	return time.Duration(t.Nano()), nil
 }
 
-// sleepUntil ends at a moment of CLOCK_BOOTTIME, at once when the machine has slept through it.
+// sleepUntil sleeps until a CLOCK_BOOTTIME instant. It returns on resume if the machine was suspended past it.
 func sleepUntil(at time.Duration) {
 	t := unix.NsecToTimespec(int64(at))
 	if err := unix.ClockNanosleep(unix.CLOCK_BOOTTIME, unix.TIMER_ABSTIME, &t, nil); err != nil && !errors.Is(err, unix.EINTR) {

@@ -19,10 +19,10 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-// role is what this program is instead of a test: a manager with a server and a watchdog, or one of these.
+// role is the environment variable that makes the test binary act as a manager, a server or a watchdog.
 const role = "CNMSQL_WATCHDOG_TEST"
 
-// patience is for what has no bound of its own; the machine may be busy.
+// patience is the default timeout. It is generous because the machine may be busy.
 const patience = 30 * time.Second
 
 func TestMain(m *testing.M) {
@@ -44,16 +44,16 @@ func TestMain(m *testing.M) {
 	os.Exit(1)
 }
 
-// self runs this program as something else. Nothing of this process's environment is handed on: a second value of role
-// would make every child another manager, without end.
+// self runs the test binary in another role. The environment is not inherited: a second value of role would make every
+// child another manager, endlessly.
 func self(as string) mysqld.Command {
 	return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{role + "=" + as}}
 }
 
-// life is how long the stand-in of a manager lets its server live without another word.
+// life is how far ahead the fake manager sets the deadline.
 const life = time.Second
 
-// manage is a manager that does nothing but move the deadline.
+// manage is a manager that only extends the deadline.
 func manage() error {
 	reaper := mysqld.NewReaper(logr.Discard())
 	guard, err := NewGuard(Options{Reaper: reaper, Command: func() mysqld.Command { return self("watchdog") }, Log: logr.Discard()})
@@ -81,13 +81,14 @@ func manage() error {
 	}
 }
 
-// family is a stand-in of a manager with its server and its watchdog.
+// family is a fake manager with its server and its watchdog.
 type family struct {
 	t               *testing.T
 	manager, server int
 }
 
-// Tests with one may run beside one another, and not beside those with a reaper, which would take the end of a manager for itself.
+// Tests that use a family may run in parallel with each other, but not with tests that have a reaper, which would reap
+// the manager.
 func newFamily(t *testing.T) *family {
 	t.Helper()
 	c := exec.Command("/proc/self/exe")
@@ -122,7 +123,7 @@ func (f *family) signal(pid int, s syscall.Signal) {
 	}
 }
 
-// watchdogs are the living children of the manager besides its server.
+// watchdogs returns the manager's live children other than its server.
 func (f *family) watchdogs() (pids []int) {
 	tasks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", f.manager))
 	for _, task := range tasks {
@@ -145,7 +146,7 @@ func (f *family) watchdog() int {
 	return pids[0]
 }
 
-// alive tells that a process runs or is stopped; one that has ended and waits for its parent is not.
+// alive reports whether a process is running or stopped. A zombie is not alive.
 func alive(pid int) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -155,7 +156,7 @@ func alive(pid int) bool {
 	return !strings.HasPrefix(after, " Z") && !strings.HasPrefix(after, " X")
 }
 
-// await waits until something is so and returns how long that took.
+// await waits for a condition and returns how long that took.
 func await(t *testing.T, what string, so func() bool) time.Duration {
 	t.Helper()
 	started := time.Now()
@@ -183,7 +184,7 @@ func (f *family) lives() {
 	}
 }
 
-// A busy machine delays one or another, and not all.
+// A busy machine delays some of the runs, but not all.
 func TestAManagerThatStandsStillLosesItsServer(t *testing.T) {
 	t.Parallel()
 	for range 5 {
@@ -230,7 +231,7 @@ func TestAWatchdogThatStandsStillOrEndsIsReplaced(t *testing.T) {
 	}
 }
 
-// Where all stand still nobody can act; whoever wakes first does so at once.
+// While all processes are stopped, none can act. The first to resume must act at once.
 func TestWhenAllStoodStillTheWatchdogActsAsSoonAsItWakes(t *testing.T) {
 	for range 5 {
 		f := newFamily(t)
@@ -238,7 +239,7 @@ func TestWhenAllStoodStillTheWatchdogActsAsSoonAsItWakes(t *testing.T) {
 		for _, pid := range []int{watchdog, f.manager, f.server} {
 			f.signal(pid, syscall.SIGSTOP)
 		}
-		time.Sleep(2 * life) // the fault itself: nothing happens meanwhile that could be waited for
+		time.Sleep(2 * life) // the fault itself; there is no event to wait for
 		if !alive(f.server) {
 			t.Fatal("killed by nobody")
 		}
@@ -260,7 +261,7 @@ func TestAServerAndAWatchdogEndWithTheirManager(t *testing.T) {
 	await(t, "both have ended", func() bool { return !alive(f.server) && !alive(watchdog) })
 }
 
-// alone is a watchdog without a manager.
+// alone starts a watchdog without a manager.
 func alone(t *testing.T) (*Board, *mysqld.Reaper) {
 	t.Helper()
 	reaper := mysqld.NewReaper(logr.Discard())
@@ -286,7 +287,7 @@ func start(t *testing.T, r *mysqld.Reaper) *mysqld.Process {
 	return p
 }
 
-// looks waits until the watchdog has looked so many times more.
+// looks waits for n more checks by the watchdog.
 func looks(t *testing.T, b *Board, n int64) {
 	t.Helper()
 	from := b.beats()
@@ -305,7 +306,7 @@ func TestOnlyTheServerThatRanWhenTheDeadlinePassedIsKilled(t *testing.T) {
 	if !alive(second.Pid()) {
 		t.Fatal("the server that was started after the deadline was killed for it")
 	}
-	b.Arm(2) // the next one that passes is its own
+	b.Arm(2) // the next missed deadline applies to it
 	await(t, "the second is killed", func() bool { return !alive(second.Pid()) })
 }
 
@@ -313,7 +314,7 @@ func TestAStrangerWithTheServersProcessIDIsLeftAlone(t *testing.T) {
 	b, reaper := alone(t)
 	p := start(t, reaper)
 	b.SetServer(p.Pid())
-	b.w.start.Add(-1) // the server that was meant had started before
+	b.w.start.Add(-1) // the intended server had started earlier
 	b.Arm(1)
 	looks(t, b, 5)
 	if !alive(p.Pid()) {

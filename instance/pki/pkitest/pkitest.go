@@ -1,4 +1,4 @@
-// Package pkitest makes certificates for tests, as they lie in Secrets.
+// Package pkitest creates PEM certificates for tests.
 package pkitest
 
 import (
@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// Authority signs certificates.
+// Authority is a CA.
 type Authority struct {
 	// Certificate and Key are its own, in PEM.
 	Certificate, Key []byte
@@ -26,22 +26,22 @@ type Authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// Leaf is what a certificate says.
+// Leaf describes a certificate to issue.
 type Leaf struct {
 	CommonName string
-	// Hosts are the names that it is valid for as a server's.
+	// Hosts are the server names that it is valid for.
 	Hosts []string
 	IPs   []net.IP
-	// NotBefore is its begin, NotAfter its end; the zero times are long ago, and in an hour.
+	// NotBefore and NotAfter bound its validity. They default to long ago and an hour from now.
 	NotBefore, NotAfter time.Time
-	// Usages are by default those of both sides of a connection.
+	// Usages defaults to client and server authentication.
 	Usages []x509.ExtKeyUsage
 }
 
-// begin is before the clock of any test.
+// begin is earlier than any test's clock.
 var begin = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// New makes an authority. Two of the same name have different keys.
+// New creates a CA. Two CAs of the same name have different keys.
 func New(t testing.TB, name string) *Authority {
 	t.Helper()
 	a := &Authority{key: newKey(t)}
@@ -57,7 +57,7 @@ func New(t testing.TB, name string) *Authority {
 	return a
 }
 
-// Issue makes a certificate.
+// Issue issues a certificate.
 func (a *Authority) Issue(t testing.TB, leaf Leaf) pki.Identity {
 	t.Helper()
 	key := newKey(t)
