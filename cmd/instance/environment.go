@@ -42,12 +42,13 @@ func serverCommand(d *flavor.Dialect) func(args ...string) mysqld.Command {
 	}
 }
 
-// archiverEnvironment limits the archiver to one core and a small heap. Of two values of a variable, Go takes the first.
+// archiverEnvironment limits the archiver to one core and a small heap. If a variable occurs twice, Go uses the first
+// value.
 func archiverEnvironment(inherited []string) []string {
 	return append([]string{"GOMAXPROCS=1", "GOMEMLIMIT=32MiB"}, inherited...)
 }
 
-// environment is the configuration that the Pod gives.
+// environment reads the configuration from the Pod's environment.
 func environment(get func(string) string) (manager.Config, zapcore.Level, error) {
 	d, err := dialect(get)
 	if err != nil {
@@ -57,7 +58,7 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 		Cluster: get("CNMSQL_CLUSTER"), Namespace: get("CNMSQL_NAMESPACE"), ClusterUID: get("CNMSQL_CLUSTER_UID"),
 		Instance: get("CNMSQL_INSTANCE"), PodUID: get("CNMSQL_POD_UID"), Version: program.Version(), Paths: containerPaths(),
 		Dialect: d, Mysqld: serverCommand(d),
-		// This very program, whatever has been installed in its place meanwhile.
+		// Run this same executable, even if its file has been replaced since.
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "watchdog"}, Env: []string{"GOMAXPROCS=1", "GOGC=20"}}
 		},
@@ -95,6 +96,6 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 		}
 		c.Grace = time.Duration(n) * time.Second
 	}
-	level, _ := zapcore.ParseLevel(get("CNMSQL_LOG_LEVEL")) // one that it does not know is info: no server stands still for that
+	level, _ := zapcore.ParseLevel(get("CNMSQL_LOG_LEVEL")) // an unknown level means info; it must not keep a server down
 	return c, level, nil
 }

@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// listeningTime is how long a container may be held up for its manager to begin.
+// listeningTime is how long the postStart hook waits for the manager to start.
 const listeningTime = 10 * time.Second
 
-// awaitListening waits until a process handles SIGTERM, by its status file. The kernel drops what comes to process 1 before that, and the
-// kubelet sends it once: a container that is ended as it starts would run on until its grace period is over. The kubelet ends none before
-// this, which is its postStart hook, has returned. Nothing tells when another process installs a handler, so it is looked for. It never fails,
-// since that would end the container.
+// awaitListening polls a process's status file until the process handles SIGTERM. The kernel drops a signal to PID 1
+// that has no handler yet, and the kubelet sends SIGTERM only once. A container that is stopped while it starts would
+// therefore run until its grace period ends. This function is the postStart hook, and the kubelet stops no container
+// before that returns. It polls because no event reports that another process has installed a handler. It never fails,
+// because that would kill the container.
 func awaitListening(status string) {
 	for until := time.Now().Add(listeningTime); time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
 		if text, err := os.ReadFile(status); err != nil || handles(string(text), syscall.SIGTERM) {
@@ -23,7 +24,7 @@ func awaitListening(status string) {
 	}
 }
 
-// handles tells whether a process has a handler for a signal (SigCgt, see proc_pid_status(5)).
+// handles reports whether a process has a handler for a signal (SigCgt, see proc_pid_status(5)).
 func handles(status string, signal syscall.Signal) bool {
 	for line := range strings.Lines(status) {
 		if mask, found := strings.CutPrefix(line, "SigCgt:"); found {

@@ -42,7 +42,7 @@ func command(args []string, out io.Writer) error {
 	case len(args) == 2 && args[0] == "install":
 		return install(args[1])
 	case len(args) == 1 && args[0] == "run":
-		// Before anything else: a signal that comes early must not be lost.
+		// Do this first, so that an early signal is not lost.
 		signals := make(chan os.Signal, 2)
 		signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 		return run(signals)
@@ -82,7 +82,7 @@ func run(signals <-chan os.Signal) error {
 	return manager.Run(config, kubernetes, signals, program.Logger(level, os.Stdout).WithValues("instance", config.Instance))
 }
 
-// install copies this program to path, which appears whole or not at all.
+// install atomically copies this program to path.
 func install(path string) (err error) {
 	source, err := os.Open("/proc/self/exe")
 	if err != nil {

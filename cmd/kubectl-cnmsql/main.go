@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"golang.org/x/term"
-	// Logins of managed Kubernetes offerings.
+	// Authentication plugins for managed Kubernetes services.
 	_ "k8s.io/client-go/plugin/pkg/client/auth"
 
 	"cnmsql.co/operator/cmd/internal/program"
@@ -38,7 +38,7 @@ func terminal(f *os.File) bool {
 	return term.IsTerminal(int(f.Fd())) // #nosec G115 -- a small number
 }
 
-// size is how many columns and rows a terminal has; 0 for what is no terminal.
+// size returns a terminal's columns and rows, or 0 if f is not a terminal.
 func size(f *os.File) (columns, rows int) {
 	columns, rows, err := term.GetSize(int(f.Fd())) // #nosec G115 -- a small number
 	if err != nil {
@@ -47,7 +47,7 @@ func size(f *os.File) (columns, rows int) {
 	return columns, rows
 }
 
-// unicode reports whether what is written is read as UTF-8, by the first of these variables that says anything, as in every program.
+// unicode reports whether the locale uses UTF-8. By convention, the first of these variables that is set decides.
 func unicode() bool {
 	locale := cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG"))
 	return runtime.GOOS == "windows" || strings.Contains(strings.ToLower(strings.ReplaceAll(locale, "-", "")), "utf8")

@@ -1,6 +1,6 @@
 // Command operator runs the controllers of Clusters.
 //
-// Everything that configures it is a flag; some have an environment variable as their default, see -help.
+// All configuration is by flags. Some default to an environment variable; see -help.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/cmd/internal/program"
 )
 
-// config is what the flags and the environment say.
+// config holds the values of the flags and the environment.
 type config struct {
 	leaderElect             bool
 	leaderElectionNamespace string

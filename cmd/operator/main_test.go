@@ -54,7 +54,7 @@ func TestBadArgumentsAreRefused(t *testing.T) {
 	}
 }
 
-// A machine that is gone, or a load balancer that has forgotten the connection, takes all and says nothing.
+// A dead node, or a load balancer that has dropped the connection, accepts data and never responds.
 func TestADeadConnectionIsGivenUpBeforeTheLeaderLeaseIs(t *testing.T) {
 	for name := range silence {
 		t.Setenv(name, "")

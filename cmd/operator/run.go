@@ -20,21 +20,21 @@ import (
 	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
 )
 
-// leaderElectionID is the name of the Lease by which operators agree on which of them works.
+// leaderElectionID is the name of the Lease for the operators' leader election.
 const leaderElectionID = "operator.cnmsql.co"
 
-// Requests per second, and in a burst, to the API server. It has its own fairness; this only stops runaways.
+// Rate and burst limits for requests to the API server. It has its own fairness; these only stop a runaway loop.
 const (
 	requestRate  = 200
 	requestBurst = 400
 )
 
-// silence is when a connection to the API server counts as dead: it has said nothing for 2 s, and does not answer a ping within 5 s.
-// client-go learns that from the environment alone. By its own values every pass would wait for 45 s, no watch would tell anything, and
-// another operator would lead meanwhile.
+// silence makes a connection to the API server count as dead if it is idle for 2 s and then answers no ping within 5 s.
+// client-go reads these timeouts only from the environment. With its defaults, every reconcile and every watch would
+// hang for 45 s, and another operator would become the leader meanwhile.
 var silence = map[string]string{"HTTP2_READ_IDLE_TIMEOUT_SECONDS": "2", "HTTP2_PING_TIMEOUT_SECONDS": "5"}
 
-// noticeSilence has that be so for all connections that are made from now on, unless whoever started the operator says otherwise.
+// noticeSilence applies those timeouts to all later connections, unless the user has set the variables.
 func noticeSilence() error {
 	for name, seconds := range silence {
 		if os.Getenv(name) != "" {
@@ -47,7 +47,7 @@ func noticeSilence() error {
 	return nil
 }
 
-// run works until ctx ends.
+// run runs the operator until ctx ends.
 func run(ctx context.Context, c config) error {
 	if err := noticeSilence(); err != nil {
 		return err
@@ -104,7 +104,8 @@ func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, watch
 		LeaderElection:          c.leaderElect,
 		LeaderElectionID:        leaderElectionID,
 		LeaderElectionNamespace: c.leaderElectionNamespace,
-		// The process ends right after the controllers have, so that the next operator need not wait.
+		// Release the lease so that the next operator need not wait. That is safe because the process exits right after
+		// the controllers stop.
 		LeaderElectionReleaseOnCancel: true,
 	}
 	if c.webhookCertDir != "" {
@@ -124,7 +125,7 @@ func setup(ctx context.Context, mgr manager.Manager, c config, o controllers.Opt
 	}
 	if c.webhookCertDir != "" {
 		webhooks.SetupWithManager(mgr)
-		// An operator that cannot be asked is not in the Service.
+		// Keep the operator out of the webhook Service until it can serve requests.
 		if err := mgr.AddReadyzCheck("webhook", mgr.GetWebhookServer().StartedChecker()); err != nil {
 			return fmt.Errorf("adding /readyz: %w", err)
 		}

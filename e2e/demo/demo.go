@@ -20,8 +20,8 @@ import (
 const (
 	// settle is how long the application goes on writing after a disruption, so that a second gap would show.
 	settle = 2 * time.Second
-	// patience is for how long writes may stand still: a second or two, seven until a group has elected, and more on a
-	// busy machine.
+	// patience is how long writes may stall: usually a second or two, seven for a group's election, and more on a busy
+	// machine.
 	patience = 30 * time.Second
 )
 
@@ -30,7 +30,7 @@ type demo struct {
 	root           string
 	image, archive string
 	nodes          int
-	delete         bool // the Cluster at the end
+	delete         bool // delete the Cluster at the end
 	lab            framework.Lab
 	flavor         framework.Flavor
 	group          bool // the mode groupReplication
@@ -47,7 +47,7 @@ type demo struct {
 	gaps   []gap
 }
 
-// gap is how long writes stood still for a reason.
+// gap is the write downtime of one disruption.
 type gap struct {
 	what string
 	long time.Duration
@@ -80,7 +80,7 @@ func (d *demo) install(ctx context.Context) error {
 		return d.installOnExisting(ctx)
 	}
 	err := d.say.step("lab: a Kubernetes cluster on this machine", func() error {
-		// A container that keeps ending, as those of people who try things do, is not waited for for minutes.
+		// Cap the restart backoff, so that a user who experiments does not wait minutes for a crashing container.
 		_, err := d.lab.Up(ctx, d.nodes, &details{say: d.say}, "--restart-delay", "10s")
 		return err
 	})
@@ -130,7 +130,7 @@ func (d *demo) applySample(ctx context.Context) error {
 	return err
 }
 
-// firstData starts the application, and reads what it wrote through the Service for reading.
+// firstData starts the application, and reads its writes through the ro Service.
 func (d *demo) firstData(ctx context.Context) error {
 	var err error
 	if d.db, err = d.env.Database(ctx, d.cluster); err != nil {
@@ -155,10 +155,10 @@ func (d *demo) firstData(ctx context.Context) error {
 	})
 }
 
-// awaiting waits until all is well with a Cluster again.
+// awaiting waits until a Cluster is healthy again.
 type awaiting func(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error
 
-// disrupt takes the primary away in three ways. The application never stops.
+// disrupt removes the primary in three ways while the application keeps writing.
 func (d *demo) disrupt(ctx context.Context) error {
 	planned, unplanned := d.env.AwaitUnharmed, d.env.AwaitHealed
 	if d.group {
@@ -235,8 +235,8 @@ func (d *demo) deletePod(ctx context.Context, primary, _ string) (what string, d
 	}
 }
 
-// after waits until there is another primary than before and all is well again, looks whether everybody knows, and records
-// how long writes stood still.
+// after waits until there is a new primary and the Cluster is healthy, checks the promotion and the routing, and
+// records the write downtime.
 func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begin time.Time, well awaiting) error {
 	primary, err := d.env.AwaitPrimary(ctx, d.cluster, before.Status.CurrentPrimary, 2*time.Minute)
 	if err != nil {
@@ -260,7 +260,7 @@ func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begi
 	return d.onePromotion(ctx, before)
 }
 
-// onePromotion finds that the role has moved once since, and that the Services lead to where it is and to where it is not.
+// onePromotion checks that there was exactly one promotion, and that the Services route by the new roles.
 func (d *demo) onePromotion(ctx context.Context, before *api.Cluster) error {
 	now, err := d.env.Cluster(ctx, d.cluster)
 	if err != nil {
@@ -324,7 +324,7 @@ func (d *demo) showStatus(ctx context.Context) error {
 	return nil
 }
 
-// end deletes the Clusters, whose servers would go on taking their part of the machine.
+// end deletes the Clusters, so that their servers stop using the machine.
 func (d *demo) end(ctx context.Context) error {
 	return d.say.step("cleanup: kubectl delete mysql "+d.cluster.Name+" "+d.recovered().Name, func() error {
 		return d.deleteCluster(ctx, d.cluster, d.recovered())
@@ -350,7 +350,7 @@ func (d *demo) deleteCluster(ctx context.Context, keys ...client.ObjectKey) erro
 	return nil
 }
 
-// sum says what the application noticed.
+// sum prints what the application noticed.
 func (d *demo) sum() {
 	errs, _ := d.writer.Ledger.Errors()
 	var text strings.Builder

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// say prints what is done, each line with the time since the beginning.
+// say prints progress, each line with the elapsed time.
 type say struct {
 	mu    sync.Mutex
 	out   io.Writer
@@ -25,14 +25,14 @@ func (s *say) line(format string, args ...any) {
 
 func (s *say) detail(text string) { s.line("    %s", text) }
 
-// text prints what another program said, as it is.
+// text prints another program's output unchanged.
 func (s *say) text(t string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, _ = fmt.Fprintf(s.out, "\n%s\n", t)
 }
 
-// step says what is done, does it, and says how long it took.
+// step announces a step, runs it, and prints its duration.
 func (s *say) step(what string, do func() error) error {
 	s.line("%s", what)
 	begin := time.Now()
@@ -43,7 +43,7 @@ func (s *say) step(what string, do func() error) error {
 	return nil
 }
 
-// details passes on the lines of a program that runs, indented.
+// details prints a running program's lines, indented.
 type details struct {
 	say  *say
 	rest bytes.Buffer

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// pause is how long Await waits before it looks again.
+// pause is Await's polling interval.
 const pause = 200 * time.Millisecond
 
-// Await looks until done, at most for the given time. now is what was seen, for the error and for progress; an
-// error of look is remembered and tried again, as a server under test may be away for a moment.
+// Await polls look until it reports done, for at most limit. now describes the observed state, for progress and for the
+// timeout error. An error from look is remembered and retried, because a server under test may be briefly unavailable.
 func Await(ctx context.Context, what string, limit time.Duration, look func(context.Context) (done bool, now string, err error)) error {
 	bounded, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
-	// The last look often fails only because time is up, so its error must not hide what was seen before.
+	// The last poll often fails only because of the timeout, so its error must not hide the earlier state.
 	seen, failed := "nothing", ""
 	for {
 		done, now, err := look(bounded)

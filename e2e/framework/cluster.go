@@ -16,7 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Cluster reads one.
+// Cluster reads a Cluster.
 func (e *Environment) Cluster(ctx context.Context, key client.ObjectKey) (*api.Cluster, error) {
 	c := &api.Cluster{}
 	if err := e.Client.Get(ctx, key, c); err != nil {
@@ -25,7 +25,7 @@ func (e *Environment) Cluster(ctx context.Context, key client.ObjectKey) (*api.C
 	return c, nil
 }
 
-// Pods are a Cluster's, by name.
+// Pods returns a Cluster's Pods, sorted by name.
 func (e *Environment) Pods(ctx context.Context, key client.ObjectKey) ([]corev1.Pod, error) {
 	list := &corev1.PodList{}
 	err := e.Client.List(ctx, list, client.InNamespace(key.Namespace), client.MatchingLabels{api.LabelCluster: key.Name})
@@ -36,7 +36,7 @@ func (e *Environment) Pods(ctx context.Context, key client.ObjectKey) ([]corev1.
 	return list.Items, nil
 }
 
-// Endpoints are the Pods that a Service leads to, by name.
+// Endpoints returns the names of the Pods that a Service routes to.
 func (e *Environment) Endpoints(ctx context.Context, service client.ObjectKey) ([]string, error) {
 	list := &discoveryv1.EndpointSliceList{}
 	err := e.Client.List(ctx, list, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
@@ -55,14 +55,14 @@ func (e *Environment) Endpoints(ctx context.Context, service client.ObjectKey) (
 	return names, nil
 }
 
-// Ready tells whether the status says, of the present specification, that all is well.
+// Ready reports whether the Cluster is Ready for its current spec.
 func Ready(c *api.Cluster) bool {
 	s := &c.Status
 	return s.ObservedGeneration == c.Generation && s.Phase == api.PhaseReady && s.ReadyInstances == c.Spec.Instances &&
 		meta.IsStatusConditionTrue(s.Conditions, api.ConditionReady)
 }
 
-// Describe is a Cluster's state in a line.
+// Describe summarizes a Cluster's state in one line.
 func Describe(c *api.Cluster) string {
 	s := &c.Status
 	text := fmt.Sprintf("%s, %d of %d ready", s.Phase, s.ReadyInstances, c.Spec.Instances)
@@ -72,7 +72,7 @@ func Describe(c *api.Cluster) string {
 	return text
 }
 
-// AwaitReady waits until the Cluster is Ready; progress, unless nil, is told of every change.
+// AwaitReady waits until the Cluster is Ready. It calls progress, unless nil, at every change.
 func (e *Environment) AwaitReady(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
 	last := ""
 	return Await(ctx, "Cluster "+key.String()+" to be Ready", limit, func(ctx context.Context) (bool, string, error) {
@@ -89,7 +89,7 @@ func (e *Environment) AwaitReady(ctx context.Context, key client.ObjectKey, limi
 	})
 }
 
-// AwaitPrimary waits until the primary is another than old and its Pod carries the label.
+// AwaitPrimary waits until an instance other than old is the primary and its Pod has the primary's label.
 func (e *Environment) AwaitPrimary(ctx context.Context, key client.ObjectKey, old string, limit time.Duration) (string, error) {
 	name := ""
 	err := Await(ctx, "another primary than "+old, limit, func(ctx context.Context) (bool, string, error) {
@@ -108,8 +108,8 @@ func (e *Environment) AwaitPrimary(ctx context.Context, key client.ObjectKey, ol
 	return name, err
 }
 
-// WatchLease follows the primary Lease from now on. givenBack waits until the present holder has it no longer, and tells whether it was
-// given back: one that expires names its holder until another takes it.
+// WatchLease starts watching the primary Lease. givenBack waits until the current holder no longer has it, and reports
+// whether it was released. An expired Lease names its holder until another instance acquires it.
 func (e *Environment) WatchLease(ctx context.Context, c *api.Cluster) (givenBack func() bool, err error) {
 	w, err := e.Client.Watch(ctx, &coordinationv1.LeaseList{}, client.InNamespace(c.Namespace), client.MatchingFields{"metadata.name": c.LeaseName()})
 	if err != nil {
@@ -139,12 +139,12 @@ const signalScript = `for d in /proc/[0-9]*; do
   case "$(cat "$d/comm" 2>/dev/null)" in mysqld | mariadbd) kill "-$1" "${d#/proc/}" && found=1 ;; esac
 done; [ -n "$found" ]`
 
-// KillServer ends mysqld in a Pod as a crash does.
+// KillServer crashes mysqld in a Pod.
 func (e *Environment) KillServer(ctx context.Context, pod client.ObjectKey) error {
 	return e.signalServer(ctx, pod, "KILL")
 }
 
-// HangServer stops mysqld in a Pod without ending it: it answers nobody, and its sockets stay open.
+// HangServer freezes mysqld in a Pod: it does not respond, and its sockets stay open.
 func (e *Environment) HangServer(ctx context.Context, pod client.ObjectKey) error {
 	return e.signalServer(ctx, pod, "STOP")
 }
@@ -154,7 +154,7 @@ func (e *Environment) signalServer(ctx context.Context, pod client.ObjectKey, si
 	return err
 }
 
-// KillContainer ends a Pod's instance manager, and with it everything in its container, as a crash does.
+// KillContainer crashes a Pod's instance manager, and with it everything in its container.
 func (e *Environment) KillContainer(ctx context.Context, pod client.ObjectKey) error {
 	p := &corev1.Pod{}
 	if err := e.Client.Get(ctx, pod, p); err != nil {

@@ -22,18 +22,18 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// Database is what an application needs to know: where, who, and whom to trust.
+// Database holds an application's connection settings: address, account and trusted CAs.
 type Database struct {
-	// RejectReadOnly gives a connection up that turns out to lead to a read-only server, as some drivers can. With our
-	// Clusters it is not needed: a former primary refuses clients.
+	// RejectReadOnly drops a connection that turns out to reach a read-only server, as some drivers can. Clusters do
+	// not need it, because a former primary refuses clients.
 	RejectReadOnly bool
-	// Resolve finds the address of a host without asking the cluster's DNS, as a client does that has asked before.
-	// Nil, or an empty answer: the DNS is asked.
+	// Resolve returns a host's address without the cluster's DNS, like a client with a cached answer. If it is nil or
+	// returns "", the DNS is used.
 	Resolve func(host string) (address string)
-	// From names the node from which a host is connected to: its own reaches it also when it is cut off. Nil, or an empty answer: from beside
-	// all nodes.
+	// From returns the node from which to connect to a host. The host's own node reaches it even during a partition. If
+	// From is nil or returns "", the connection starts outside all nodes.
 	From func(host string) (node string)
-	// Patience is how long an answer is waited for; 0 is 5 seconds.
+	// Patience is the timeout for a response. 0 means 5 seconds.
 	Patience time.Duration
 
 	dial     func(ctx context.Context, node, address string) (net.Conn, error)
@@ -42,11 +42,11 @@ type Database struct {
 	user     string
 	password string
 	name     string
-	// verify judges the certificate of a server; nil for none.
+	// verify verifies a server's certificate. Nil skips verification.
 	verify func(tls.ConnectionState) error
 }
 
-// Database reads the application's account and the trusted authorities from the Cluster's Secrets.
+// Database reads the application's account and the trusted CAs from the Cluster's Secrets.
 func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*Database, error) {
 	c, err := e.Cluster(ctx, cluster)
 	if err != nil {
@@ -69,7 +69,8 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 	}, nil
 }
 
-// authorities are those that a client trusts, as one to which a Secret is mounted: it reads them anew when they do not do.
+// authorities holds the CAs that a client trusts. Like a client with a mounted Secret, it rereads them if verification
+// fails.
 type authorities struct {
 	read func(context.Context) ([]byte, error)
 
@@ -122,20 +123,20 @@ func (e *Environment) secret(ctx context.Context, namespace, name string) (map[s
 	return s.Data, nil
 }
 
-// PlainDatabase is one in a namespace that no Cluster stands behind. Its servers made their certificates
-// themselves, so these are not verified.
+// PlainDatabase returns a Database in a namespace without a Cluster. Its servers have self-signed certificates, which
+// are not verified.
 func (e *Environment) PlainDatabase(namespace, name, user, password string) *Database {
 	return &Database{dial: e.dialFrom, cluster: client.ObjectKey{Namespace: namespace}, flavor: MySQL(), name: name, user: user, password: password}
 }
 
-// Open returns a pool of connections to a host: a Service (demo-rw) or an instance (demo-2). It verifies the
-// server's certificate. Times are short, as in an application that wants to notice.
+// Open returns a connection pool for a host: a Service (demo-rw) or an instance (demo-2). It verifies the server's
+// certificate. Timeouts are short, as in an application that wants to detect failures.
 func (d *Database) Open(host string) (*sql.DB, error) {
 	db, _, err := d.OpenSeeing(host)
 	return db, err
 }
 
-// OpenSeeing is Open, with what the server of the last connection that was made has shown.
+// OpenSeeing is Open, and also returns the TLS state of the latest connection.
 func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.ConnectionState, err error) {
 	full := host + "." + d.cluster.Namespace + ".svc"
 	c := mysql.NewConfig()
@@ -145,7 +146,7 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 	patience := cmp.Or(d.Patience, 5*time.Second)
 	c.Timeout, c.ReadTimeout, c.WriteTimeout = time.Second, patience, patience
 	var last atomic.Pointer[tls.ConnectionState]
-	// #nosec G402 -- VerifyConnection judges, but see PlainDatabase
+	// #nosec G402 -- VerifyConnection verifies, but see PlainDatabase
 	c.TLS = &tls.Config{InsecureSkipVerify: true, ServerName: full, MinVersion: tls.VersionTLS12, VerifyConnection: func(s tls.ConnectionState) error {
 		last.Store(&s)
 		if d.verify == nil {

@@ -31,7 +31,7 @@ const (
 	OperatorName      = "cnmsql-operator"
 )
 
-// Environment is a lab that is up, with the ways to talk to it.
+// Environment is a running lab and the clients for it.
 type Environment struct {
 	Lab        Lab
 	Client     client.WithWatch
@@ -58,7 +58,7 @@ func connect(lab Lab, kubeconfig, bin string) (*Environment, error) {
 		return nil, fmt.Errorf("reading %s: %w", kubeconfig, err)
 	}
 	config.QPS, config.Burst = 100, 200
-	ctrllog.SetLogger(logr.Discard()) // what is to be known comes back as an error
+	ctrllog.SetLogger(logr.Discard()) // everything relevant is returned as an error
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), api.AddToScheme(scheme)); err != nil {
 		return nil, fmt.Errorf("registering kinds: %w", err)
@@ -75,19 +75,18 @@ func (e *Environment) Kubectl(ctx context.Context, args ...string) (string, erro
 	return run(ctx, e.environ(e.Kubeconfig), e.kubectl(), args...)
 }
 
-// environ is what kubectl and what it starts need.
+// environ returns the environment for kubectl and its child processes.
 func (e *Environment) environ(kubeconfig string) []string {
 	return []string{"KUBECONFIG=" + kubeconfig, "PATH=" + e.Bin + string(os.PathListSeparator) + os.Getenv("PATH")}
 }
 
-// Plugin runs kubectl cnmsql in a namespace and returns what it printed. kubectl takes a plugin's name first
-// and hands on the flags behind it.
+// Plugin runs kubectl cnmsql in a namespace and returns its output. kubectl needs the plugin's name first, and passes
+// on the flags after it.
 func (e *Environment) Plugin(ctx context.Context, namespace string, args ...string) (string, error) {
 	return e.Kubectl(ctx, slices.Concat([]string{"cnmsql"}, args, []string{"-n", namespace})...)
 }
 
-// Install loads the operator's image and applies config/default. An operator that runs from an earlier image
-// is started anew from this one.
+// Install loads the operator's image and applies config/default. It restarts an operator that runs an earlier image.
 func (e *Environment) Install(ctx context.Context, archive string) error {
 	if err := e.Lab.Load(ctx, archive); err != nil {
 		return err
@@ -104,25 +103,24 @@ func (e *Environment) Install(ctx context.Context, archive string) error {
 	return e.OperatorReady(ctx)
 }
 
-// Apply sends a folder of config, whose image is the one that Install loads.
+// Apply applies a folder of config, with the image that Install loads.
 func (e *Environment) Apply(ctx context.Context, overlay string) (string, error) {
 	return e.Kubectl(ctx, "apply", "-k", filepath.Join(e.Lab.root(), "config", overlay))
 }
 
-// OperatorReady waits until the operator runs as its Deployment says, and is asked about Clusters.
+// OperatorReady waits until the operator's Deployment is rolled out and its webhook admits Clusters.
 func (e *Environment) OperatorReady(ctx context.Context) error {
 	return e.OperatorReadyFor(ctx, OperatorNamespace, "default")
 }
 
-// OperatorReadyFor waits until the operator in a namespace runs as its Deployment says, and is asked about Clusters in
-// another.
+// OperatorReadyFor is OperatorReady for the operator in one namespace and the Clusters in another.
 func (e *Environment) OperatorReadyFor(ctx context.Context, operator, clusters string) error {
 	err := Await(ctx, "the operator to run", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
 		d := &appsv1.Deployment{}
 		if err := e.Client.Get(ctx, client.ObjectKey{Namespace: operator, Name: OperatorName}, d); err != nil {
 			return false, "", err
 		}
-		// The Deployment hears of a Pod that was deleted a moment later.
+		// The Deployment's status lags behind a Pod's deletion.
 		pods := &corev1.PodList{}
 		if err := e.Client.List(ctx, pods, client.InNamespace(operator), client.MatchingLabels(d.Spec.Selector.MatchLabels)); err != nil {
 			return false, "", err
@@ -141,7 +139,7 @@ func (e *Environment) OperatorReadyFor(ctx context.Context, operator, clusters s
 	if err != nil {
 		return err
 	}
-	// That a Pod is Ready gets to the nodes a moment later.
+	// A Pod's readiness takes a moment to reach the nodes.
 	return Await(ctx, "the operator to be asked about Clusters", 30*time.Second, func(ctx context.Context) (bool, string, error) {
 		err := e.Client.Create(ctx, SmallCluster(client.ObjectKey{Namespace: clusters, Name: "asked-about"}, 1), client.DryRunAll)
 		if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
@@ -151,7 +149,7 @@ func (e *Environment) OperatorReadyFor(ctx context.Context, operator, clusters s
 	})
 }
 
-// ScaleOperator makes so many operators run, and waits until it is so.
+// ScaleOperator sets the number of operator replicas, and waits until they run.
 func (e *Environment) ScaleOperator(ctx context.Context, replicas int) error {
 	if _, err := e.Kubectl(ctx, "-n", OperatorNamespace, "scale", "deployment/"+OperatorName, "--replicas="+strconv.Itoa(replicas)); err != nil {
 		return err
@@ -166,7 +164,7 @@ func (e *Environment) ScaleOperator(ctx context.Context, replicas int) error {
 	})
 }
 
-// PodReady tells that a Pod's condition Ready is True.
+// PodReady reports whether a Pod's condition Ready is True.
 func PodReady(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue

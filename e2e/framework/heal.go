@@ -38,8 +38,8 @@ func (e *Environment) Heal(ctx context.Context, key client.ObjectKey, limit time
 	return diverged, e.AwaitReady(ctx, key, limit, progress)
 }
 
-// AwaitUnharmed is AwaitHealed after a planned move of the role. That hands everything over, so that an instance which has diverged
-// is an error, and is left as it is.
+// AwaitUnharmed is AwaitHealed after a switchover. A switchover loses nothing, so a diverged instance is an error and
+// is not re-cloned.
 func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
 	diverged, err := e.awaitJudged(ctx, key, limit)
 	if err != nil {
@@ -51,7 +51,7 @@ func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, l
 	return e.AwaitReady(ctx, key, limit, progress)
 }
 
-// awaitJudged waits until clients are led to every instance, or some have diverged, and returns those.
+// awaitJudged waits until every instance is routed or some have diverged, and returns the diverged ones.
 func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, limit time.Duration) ([]api.Divergence, error) {
 	var diverged []api.Divergence
 	err := Await(ctx, "Cluster "+key.String()+" to be Ready", limit, func(ctx context.Context) (bool, string, error) {
@@ -63,7 +63,8 @@ func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, lim
 		if len(diverged) > 0 || !Ready(c) {
 			return len(diverged) > 0, Describe(c), nil
 		}
-		// A server that was killed may be back before its Pod was seen not to be Ready. Whether it has diverged is known a moment later.
+		// A killed server may be back before its Pod is seen to be not Ready. Whether it has diverged is known a moment
+		// later.
 		pods, err := e.Pods(ctx, key)
 		out := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Labels[api.LabelRoutable] != "true" })
 		if err != nil || out < 0 {
@@ -74,7 +75,7 @@ func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, lim
 	return diverged, err
 }
 
-// reclone deletes an instance's volume with its Pod, and waits until the operator has made another.
+// reclone deletes an instance's volume and Pod, and waits until the operator has recreated it.
 func (e *Environment) reclone(ctx context.Context, instance client.ObjectKey, limit time.Duration) error {
 	uid := func() (types.UID, error) {
 		claim := &corev1.PersistentVolumeClaim{}

@@ -7,8 +7,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// As is a client by which somebody else speaks; extra is what the API server knows of him besides his name. An empty
-// name stands for the administrator.
+// As returns a client that impersonates a user, with extra as the user's additional attributes. An empty name means the
+// administrator.
 func (e *Environment) As(user string, extra map[string][]string) (client.Client, error) {
 	config := rest.CopyConfig(e.Config)
 	if user != "" {

@@ -19,8 +19,8 @@ type Lab struct {
 	Script string
 }
 
-// Up starts the lab, with the flags of lab up, or gives one that is up the nodes that it lacks; progress gets its lines. It
-// tells whether it was started.
+// Up starts the lab with the flags of lab up, or adds the missing nodes to a running lab. progress receives its output.
+// Up reports whether it started the lab.
 func (l Lab) Up(ctx context.Context, nodes int, progress io.Writer, flags ...string) (started bool, err error) {
 	_, down := run(ctx, nil, l.Script, "status")
 	args := []string{"up", "--nodes", strconv.Itoa(nodes)}
@@ -33,8 +33,8 @@ func (l Lab) Up(ctx context.Context, nodes int, progress io.Writer, flags ...str
 	return down != nil, nil
 }
 
-// During runs something on the lab. One that was not up is started with the flags of lab up, and ended afterwards; its
-// logs are then kept in a folder if there was an error.
+// During calls run on the lab. If the lab is not up, During starts it with the flags of lab up and stops it afterwards,
+// keeping its logs in a folder after an error.
 func (l Lab) During(ctx context.Context, nodes int, logs string, run func() error, flags ...string) (err error) {
 	started, err := l.Up(ctx, nodes, os.Stderr, flags...)
 	if started {
@@ -52,7 +52,7 @@ func (l Lab) During(ctx context.Context, nodes int, logs string, run func() erro
 	return run()
 }
 
-// Down ends the lab; its logs are kept in a folder unless that is empty.
+// Down stops the lab. It keeps the lab's logs in the folder logs, unless that is empty.
 func (l Lab) Down(ctx context.Context, logs string) error {
 	args := []string{"down"}
 	if logs != "" {
@@ -62,7 +62,7 @@ func (l Lab) Down(ctx context.Context, logs string) error {
 	return err
 }
 
-// Kubeconfig is the path of one that works on this machine.
+// Kubeconfig returns the path of a kubeconfig that works on this machine.
 func (l Lab) Kubeconfig(ctx context.Context) (string, error) {
 	out, err := run(ctx, nil, l.Script, "kubeconfig")
 	return strings.TrimSpace(out), err
@@ -74,13 +74,13 @@ func (l Lab) Load(ctx context.Context, archives ...string) error {
 	return err
 }
 
-// Node does one of cut, heal, kill and start to a node.
+// Node runs cut, heal, kill or start on a node.
 func (l Lab) Node(ctx context.Context, verb, node string) error {
 	_, err := run(ctx, nil, l.Script, verb, node)
 	return err
 }
 
-// CutFrom keeps a node from one side: api or peers. Node "heal" undoes it.
+// CutFrom partitions a node from one side: api or peers. Node "heal" undoes it.
 func (l Lab) CutFrom(ctx context.Context, node, side string) error {
 	_, err := run(ctx, nil, l.Script, "cut", node, "--from", side)
 	return err
@@ -91,7 +91,7 @@ func (l Lab) Exec(ctx context.Context, node string, command ...string) (string, 
 	return run(ctx, nil, l.Script, append([]string{"exec", node}, command...)...)
 }
 
-// dial opens connections to addresses inside.
+// dial returns a dialer for addresses inside the lab.
 func (l Lab) dial() dial.Lab { return dial.Default() }
 
 // root is the checkout that the script belongs to.

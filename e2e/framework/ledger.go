@@ -11,7 +11,7 @@ type Ledger struct {
 	mu    sync.Mutex
 	next  int64
 	acked []ack
-	// unsure are keys whose write ended with an error: the server may have done it or not.
+	// unsure holds the keys whose write returned an error, and may or may not have committed.
 	unsure map[int64]error
 	last   error
 }
@@ -21,10 +21,10 @@ type ack struct {
 	at  time.Time
 }
 
-// NewLedger returns an empty one.
+// NewLedger returns an empty Ledger.
 func NewLedger() *Ledger { return &Ledger{unsure: map[int64]error{}} }
 
-// Next gives out a key that no other write has.
+// Next returns a new unique key.
 func (l *Ledger) Next() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,7 +60,7 @@ func (l *Ledger) Errors() (int, error) {
 	return len(l.unsure), l.last
 }
 
-// Acked tells whether a write was acknowledged after t.
+// Acked reports whether a write was acknowledged after t.
 func (l *Ledger) Acked(t time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,14 +68,14 @@ func (l *Ledger) Acked(t time.Time) bool {
 	return n > 0 && l.acked[n-1].at.After(t)
 }
 
-// Gap is the longest time without an acknowledged write in [from, to]. The time since the last write before
-// from belongs to it, and the time up to to when nothing was acknowledged any more.
+// Gap returns the longest time without an acknowledged write in [from, to]. A gap that is open at from counts from the
+// last write before it. A gap that is still open at to ends there.
 func (l *Ledger) Gap(from, to time.Time) time.Duration {
 	_, long := l.Pause(from, to)
 	return long
 }
 
-// Pause is Gap with the time of the write that it began after.
+// Pause is Gap, and also returns the time of the write that precedes the gap.
 func (l *Ledger) Pause(from, to time.Time) (begin time.Time, long time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,8 +102,8 @@ func (l *Ledger) Pause(from, to time.Time) (begin time.Time, long time.Duration)
 // Missing are the acknowledged keys that are not among those found in the database.
 func (l *Ledger) Missing(found []int64) []int64 { return l.missing(found, nil) }
 
-// MissingBefore is Missing of what was acknowledged before t, for a database that was read from t on while
-// the writing went on.
+// MissingBefore is Missing for the writes acknowledged before t. It is for a database that was read after t while
+// writes continued.
 func (l *Ledger) MissingBefore(found []int64, t time.Time) []int64 { return l.missing(found, &t) }
 
 func (l *Ledger) missing(found []int64, before *time.Time) []int64 {
@@ -145,7 +145,7 @@ func (l *Ledger) First(t time.Time) time.Time {
 	return l.acked[i].at
 }
 
-// Invented are keys in the database that nobody wrote, or that are there twice.
+// Invented returns the keys in the database that were never written or occur twice.
 func (l *Ledger) Invented(found []int64) []int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -25,10 +25,10 @@ func TestGapIsTheLongestTimeWithoutAnAcknowledgedWrite(t *testing.T) {
 	for _, c := range []struct{ from, to, want float64 }{
 		{0, 7, 2.5},   // in the middle
 		{2.9, 7, 2.5}, // begins before the gap
-		{3.5, 7, 2.5}, // begins in the gap: what was before belongs to it
+		{3.5, 7, 2.5}, // begins in the gap, whose earlier part counts
 		{5.6, 7, 1},   // after the gap
-		{5.5, 10, 3},  // nothing came any more
-		{10, 12, 5},   // nothing came at all
+		{5.5, 10, 3},  // no further writes
+		{10, 12, 5},   // no writes at all
 	} {
 		if got := l.Gap(at(c.from), at(c.to)).Seconds(); got != c.want {
 			t.Errorf("gap from %v to %v is %v s, want %v", c.from, c.to, got, c.want)

@@ -17,7 +17,7 @@ import (
 // namespaceWithin is how long each part of deleting a namespace may take.
 const namespaceWithin = 5 * time.Minute
 
-// FreshNamespace makes a namespace, after one of an earlier run is gone.
+// FreshNamespace creates a namespace, after deleting one from an earlier run.
 func (e *Environment) FreshNamespace(ctx context.Context, name string, labels map[string]string) error {
 	if err := e.DeleteNamespace(ctx, name); err != nil {
 		return err
@@ -32,11 +32,11 @@ func (e *Environment) FreshNamespace(ctx context.Context, name string, labels ma
 	})
 }
 
-// DeleteNamespace deletes the Clusters in a namespace, and when their Pods are gone the namespace. While there are Pods,
-// Kubernetes looks at a namespace that is being deleted only after half of their grace period, which is long for
-// database servers.
+// DeleteNamespace deletes the Clusters in a namespace, waits for their Pods, and deletes the namespace. While a
+// terminating namespace has Pods, Kubernetes rechecks it only after half their grace period, which is long for database
+// servers.
 func (e *Environment) DeleteNamespace(ctx context.Context, name string) error {
-	// Where there is no namespace, there may be no kind Cluster yet.
+	// Without the namespace, the Cluster CRD may not be installed yet.
 	err := e.Client.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{})
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -45,7 +45,7 @@ func (e *Environment) DeleteNamespace(ctx context.Context, name string) error {
 		return fmt.Errorf("reading namespace %s: %w", name, err)
 	}
 	in := client.InNamespace(name)
-	// Where the kind was never installed there are none.
+	// Without the CRD there are no Clusters.
 	if err := e.Client.DeleteAllOf(ctx, &api.Cluster{}, in); err != nil && !meta.IsNoMatchError(err) {
 		return fmt.Errorf("deleting the Clusters in %s: %w", name, err)
 	}

@@ -14,9 +14,9 @@ import (
 // keepEvery is how often KeepPodLogs looks for new files.
 const keepEvery = time.Second
 
-// KeepPodLogs links the log files of all containers in the namespaces to a folder in the lab's state directory, until
-// ctx ends: there they outlive their Pods. It needs neither the API server nor a network. The folder goes with the lab;
-// CopyPodLogs takes what is to stay.
+// KeepPodLogs links the log files of all containers in the namespaces into the lab's state directory until ctx ends, so
+// that they outlive their Pods. It needs neither the API server nor a network. The links are deleted with the lab; use
+// CopyPodLogs to keep them.
 func (l Lab) KeepPodLogs(ctx context.Context, namespaces ...string) error {
 	tick := time.NewTicker(keepEvery)
 	defer tick.Stop()
@@ -67,7 +67,7 @@ func link(file, to string) error {
 	return fmt.Errorf("keeping a log: %w", err)
 }
 
-// ReadKeptPodLogs goes through what KeepPodLogs kept, line by line. pod is NAMESPACE_NAME_UID.
+// ReadKeptPodLogs calls do for each line that KeepPodLogs kept. pod is NAMESPACE_NAME_UID.
 func (l Lab) ReadKeptPodLogs(do func(pod, line string)) error {
 	files, err := filepath.Glob(filepath.Join(l.keptLogs(), "*", "*", "*.log"))
 	if err != nil {

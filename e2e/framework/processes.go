@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/dial"
 )
 
-// Container is a kind of containers on a node, found without asking the API server.
+// Container selects containers on a node without using the API server.
 type Container struct {
 	Node, Namespace, Name string
 	// Pod may be empty: containers of that name in any Pod of the namespace.
@@ -19,7 +19,7 @@ type Container struct {
 // Process is one of the processes in an instance's container.
 type Process string
 
-// Processes. First is the one that the container was started with: the instance manager, the operator.
+// The processes. First is the container's PID 1: the instance manager or the operator.
 const (
 	First    Process = "first"
 	Watchdog Process = "watchdog"
@@ -57,7 +57,7 @@ END
 [ -n "$sent" ] || { echo "no such process" >&2; exit 1; }
 echo "process$sent"`
 
-// Signal sends a signal to a process and tells to which. It needs nothing but the node.
+// Signal sends a signal to a process and returns which process that was. It needs only the node.
 func (l Lab) Signal(ctx context.Context, c Container, p Process, signal string) (string, error) {
 	return l.script(ctx, c, signalTasks, signal, string(p))
 }
@@ -67,7 +67,7 @@ func (l Lab) SignalAll(ctx context.Context, c Container, signal string) (string,
 	return l.script(ctx, c, signalTasks, signal, "all")
 }
 
-// Task does one of "pause", "resume" and "kill --all --signal SIGKILL" to a container.
+// Task runs "pause", "resume" or "kill --all --signal SIGKILL" on a container.
 func (l Lab) Task(ctx context.Context, c Container, verb ...string) (string, error) {
 	return l.script(ctx, c, findTasks+`[ -n "$tasks" ] || { echo "no such container runs" >&2; exit 1; }
 shift 3
@@ -81,7 +81,8 @@ ctr -n k8s.io tasks exec --exec-id "$(cat /proc/sys/kernel/random/uuid)" "${task
 	return l.Exec(ctx, c.Node, all...)
 }
 
-// Unplug cuts the Pod of a container off, for as long as there is that Pod: its processes hear one another, and nobody else.
+// Unplug disconnects a container's Pod from the network for the rest of the Pod's life. Its processes reach only each
+// other.
 func (l Lab) Unplug(ctx context.Context, c Container) error {
 	_, err := l.script(ctx, c, findTasks+`
 n=$(nsenter -t "${tasks##* }" -n ip -o link show eth0 | sed 's/.*@if\([0-9]*\):.*/\1/')

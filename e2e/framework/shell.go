@@ -16,14 +16,14 @@ import (
 	"github.com/creack/pty"
 )
 
-// Shell is where a person types: at the root of the checkout, with kubectl and the plugin in the PATH, and a kubeconfig
-// whose namespace is set.
+// Shell is a user's shell at the root of the checkout, with kubectl and the plugin in the PATH and a kubeconfig whose
+// namespace is set.
 type Shell struct {
 	env  []string
 	root string
 }
 
-// Shell makes one, for a namespace that exists; its kubeconfig is a file in dir.
+// Shell returns a Shell for an existing namespace. Its kubeconfig is a file in dir.
 func (e *Environment) Shell(ctx context.Context, namespace, dir string) (*Shell, error) {
 	text, err := os.ReadFile(e.Kubeconfig)
 	if err != nil {
@@ -38,11 +38,11 @@ func (e *Environment) Shell(ctx context.Context, namespace, dir string) (*Shell,
 	return s, err
 }
 
-// Answer is what a person types when the program asks with these words.
+// Answer is what the user types when the program prints the prompt Asked.
 type Answer struct{ Asked, Type string }
 
-// Typed runs a line of bash at a terminal, and returns what appears there. Each answer is given once what it answers has
-// appeared, after the one before. An error that a program makes of it is an *exec.ExitError.
+// Typed runs a line of bash on a terminal, and returns the terminal's output. It types the answers in order, each once
+// its prompt has appeared. If the program fails, the error is an *exec.ExitError.
 func (s *Shell) Typed(ctx context.Context, line string, answers ...Answer) (string, error) {
 	c := s.bash(ctx, line)
 	terminal, err := pty.StartWithSize(c, &pty.Winsize{Rows: 50, Cols: 160})
@@ -83,7 +83,7 @@ func (s *Shell) bash(ctx context.Context, line string) *exec.Cmd {
 	return c
 }
 
-// ExitCode is that of the program that an error of a Shell is about: 0 for none, -1 where it never ended by itself.
+// ExitCode returns the exit code in a Shell's error: 0 for nil, and -1 if the program did not exit by itself.
 func ExitCode(err error) int {
 	if err == nil {
 		return 0
@@ -94,13 +94,13 @@ func ExitCode(err error) int {
 	return -1
 }
 
-// screen is what appeared at a terminal.
+// screen is a terminal's output.
 type screen struct {
 	mu    sync.Mutex
 	all   strings.Builder
-	from  int // what is behind it was answered
+	from  int // prompts before this offset have been answered
 	more  chan struct{}
-	whole chan struct{} // closed when no more comes
+	whole chan struct{} // closed at the end of the output
 }
 
 func newScreen() *screen {
@@ -129,7 +129,7 @@ func (s *screen) fill(from io.Reader) {
 	}
 }
 
-// answerWithin is how long a program may take to ask.
+// answerWithin is how long a program may take to print a prompt.
 const answerWithin = time.Minute
 
 func (s *screen) await(ctx context.Context, words string) error {
@@ -156,7 +156,7 @@ func (s *screen) await(ctx context.Context, words string) error {
 	}
 }
 
-// text is what appeared, with the line ends of files.
+// text returns the output with plain newlines.
 func (s *screen) text() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

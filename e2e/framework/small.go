@@ -11,8 +11,8 @@ import (
 // ServerImage is the lab's image of MySQL.
 const ServerImage = "mysql:9.7"
 
-// SmallServer are the parameters of a server that a small machine bears several of. Most of them are for a quick start: much of what that
-// costs is the clearing of memory.
+// SmallServer returns parameters that let a small machine run several servers. Most of them speed up the start, which
+// is largely spent clearing memory.
 func SmallServer() map[string]string {
 	return map[string]string{
 		"innodb_buffer_pool_size": "64M", "innodb_redo_log_capacity": "32M", "innodb_log_buffer_size": "1M", "max_connections": "100",

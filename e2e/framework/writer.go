@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Times of an application: how often it writes, how soon it tries again, and how often it writes once it has done so for a while.
-// What is done to a database is mostly done by then, and several such applications would leave a small machine nothing for
-// the rest.
+// The writer's intervals: between writes, before a retry, and between writes once it has run for a while. Most
+// disruptions are over by then, and several fast writers would use up a small machine.
 const (
 	writeEvery = 10 * time.Millisecond
 	retryAfter = 10 * time.Millisecond
@@ -18,8 +17,8 @@ const (
 	calmEvery  = 50 * time.Millisecond
 )
 
-// Writer is an application that writes through the rw Service until it is stopped, one row after the other,
-// and connects anew when it must.
+// Writer is an application that inserts one row at a time through the rw Service until it is stopped. It reconnects
+// when necessary.
 type Writer struct {
 	Ledger *Ledger
 	db     *sql.DB
@@ -28,7 +27,7 @@ type Writer struct {
 	done   sync.WaitGroup
 }
 
-// StartWriter makes the table anew and starts to write. It returns after the first acknowledged write.
+// StartWriter recreates the table and starts writing. It returns after the first acknowledged write.
 func (d *Database) StartWriter(ctx context.Context, table string) (*Writer, error) {
 	db, err := d.Service("rw")
 	if err != nil {
@@ -39,7 +38,8 @@ func (d *Database) StartWriter(ctx context.Context, table string) (*Writer, erro
 		"DROP TABLE IF EXISTS " + table,
 		"CREATE TABLE IF NOT EXISTS " + table + " (id BIGINT PRIMARY KEY, written TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6))",
 	} {
-		// The nodes learn of a Service's endpoints a moment after the API server does. What was not answered may have been done.
+		// The nodes learn of a Service's endpoints a moment after the API server. A statement without a response may
+		// have run.
 		err := Await(ctx, "the table "+table, time.Minute, func(ctx context.Context) (bool, string, error) {
 			_, err := db.ExecContext(ctx, statement)
 			return err == nil, fmt.Sprint(err), nil
@@ -87,7 +87,7 @@ func (w *Writer) AwaitAcknowledged(ctx context.Context, t time.Time, limit time.
 	})
 }
 
-// Stop ends the writing and waits for the last answer.
+// Stop stops writing and waits for the last response.
 func (w *Writer) Stop() {
 	w.cancel()
 	w.done.Wait()
@@ -112,7 +112,7 @@ func Keys(ctx context.Context, db *sql.DB, table string) ([]int64, error) {
 	return keys, rows.Err()
 }
 
-// Keys are the ids that one server has of what this writer wrote.
+// Keys returns the IDs of this writer's rows on one server.
 func (w *Writer) Keys(ctx context.Context, db *sql.DB) ([]int64, error) {
 	return Keys(ctx, db, w.table)
 }

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/config"
 )
 
-// api asks the apiserver as the administrator, through the control socket.
+// api calls the API server as the administrator, through the control socket.
 type api struct{ client http.Client }
 
 func (l lab) api() (*api, error) {
@@ -35,8 +35,7 @@ func (l lab) api() (*api, error) {
 	}}}, nil
 }
 
-// call sends body, or GETs when there is none, and reads the answer into out
-// unless it is nil.
+// call sends body, or a GET if it is empty, and decodes the response into out unless that is nil.
 func (a *api) call(ctx context.Context, path, body string, out any) error {
 	method := http.MethodGet
 	if body != "" {
@@ -88,10 +87,10 @@ func (cs conditions) isTrue(kind string) bool {
 	return false
 }
 
-// ready says whether the apiserver is.
+// ready returns an error unless the API server is ready.
 func (a *api) ready(ctx context.Context) error { return a.call(ctx, "/readyz", "", nil) }
 
-// readyNodes says whether as many nodes are Ready, and if not, how many are.
+// readyNodes returns an error with the number of Ready nodes unless want are Ready.
 func (a *api) readyNodes(ctx context.Context, want int) error {
 	var l struct {
 		Items []struct {
@@ -126,8 +125,8 @@ func (a *api) deploymentAvailable(ctx context.Context, namespace, name string) e
 	return nil
 }
 
-// certManagerServes says whether an Issuer can be created: the webhook
-// configurations carry their authority, and the webhook answers through them.
+// certManagerServes returns an error unless an Issuer can be created: the webhook configurations have their CA bundle,
+// and the webhook responds.
 func (a *api) certManagerServes(ctx context.Context) error {
 	for _, kind := range []string{"validating", "mutating"} {
 		var c struct {

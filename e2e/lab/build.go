@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/build"
 )
 
-// reporter prints lines with the time since it was made.
+// reporter returns a function that prints lines with the elapsed time.
 func reporter() func(string, ...any) {
 	t := time.Now()
 	return func(format string, args ...any) {
@@ -53,7 +53,7 @@ func buildCommand(ctx context.Context, l lab, args []string) error {
 	return nil
 }
 
-// quietly are the options of a build whose result is printed: what it tells goes to the standard error.
+// quietly returns the options of a build whose result is printed. Progress goes to standard error.
 func (l lab) quietly() build.Options {
 	t := time.Now()
 	return l.buildOptions(func(format string, args ...any) {

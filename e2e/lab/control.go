@@ -24,7 +24,7 @@ import (
 
 var errDown = errors.New("the lab is not up; lab up starts it")
 
-// rootPID is the root's process number, if the lab is up.
+// rootPID returns the root's process ID, if the lab is up.
 func (l lab) rootPID() (int, error) {
 	id, err := proc.ReadIdentity(l.dir.RootID())
 	if err != nil {
@@ -36,7 +36,7 @@ func (l lab) rootPID() (int, error) {
 	return id.PID, nil
 }
 
-// control asks the root.
+// control sends a request to the root.
 func (l lab) control(ctx context.Context, method, path string) ([]byte, error) {
 	if _, err := l.rootPID(); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func nodeCommand(verb string) func(context.Context, lab, []string) error {
 	}
 }
 
-// cut is nodeCommand with the side to cut off.
+// cut is nodeCommand with the side to partition the node from.
 func cut(ctx context.Context, l lab, args []string) error {
 	fs := flags("cut")
 	from := fs.String("from", "", "api or peers; without it, everything")
@@ -143,7 +143,7 @@ func describeNode(n inside.NodeStatus) string {
 	return "running"
 }
 
-// enter is the command line that leads into the root's namespaces or a node's.
+// enter returns the command line that enters the namespaces of the root or of a node.
 func (l lab) enter(ctx context.Context, where string) ([]string, error) {
 	root, err := l.rootPID()
 	if err != nil {
@@ -164,7 +164,7 @@ func (l lab) enter(ctx context.Context, where string) ([]string, error) {
 			return nil, fmt.Errorf("%s is not running", where)
 		}
 		if n.Name == where {
-			return append(into(root), into(n.PID)...), nil // its pid is one of the root's namespace
+			return append(into(root), into(n.PID)...), nil // the node's PID is in the root's namespace
 		}
 	}
 	return nil, fmt.Errorf("%q is no place in this lab: want cp or one of its %d nodes", where, len(s.Nodes))
@@ -175,7 +175,7 @@ func execIn(ctx context.Context, l lab, args []string) error {
 	if err != nil {
 		return err
 	}
-	// The lab's own programs, such as ctr, are at hand there.
+	// Make the lab's own programs, such as ctr, available there.
 	if err := os.Setenv("PATH", l.dir.BinLink()+":"+os.Getenv("PATH")); err != nil {
 		return fmt.Errorf("run %s: %w", args[1], err)
 	}

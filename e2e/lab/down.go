@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/proc"
 )
 
-// endLimit is how long a killed process may take to be gone.
+// endLimit is how long a killed process may take to exit.
 const endLimit = 30 * time.Second
 
 func down(_ context.Context, l lab, args []string) error {
@@ -36,8 +36,8 @@ func down(_ context.Context, l lab, args []string) error {
 	return nil
 }
 
-// clean ends the lab's processes and gives back everything it took. It works
-// whatever state the lab is in, and every part of it is tried.
+// clean kills the lab's processes and releases all its resources. It works in any state of the lab, and attempts every
+// step even if one fails.
 func (l lab) clean(say func(string, ...any)) error {
 	var errs []error
 	for _, p := range []struct{ name, file string }{{"forwarder", l.dir.ForwarderID()}, {"root", l.dir.RootID()}} {

@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/state"
 )
 
-// forward leads a port of this machine into the lab until it is interrupted.
+// forward forwards a local port into the lab until it is interrupted.
 func forward(ctx context.Context, l lab, args []string) error {
 	if _, err := l.rootPID(); err != nil {
 		return err
@@ -31,7 +31,7 @@ func forward(ctx context.Context, l lab, args []string) error {
 	return serveForward(ctx, ln, l.inLab(), args[1])
 }
 
-// listenLocal listens on a loopback address only: the lab is nobody else's.
+// listenLocal listens only on a loopback address, so that no other machine reaches the lab.
 func listenLocal(ctx context.Context, addr string) (*net.TCPListener, error) {
 	a, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {
@@ -48,13 +48,13 @@ func listenLocal(ctx context.Context, addr string) (*net.TCPListener, error) {
 	return ln.(*net.TCPListener), nil
 }
 
-// serveForward joins every connection with target until ctx ends.
+// serveForward proxies every connection to target until ctx ends.
 func serveForward(ctx context.Context, ln *net.TCPListener, in dial.Lab, target string) error {
 	defer context.AfterFunc(ctx, func() { ln.Close() })()
 	for {
 		c, err := ln.AcceptTCP()
 		if ctx.Err() != nil {
-			return nil // the listener was closed because somebody asked us to stop
+			return nil // the listener was closed for shutdown
 		}
 		if err != nil {
 			return fmt.Errorf("accept a connection: %w", err)
@@ -72,8 +72,7 @@ func serveForward(ctx context.Context, ln *net.TCPListener, in dial.Lab, target 
 	}
 }
 
-// startForwarder starts the process that listens for the kubeconfig's users,
-// with a listener that is open already, and records its identity.
+// startForwarder starts the process that serves the kubeconfig's address on an open listener, and records its identity.
 func (l lab) startForwarder(ln *net.TCPListener) error {
 	f, err := ln.File()
 	if err != nil {

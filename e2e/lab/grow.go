@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// grow gives a lab that is up the nodes that it lacks. They are made like those that it has.
+// grow adds the missing nodes to a running lab. They are configured like the existing ones.
 func (l lab) grow(ctx context.Context, o upOptions, say func(string, ...any)) error {
 	if o != (upOptions{nodes: o.nodes, certManager: true}) {
 		return errors.New("a lab is up already: it can be given more nodes, and nothing else; lab down ends it")

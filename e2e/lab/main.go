@@ -32,7 +32,7 @@ type command struct {
 	run              func(context.Context, lab, []string) error
 }
 
-// errUsage is wrapped by errors that a look at the command's usage explains.
+// errUsage is wrapped by errors in a command's arguments.
 var errUsage = errors.New("usage")
 
 func main() {
@@ -75,7 +75,7 @@ func dispatch(ctx context.Context, args []string) error {
 	return c.run(ctx, l, args[1:])
 }
 
-// mayRun says early what would fail late and in other words.
+// mayRun fails early and clearly for commands that would later fail obscurely without root.
 func mayRun(name string, user int) error {
 	switch name {
 	case "build", "programs", "up", "down":

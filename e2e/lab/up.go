@@ -29,11 +29,11 @@ type upOptions struct {
 	certManager bool
 	// volumes is how large a node's file system for volumes is, 0 if it is a directory of this machine's disk.
 	volumes int64
-	// inMemory has the lab write to no disk.
+	// inMemory keeps everything that the lab writes in memory.
 	inMemory bool
-	// restartDelay is the longest time between two starts of a container; 0 is Kubernetes' own.
+	// restartDelay is the longest restart backoff of a container; 0 means the Kubernetes default.
 	restartDelay time.Duration
-	// proxySync is the least time between two changes of a kube-proxy; 0 is Kubernetes' own.
+	// proxySync is kube-proxy's minimum sync period; 0 means the Kubernetes default.
 	proxySync time.Duration
 	// withoutAddons leaves out DNS, volumes and cert-manager.
 	withoutAddons bool
@@ -126,7 +126,7 @@ func (l lab) build(ctx context.Context, o upOptions, say func(string, ...any)) (
 	return r, nil
 }
 
-// makeRoom refuses a lab beside another one and clears what a crashed one left.
+// makeRoom refuses to start a second lab, and removes the remains of a crashed one.
 func (l lab) makeRoom(say func(string, ...any)) error {
 	if _, err := os.Stat(l.dir.RootID()); err == nil {
 		say("clearing what an earlier lab left in %s", l.dir)
@@ -218,15 +218,14 @@ func (l lab) startRoot(nodes int) error {
 	c.Stdout, c.Stderr = log, log
 	c.Env = []string{
 		"PATH=" + l.dir.BinLink() + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root",
-		// Collecting garbage is a seventh of what the API server does. There is room, up to a gibibyte for each.
+		// Garbage collection takes a seventh of the API server's CPU. Allow each process up to 1 GiB instead.
 		"GOGC=1000", "GOMEMLIMIT=1GiB",
 	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Cloneflags: inside.Namespaces}
 	return l.launch(c, l.dir.RootID())
 }
 
-// settle brings everything up that runs in the cluster, as far as possible at
-// the same time, and waits until it works.
+// settle starts everything that runs in the cluster, in parallel where possible, and waits until it works.
 func (l lab) settle(ctx context.Context, o upOptions, ln *net.TCPListener, say func(string, ...any)) error {
 	w, a, err := l.waiter(say)
 	if err != nil {
@@ -294,7 +293,7 @@ func (l lab) conditions(a *api, o upOptions) []condition {
 	return cs
 }
 
-// nodeConditions are what nodes must come to.
+// nodeConditions returns the conditions that the nodes must reach.
 func (l lab) nodeConditions(a *api, nodes int) []condition {
 	return []condition{
 		{fmt.Sprintf("%d nodes Ready", nodes), func(ctx context.Context) error { return a.readyNodes(ctx, nodes) }},
@@ -318,7 +317,7 @@ type waiter struct {
 	alive func() bool
 }
 
-// waiter waits for this lab, and asks its apiserver.
+// waiter returns a waiter and an API client for this lab.
 func (l lab) waiter(say func(string, ...any)) (*waiter, *api, error) {
 	a, err := l.api()
 	if err != nil {
@@ -331,8 +330,7 @@ func (l lab) waiter(say func(string, ...any)) (*waiter, *api, error) {
 	return &waiter{say: say, alive: id.Alive}, a, nil
 }
 
-// until asks again and again until met returns nil. What it said last is the
-// reason when limit is over.
+// until polls met until it returns nil. After limit, it returns met's last error.
 func (w *waiter) until(ctx context.Context, what string, limit time.Duration, met func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -342,7 +340,7 @@ func (w *waiter) until(ctx context.Context, what string, limit time.Duration, me
 	for {
 		err := met(ctx)
 		if ctx.Err() == nil || last == nil {
-			last = err // one that only says that time is over explains nothing
+			last = err // a timeout error would hide the cause
 		}
 		if err == nil {
 			w.mu.Lock()

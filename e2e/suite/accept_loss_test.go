@@ -10,8 +10,9 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// It takes over a Cluster of two whose former primary went on while it was cut off: each instance holds what the other does not.
-// Without the primary nobody is promoted, until a person gives up what that has. It is kept there all the same.
+// This continues with a Cluster of two whose former primary kept writing while partitioned, so each instance has
+// transactions that the other lacks. Without the primary, no instance is promoted until the user accepts the loss of
+// its transactions. They stay on its volume.
 func aLossThatAPersonAcceptsIsFollowed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	before := status(t, e, key).Status

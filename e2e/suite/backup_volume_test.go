@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The whole life of a Cluster's backups, on a PersistentVolumeClaim.
+// The full lifecycle of a Cluster's backups, on a PersistentVolumeClaim.
 func aVolumeStoreServesBackupsFromScheduleToDeletion(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	claim := &corev1.PersistentVolumeClaim{

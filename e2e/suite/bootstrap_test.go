@@ -15,9 +15,9 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The first instance is initialised, each further one is cloned from the primary once all before are well; and each is made
-// once, although the operator is killed while it makes them. The Cluster that some tests use beside the shared one comes at the
-// same time: later there is less room on the machine.
+// The first instance is initialized, and each further one is cloned from the primary once all earlier ones are healthy.
+// Each is created exactly once, although the operator is killed meanwhile. The second shared Cluster is created at the
+// same time, because the machine has less capacity later.
 func TestInstancesComeOneAfterTheOther(t *testing.T) {
 	extended(featureCluster).require(t)
 	e := environment(t)
@@ -29,11 +29,11 @@ func TestInstancesComeOneAfterTheOther(t *testing.T) {
 	asMade(t, e, key)
 }
 
-// toThree makes a Cluster of one, whose commits wait for nobody, one as newCluster makes it of three.
+// toThree turns a single-instance Cluster without semi-sync into a Cluster of three like newCluster's.
 const toThree = `{"spec":{"instances":3,"minSyncReplicas":1,"mysql":{"semiSync":{"enabled":true}}}}`
 
-// grownWhileTheOperatorIsKilled kills it when the first Pod of a new Cluster is there, and when a second instance has its name and
-// perhaps not yet anything else.
+// grownWhileTheOperatorIsKilled kills the operator when a new Cluster's first Pod exists, and again when the second
+// instance has its name but perhaps nothing else yet.
 func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *api.Cluster) {
 	t.Helper()
 	g, key := NewWithT(t), client.ObjectKeyFromObject(c)
@@ -43,7 +43,7 @@ func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *ap
 	killOperator(t, e)
 	must(t, e.OperatorReady(t.Context()))
 	ready(t, e, key)
-	// An application writes all the time, and once there is a replica its commits begin to wait for it.
+	// An application writes throughout. Once there is a replica, its commits start waiting for acknowledgements.
 	gap := whileWriting(t, e, key, func() {
 		patch(toThree)(t, e, key)
 		g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "10ms").Should(HaveLen(2))
@@ -51,12 +51,12 @@ func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *ap
 		must(t, e.OperatorReady(t.Context()))
 		g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "200ms").Should(HaveLen(3))
 	})
-	if gap > 25*time.Second { // commits that wait for replicas which are still to be made take longer than that
+	if gap > 25*time.Second { // waiting for a replica that is still being cloned would take longer
 		t.Errorf("writes stood still for %s while replicas were made", gap)
 	}
 }
 
-// asMade looks at a Cluster of three that nothing has happened to.
+// asMade checks a newly created Cluster of three.
 func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	pods, err := e.Pods(t.Context(), key)
@@ -91,7 +91,7 @@ func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	}
 }
 
-// Every instance has its own server_id and server_uuid, and none but the primary can be written to.
+// Every instance has its own server_id and server_uuid, and only the primary is writable.
 func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)
@@ -121,8 +121,8 @@ func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
 	}
 }
 
-// An application that tries to write from the first moment on does not keep the replicas of a new Cluster from being made, although a
-// commit that waits for a replica's acknowledgement would keep that from being cloned.
+// An application that writes from the start does not block the cloning of a new Cluster's replicas, although a commit
+// that waits for an acknowledgement would.
 func earlyApplicationHoldsNothingUp(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())

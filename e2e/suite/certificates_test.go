@@ -26,7 +26,7 @@ import (
 	"cnmsql.co/operator/instance/pki/pkitest"
 )
 
-// serial tells a certificate from the one before it.
+// serial returns a certificate's serial number.
 func serial(t *testing.T, e *framework.Environment, key client.ObjectKey, secret string) string {
 	t.Helper()
 	s := &corev1.Secret{}
@@ -40,7 +40,7 @@ func serial(t *testing.T, e *framework.Environment, key client.ObjectKey, secret
 	return cert.SerialNumber.String()
 }
 
-// renew has cert-manager issue a certificate anew, as it does by itself before the end, and waits for it.
+// renew makes cert-manager reissue a certificate, as it does before expiry, and waits for that.
 func renew(t *testing.T, e *framework.Environment, key client.ObjectKey, certificates ...string) {
 	t.Helper()
 	before := map[string]string{}
@@ -51,12 +51,12 @@ func renew(t *testing.T, e *framework.Environment, key client.ObjectKey, certifi
 	for _, name := range certificates {
 		g := NewWithT(t)
 		g.Eventually(func() string { return serial(t, e, key, name) }, readyWithin, "200ms").ShouldNot(Equal(before[name]), "cert-manager issues %s anew", name)
-		// Until then it would write the same again into a Secret that is deleted.
+		// Until it finishes, cert-manager would recreate a deleted Secret with the same content.
 		g.Eventually(func() bool { return issuing(t, e, named(key, name)) }, readyWithin, "200ms").Should(BeFalse(), "cert-manager has done with %s", name)
 	}
 }
 
-// issueAnew asks cert-manager for what it does by itself before a certificate's end.
+// issueAnew triggers cert-manager's renewal of a certificate.
 func issueAnew(t *testing.T, e *framework.Environment, certificate client.ObjectKey) {
 	t.Helper()
 	_, err := e.Kubectl(t.Context(), "-n", certificate.Namespace, "patch", "certificate", certificate.Name, "--subresource=status", "--type=json", "-p",
@@ -64,7 +64,7 @@ func issueAnew(t *testing.T, e *framework.Environment, certificate client.Object
 	must(t, err)
 }
 
-// issuing tells that cert-manager is at work on a certificate.
+// issuing reports whether cert-manager is issuing a certificate.
 func issuing(t *testing.T, e *framework.Environment, certificate client.ObjectKey) bool {
 	t.Helper()
 	c := &unstructured.Unstructured{}
@@ -79,7 +79,7 @@ func issuing(t *testing.T, e *framework.Environment, certificate client.ObjectKe
 	})
 }
 
-// shown is the common name of the authority that signed what an instance's server shows, and the certificate's number.
+// shown returns the issuer's common name and the serial number of an instance's server certificate.
 func shown(t *testing.T, e *framework.Environment, key client.ObjectKey, instance string) (signer, number string) {
 	t.Helper()
 	db, err := e.Database(t.Context(), key)
@@ -92,7 +92,7 @@ func shown(t *testing.T, e *framework.Environment, key client.ObjectKey, instanc
 	return leaf.Issuer.CommonName, leaf.SerialNumber.String()
 }
 
-// secretOf makes a Secret that goes with the test.
+// secretOf creates a Secret that is deleted when the test ends.
 func secretOf(t *testing.T, e *framework.Environment, key client.ObjectKey, data map[string][]byte) {
 	t.Helper()
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Data: data}
@@ -155,8 +155,8 @@ func replaceAuthority(t *testing.T, e *framework.Environment, key client.ObjectK
 	g.Eventually(trusts, "3m", "1s").Should(Equal(1), "the former authority is trusted no longer")
 }
 
-// The authority is renewed, then it gets another key, and with that every certificate is issued anew: nobody loses a
-// connection, nobody is promoted, and who connects from then on is met with what is new.
+// The CA is renewed, then its key is replaced, which reissues every certificate. No connection is lost, no instance is
+// promoted, and new connections get the new certificates.
 func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	name := replica(t, e, key)
@@ -176,7 +176,8 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 	g := NewWithT(t)
 	gap := whileWriting(t, e, key, func() {
 		replaceAuthority(t, e, key)
-		// A replica that connects anew logs in with its new certificate, and the operator and a person still get an answer.
+		// A replica that reconnects logs in with its new certificate, and the operator and the plugin still get
+		// responses.
 		must(t, e.SQL(t.Context(), named(key, name), key.Name, "STOP REPLICA IO_THREAD; START REPLICA IO_THREAD"))
 		g.Eventually(func() ([]string, error) {
 			return asRoot(t, e, key, name, tested.ReceiverState)
@@ -204,8 +205,8 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 	}
 }
 
-// A Cluster goes over to the four Secrets of a user, of which one is wrong at first, and then to an issuer for the whole of
-// Kubernetes, under writes: at each moment everybody trusts what everybody shows.
+// Under writes, a Cluster switches to four Secrets of the user, one of which is wrong at first, and then to a
+// ClusterIssuer. At every moment each side trusts the certificates of all others.
 func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	servers, clients, company := pkitest.New(t, "the users servers"), pkitest.New(t, "the users clients"), pkitest.New(t, "company")
 	year := time.Now().AddDate(1, 0, 0)
@@ -260,8 +261,8 @@ func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key clien
 	})
 }
 
-// The operator serves its webhooks with a renewed certificate without a restart, the API server trusts that one too, and no
-// Cluster is refused meanwhile.
+// The operator serves its webhooks with a renewed certificate without a restart. The API server trusts it, and refuses
+// no Cluster meanwhile.
 func theWebhooksCertificateIsRenewedUnnoticed(t *testing.T) {
 	e := environment(t)
 	hooks := &admissionv1.ValidatingWebhookConfiguration{}
@@ -297,7 +298,7 @@ func theWebhooksCertificateIsRenewedUnnoticed(t *testing.T) {
 		}
 		return served()
 	}, "3m", "2s").ShouldNot(Equal(before), "the kubelet brings the new files within two minutes")
-	// An operator that has lost the lead for want of a processor is started again, and answers nobody meanwhile.
+	// An operator that loses its leader lease through CPU starvation restarts, and serves no webhook meanwhile.
 	if refused != nil && restarts() == started {
 		t.Errorf("a Cluster was refused: %v", refused)
 	}

@@ -13,15 +13,15 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// asRoot asks an instance's server as a person would, and returns the words of the answer.
+// asRoot runs a query on an instance as a user would, and returns the words of the result.
 func asRoot(t *testing.T, e *framework.Environment, key client.ObjectKey, instance, statement string) ([]string, error) {
 	t.Helper()
 	out, err := e.Kubectl(t.Context(), "cnmsql", "mysql", key.Name, instance, "-n", key.Namespace, "--", "--skip-column-names", "--execute", statement)
 	return strings.Fields(out), err
 }
 
-// What a person looks with, on a Cluster to which nothing happens. The verbs that change something have tests where they are
-// needed.
+// The plugin's read-only commands, on an idle Cluster. The commands that change something are tested where they are
+// used.
 func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	g := NewWithT(t)
@@ -40,15 +40,15 @@ func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.
 	}
 	g.Expect(plugin(t, e, key, "status", key.Name)).To(And(ContainSubstring("Ready"), ContainSubstring("expires first")))
 
-	// What it writes, the API server takes.
+	// The API server accepts the generated manifest.
 	manifest := filepath.Join(t.TempDir(), "new.yaml")
 	must(t, os.WriteFile(manifest, []byte(plugin(t, e, key, "cluster", "create", "written", "--instances", "5", "--sync", "2", "--required", "--memory", "1Gi")), 0o600))
 	_, err = e.Kubectl(t.Context(), "apply", "--dry-run=server", "-f", manifest)
 	must(t, err)
 }
 
-// The client in a Pod is like one at hand: its arguments are its own, word by word, what is piped into it arrives, its exit
-// code is the plugin's, and it draws for a terminal exactly where there is one.
+// The client in a Pod behaves like a local one. It gets its arguments verbatim and its piped input, its exit code
+// becomes the plugin's, and it formats for a terminal only if there is one.
 func hasAClientThatIsLikeOneAtHand(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())

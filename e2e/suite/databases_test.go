@@ -147,7 +147,6 @@ func accountsAdoption(a *accountsLab) {
 	a.expect("legacy", accountsPassword, "USE app", 0)
 }
 
-// SE-07.
 func accountsNothingDropped(a *accountsLab) {
 	password := a.secret("till")
 	older, newer := a.database("till", password), a.database("till", password)
@@ -247,7 +246,6 @@ func accountsNoPasswordShown(a *accountsLab) {
 	}
 }
 
-// SE-07.
 func accountsClusterDeleted(a *accountsLab) {
 	d := a.database("last", a.secret("last"))
 	a.create(d)

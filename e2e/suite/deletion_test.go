@@ -15,10 +15,11 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// With a Cluster goes all that was made for it, the issued Secrets included, at once and without a finalizer that
-// could hold it up.
+// Deleting a Cluster promptly deletes everything that was created for it, including the issued Secrets. No finalizer
+// can block that.
 func deletedClusterLeavesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
-	// The garbage collector goes in any order. In this one cert-manager would issue a Secret again that went with the Cluster.
+	// The garbage collector deletes in any order. In this order, cert-manager would reissue a Secret that was deleted
+	// with the Cluster.
 	release := collectedLate(t, e, key, "certificate/"+key.Name+"-ca", "issuer/"+key.Name+"-selfsigned")
 	must(t, discard(t.Context(), e, key))
 	begin := time.Now()
@@ -39,7 +40,8 @@ func deletedClusterLeavesNothing(t *testing.T, e *framework.Environment, key cli
 	}
 }
 
-// collectedLate keeps objects of a Cluster from the garbage collector, by a second owner, until release is called.
+// collectedLate gives objects of a Cluster a second owner, which keeps them from the garbage collector until release is
+// called.
 func collectedLate(t *testing.T, e *framework.Environment, key client.ObjectKey, objects ...string) (release func()) {
 	t.Helper()
 	owner := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, GenerateName: "owner-"}}
@@ -54,7 +56,7 @@ func collectedLate(t *testing.T, e *framework.Environment, key client.ObjectKey,
 	return release
 }
 
-// What is left of the first passes by itself, and nobody is told to delete it.
+// The leftovers of the first Cluster disappear by themselves, and the user is not asked to delete them.
 func aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne(t *testing.T) {
 	e := environment(t)
 	key := create(t, e, newCluster("again", 1))

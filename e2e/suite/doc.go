@@ -1,16 +1,14 @@
-// Package suite holds one file for each promise to the user, tried on a real
-// cluster: the lab. `make e2e` runs it. Without a lab every test is skipped, so
-// that `go test ./...` needs no set-up.
+// Package suite tests each promise to the user on a real cluster, the lab, with one file per promise. `make e2e` runs
+// it. Without a lab every test is skipped, so that `go test ./...` needs no setup.
 //
 // Every test has a tier: a feature, and whether make test runs it. See tiers_test.go.
 //
 // The tests run on the flavor that FLAVOR selects. See flavor_test.go.
 //
-// The tests share one Cluster of three where they can, and leave it Ready. Those
-// that disturb nothing but their own Cluster run beside one another, see
-// TestOnClustersOfTheirOwn. What the demonstration shows (a switchover, a killed
-// server and a deleted Pod of the primary) it also tests, and it is not here.
+// The tests share one Cluster of three where they can, and leave it Ready. Those that affect only their own Cluster run
+// in parallel; see TestOnClustersOfTheirOwn. The demo tests what it shows (a switchover, a killed primary server and a
+// deleted primary Pod), so those cases are not repeated here.
 //
-// While the tests run, a watch sees every change of every Pod and fails the test
-// during which two Pods of one Cluster carried the primary's label.
+// While the tests run, a watch sees every change of every Pod. It fails the test during which two Pods of one Cluster
+// had the primary's label.
 package suite

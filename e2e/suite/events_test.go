@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// events are what was told about a Cluster, one a line: reason and message.
+// events returns a Cluster's events, one per line: reason and message.
 func events(t *testing.T, e *framework.Environment, key client.ObjectKey) string {
 	t.Helper()
 	list := &corev1.EventList{}

@@ -29,13 +29,13 @@ func killedServerOfAReplicaDisturbsNobody(t *testing.T, e *framework.Environment
 	}
 }
 
-// Within failoverDelay the server of the primary is back where it was. A commit is answered once the replica has it: it follows
-// again by then.
+// The primary's server restarts in place within failoverDelay. A commit returns only once the replica has it, which
+// shows that the replica has reconnected.
 func aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	patch(`{"spec":{"failoverDelay":60}}`)(t, e, key)
 	before := status(t, e, key).Status
 	gap := whileWriting(t, e, key, func() { must(t, e.KillServer(t.Context(), named(key, before.CurrentPrimary))) })
-	if gap > 40*time.Second { // it would take a minute with what servers do unasked
+	if gap > 40*time.Second { // the server's default retry interval would take a minute
 		t.Errorf("writes stood still for %s: the replica tries to connect every second", gap)
 	}
 	if after := status(t, e, key).Status; after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration {

@@ -30,7 +30,8 @@ func plugin(t *testing.T, e *framework.Environment, key client.ObjectKey, args .
 	return out
 }
 
-// halted tells that a fenced instance's container runs and is not Ready, that its server has ended, and that none listens there.
+// halted checks that a fenced instance's container runs and is not Ready, that its mysqld has exited, and that nothing
+// listens there.
 func halted(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) bool {
 	t.Helper()
 	p := pod(t, e, key, name)
@@ -41,7 +42,7 @@ func halted(t *testing.T, e *framework.Environment, key client.ObjectKey, name s
 	if started := p.Status.ContainerStatuses[0].Started; started == nil || !*started {
 		return false
 	}
-	// A server that is slow or about to start answers nobody, either.
+	// A slow or starting server does not respond either.
 	if !slices.Contains(status(t, e, key).Status.StoppedInstances, name) {
 		return false
 	}
@@ -59,7 +60,7 @@ func aFencedReplicaIsOutOfServiceUntilTheFenceEnds(t *testing.T, e *framework.En
 	restarts := pod(t, e, key, name).Status.ContainerStatuses[0].RestartCount
 	g := NewWithT(t)
 	whileWriting(t, e, key, func() {
-		// On the Pod, from where it is moved to the Cluster.
+		// Annotate the Pod. The operator moves the annotation to the Cluster.
 		_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "annotate", "pod", name, api.AnnotationFencing+"=true")
 		must(t, err)
 		for _, service := range []string{"ro", "r", "rw"} {
@@ -70,7 +71,7 @@ func aFencedReplicaIsOutOfServiceUntilTheFenceEnds(t *testing.T, e *framework.En
 			t.Errorf("annotation %q, %d restarts, before %d", p.Annotations[api.AnnotationFencing], p.Status.ContainerStatuses[0].RestartCount, restarts)
 		}
 
-		// It outlives the Pod.
+		// The fence outlives the Pod.
 		old := pod(t, e, key, name).UID
 		_, err = e.Kubectl(t.Context(), "-n", key.Namespace, "delete", "pod", name)
 		must(t, err)
@@ -83,7 +84,7 @@ func aFencedReplicaIsOutOfServiceUntilTheFenceEnds(t *testing.T, e *framework.En
 			t.Errorf("fenced %q, failed %q", st.FencedInstances, st.FailedInstances)
 		}
 
-		// It ends although the Pod is gone.
+		// The fence can be lifted while the Pod is gone.
 		_, err = e.Kubectl(t.Context(), "-n", key.Namespace, "delete", "pod", name, "--wait=false")
 		must(t, err)
 		plugin(t, e, key, "fence", "off", key.Name, name, "--wait")
@@ -94,8 +95,8 @@ func aFencedReplicaIsOutOfServiceUntilTheFenceEnds(t *testing.T, e *framework.En
 	}
 }
 
-// All instances are out of service: whoever is the primary is fenced until nobody is left, and later all are at once. The first that
-// is back lacks writes that were acknowledged after its fence, and does not take the role.
+// Each primary is fenced in turn until no instance is left, and later all are fenced at once. The first instance to
+// return lacks writes that were acknowledged after it was fenced, and is not promoted.
 func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	c := status(t, e, key)
 	g := NewWithT(t)

@@ -17,15 +17,15 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// written are resources that only the operator, the instances and their helpers write in a quiet lab. Leases
-// are not among them: they are renewed, those of nodes too; nor are events: a kubelet tells of each probe that a busy
-// machine answers late; nor what is only tried (dry_run) or is a command in a Pod (exec).
+// written matches the resources that only the operator, the instances and their helpers write in an idle lab. It
+// excludes Leases, which instances and nodes renew, and events, which a kubelet emits for each late probe on a busy
+// machine. It also excludes dry runs and exec.
 var written = regexp.MustCompile(`^apiserver_request_total\{.*dry_run="".*resource="(clusters|pods|services|secrets|configmaps|persistentvolumeclaims|serviceaccounts|roles|rolebindings|certificates|issuers|endpointslices)".*subresource="(status)?".*verb="(POST|PUT|PATCH|APPLY|DELETE)".*\} (\S+)$`)
 
 // leases counts the renewals.
 var leases = regexp.MustCompile(`^apiserver_request_total\{.*resource="leases".*verb="(PUT|PATCH|APPLY)".*\} (\S+)$`)
 
-// metrics are the API server's.
+// metrics returns the API server's metrics.
 func metrics(t *testing.T, e *framework.Environment) string {
 	t.Helper()
 	set, err := kubernetes.NewForConfig(rest.CopyConfig(e.Config))
@@ -71,11 +71,10 @@ func comesToRest(t *testing.T, e *framework.Environment, key client.ObjectKey, q
 	return last
 }
 
-// steady is for how long nothing may happen: longer than the 30 s after which what instances have executed is
-// recorded again, if it has changed.
+// steady is how long nothing may be written. It exceeds the 30 s after which changed GTID sets are recorded again.
 const steady = 35 * time.Second
 
-// A Cluster to which nothing happens causes no writes, whoever looks at it. The file's name lets this come before the tests that
+// An idle Cluster causes no writes, even while it is being inspected. The file's name orders this before the tests that
 // restart the operator.
 func TestASteadyCluster(t *testing.T) {
 	extended(featureCluster).require(t)
@@ -92,8 +91,8 @@ func TestASteadyCluster(t *testing.T) {
 	}
 }
 
-// writesNothing finds a time in which nothing but the lease was renewed, and little taken from the nodes. What earlier tests caused
-// (events, recorded sets) comes to rest first, on a slow machine after minutes.
+// writesNothing waits for a period in which only the lease is renewed and little CPU is used. The effects of earlier
+// tests (events, recorded GTID sets) must settle first, which takes minutes on a slow machine.
 func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	type moment struct{ version, told, metrics string }
@@ -126,7 +125,7 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 	littleIsTaken(t, taken, processes(t, e, key), time.Since(since), len(clusters.Items))
 }
 
-// process is what a program of ours has taken from its node.
+// process is a process's CPU time and resident memory.
 type process struct{ seconds, resident float64 }
 
 var (
@@ -151,9 +150,9 @@ func processes(t *testing.T, e *framework.Environment, key client.ObjectKey) map
 	return out
 }
 
-// What a process of ours may keep in memory at rest: twice of what is aimed at. And how many percent of a core the operator may take for
-// each Cluster: four times of what is aimed at, since a slow or busy machine takes longer for the same work. A loop that spins takes far
-// more, also one that writes nothing.
+// The limits for an idle process. Memory is twice the target. The operator's CPU, in percent of a core per Cluster, is
+// four times the target, because a slow or busy machine needs longer for the same work. A busy loop uses far more, even
+// if it writes nothing.
 const (
 	operatorAtRest = 70 << 20
 	managerAtRest  = 40 << 20

@@ -20,13 +20,14 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// wrong is an input that cannot work, and what makes it right.
+// wrong is an invalid input and its correction.
 type wrong struct {
 	name  string
 	spoil func(*api.Cluster)
-	// before is what is wrong around the Cluster; nil for nothing.
+	// before breaks something outside the Cluster. It may be nil.
 	before func(t *testing.T, e *framework.Environment, key client.ObjectKey)
-	// condition is the one that tells, event the reason of the event that does; both must name these words.
+	// condition and event are the condition type and the event reason that report the problem. Both messages must
+	// contain words.
 	condition, event string
 	words            []string
 	mend             func(t *testing.T, e *framework.Environment, key client.ObjectKey)
@@ -39,10 +40,10 @@ func patch(content string) func(*testing.T, *framework.Environment, client.Objec
 	}
 }
 
-// tryPatch is what patch does, and returns why it is refused. It may be called at the end of a test, too.
+// tryPatch is patch, but returns the refusal. It also works in a test's cleanup.
 func tryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, content string) (refused error) {
 	t.Helper()
-	// An operator that has lost the lead for want of a processor is started again, and answers the API server then.
+	// An operator that loses its leader lease through CPU starvation restarts, and then serves the webhook again.
 	NewWithT(t).Eventually(func() error {
 		_, refused = e.Kubectl(context.WithoutCancel(t.Context()), "-n", key.Namespace, "patch", "mysql", key.Name, "--type=merge", "-p", content)
 		if refused != nil && strings.Contains(refused.Error(), "failed calling webhook") {
@@ -53,7 +54,8 @@ func tryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, cont
 	return refused
 }
 
-// everythingWrong keeps a first instance from being made or from running, in the order in which it is met.
+// everythingWrong lists mistakes that keep the first instance from being created or running, in the order in which they
+// surface.
 func everythingWrong() []wrong {
 	return []wrong{
 		{
@@ -108,7 +110,7 @@ func everythingWrong() []wrong {
 			words: []string{"wrong-1", "refuses to create its Pod", "e2e-no-such-priority", "spec.priorityClassName"},
 			mend:  patch(`{"spec":{"priorityClassName":null}}`),
 		},
-		// Nothing else can be the reason once it is told, which takes longest.
+		// This takes longest to be reported. Once it is, nothing else can be the cause.
 		{
 			name:      "scheduler",
 			spoil:     func(c *api.Cluster) { c.Spec.SchedulerName = "e2e-nobody" },
@@ -137,8 +139,8 @@ func everythingWrong() []wrong {
 		},
 		{
 			name:      "image without a server",
-			spoil:     func(*api.Cluster) {}, // it is what the image was corrected to
-			condition: api.ConditionReady,    // and no event where the trouble before, of the same reason, was not seen to end
+			spoil:     func(*api.Cluster) {}, // the previous correction sets this image
+			condition: api.ConditionReady,    // no event if the previous problem, with the same reason, was not seen to end
 			words:     []string{"wrong-1", "spec.imageName", tested.Server},
 			mend:      patch(`{"spec":{"imageName":"` + tested.Image + `"}}`),
 		},
@@ -152,7 +154,7 @@ func everythingWrong() []wrong {
 	}
 }
 
-// tells waits until a condition and an event name what is wrong.
+// tells waits until a condition and an event name the problem.
 func (w wrong) tells(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	g := NewWithT(t)
@@ -164,8 +166,8 @@ func (w wrong) tells(t *testing.T, e *framework.Environment, key client.ObjectKe
 		Should(ContainElement(And(append(contain(w.words), HavePrefix(w.event+": "))...)))
 }
 
-// A Cluster on which much is wrong is told one thing after the other, in a condition and in an event, and to correct
-// what it says is enough to get on to the next.
+// A Cluster with many mistakes reports them one at a time, in a condition and an event. Following each message is
+// enough to reach the next.
 func correctedStepByStep(t *testing.T) {
 	e := environment(t)
 	c, all := newCluster("wrong", 1), everythingWrong()
@@ -190,8 +192,8 @@ func correctedStepByStep(t *testing.T) {
 	t.Run("deleted", func(t *testing.T) { deletedClusterLeavesNothing(t, e, key) })
 }
 
-// A generated password that somebody has deleted is still in the Pods. The commands in troubleshooting.md make the Secret again, and give
-// root another password.
+// A deleted generated password is still in the Pods. The commands in troubleshooting.md recreate the Secret, and give
+// root a new password.
 func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	lost, again := &corev1.Secret{}, &corev1.Secret{}
@@ -204,7 +206,7 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/troubleshooting.md"), "\n"), "demo", key.Name), "\n")
 	run(t, shell, lines[0]+"\n"+lines[1])
 	must(t, e.Client.Get(t.Context(), secret, again))
-	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it is nobody's
+	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it has no owner
 	g.Expect(again.Data).To(And(HaveKeyWithValue("username", lost.Data["username"]), HaveKeyWithValue("password", lost.Data["password"])))
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -216,8 +218,9 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	}
 }
 
-// A storage class whose provisioner nobody runs is named with it. To name another is enough: the claim, which never had a volume, is
-// made again. The only instance then takes the primary lease once and does not renew it, as is asked for.
+// A storage class without a running provisioner is reported with the provisioner's name. Choosing another class is
+// enough: the unbound PVC is recreated. The only instance then acquires the primary lease once and, as configured, does
+// not renew it.
 func storageClassThatNobodyServesIsNamed(t *testing.T) {
 	e := environment(t)
 	mode := storagev1.VolumeBindingWaitForFirstConsumer
@@ -240,7 +243,7 @@ func storageClassThatNobodyServesIsNamed(t *testing.T) {
 	}
 }
 
-// told is what a condition that is not True says.
+// told returns the message of a condition that is not True.
 func told(c *api.Cluster, kind string) string {
 	condition := meta.FindStatusCondition(c.Status.Conditions, kind)
 	if condition == nil || condition.Status == metav1.ConditionTrue {

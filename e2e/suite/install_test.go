@@ -16,14 +16,14 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// limited is an operator for some namespaces: where it is, where it works, and what installs it.
+// limited is a namespace-scoped operator: its namespace, the namespaces that it watches, and its manifests.
 type limited struct {
 	operator   string
 	namespaces []string
 	manifests  string
 }
 
-// twoLimited know nothing of one another.
+// twoLimited returns two independent operators.
 func twoLimited(t *testing.T) []limited {
 	t.Helper()
 	return []limited{
@@ -34,11 +34,11 @@ func twoLimited(t *testing.T) []limited {
 
 var enforced = map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
 
-// uninstalled is when an operator was last taken away, with its rights.
+// uninstalled is when an operator and its permissions were last removed.
 var uninstalled time.Time
 
-// The operator is uninstalled, two come back for some namespaces each, and then one for all again. Meanwhile Clusters of others
-// go on, and lose nothing.
+// The operator is uninstalled, replaced by two namespace-scoped ones, and then reinstalled for all namespaces.
+// Meanwhile the other Clusters keep running and lose nothing.
 func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, key := shared(t)
@@ -53,7 +53,7 @@ func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
 	})
 	shell, err := e.Shell(t.Context(), framework.OperatorNamespace, t.TempDir())
 	must(t, err)
-	// What is generated goes elsewhere: others read the checkout. With what follows, this is make deploy.
+	// Generate outside the checkout, which other tests read. Together with what follows, this is make deploy.
 	run(t, shell, "make build-installer GENERATED="+t.TempDir())
 	whileWriting(t, e, key, func() {
 		before := podIDs(t, e, key)
@@ -91,12 +91,12 @@ func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
 	})
 }
 
-// works is a Cluster in a namespace of an operator.
+// works returns the key of a Cluster in one of the operator's namespaces.
 func (l limited) works() client.ObjectKey {
 	return client.ObjectKey{Namespace: l.namespaces[0], Name: "works"}
 }
 
-// copied is what the comments of config/namespaced tell one to do for an operator of one's own: its folder within config, with
+// copied follows the comments of config/namespaced for a further operator: it copies the folder within config, with
 // other names.
 func copied(t *testing.T) string {
 	t.Helper()
@@ -117,7 +117,8 @@ func copied(t *testing.T) string {
 	return folder
 }
 
-// worksAlone tells that an operator is asked about the Clusters of its namespaces, and does without the rights to others.
+// worksAlone checks that an operator's webhook serves the Clusters of its namespaces, and that it needs no permissions
+// in others.
 func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited) {
 	t.Helper()
 	if _, err := e.Kubectl(t.Context(), "-n", l.namespaces[0], "patch", "mysql", "works", "--type=merge", "--dry-run=server", "-p", `{"spec":{"mysql":{"parameters":{"server_id":"7"}}}}`); err == nil {
@@ -137,7 +138,8 @@ func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited
 	}
 }
 
-// follow runs the line of the installation page that begins so, as it stands there. The others need what the lab has not.
+// follow runs, verbatim, the line of the installation page with this prefix. The other lines need things that the lab
+// lacks.
 func follow(t *testing.T, shell *framework.Shell, begin string) {
 	t.Helper()
 	lines := commands(t, "docs/installation.md")
@@ -158,11 +160,11 @@ func run(t *testing.T, shell *framework.Shell, line string) {
 	t.Logf("%.1f s: %s", time.Since(begun).Seconds(), line)
 }
 
-// endLimited ends the operators for some namespaces, with their Clusters while they can.
+// endLimited removes the namespace-scoped operators. It deletes their Clusters first, while they still run.
 func endLimited(ctx context.Context, e *framework.Environment, all []limited) error {
 	var errs []error
 	for _, l := range all {
-		errs = append(errs, discard(ctx, e, l.works())) // they end at the same time
+		errs = append(errs, discard(ctx, e, l.works())) // they terminate in parallel
 	}
 	for _, l := range all {
 		for _, ns := range l.namespaces {
@@ -174,7 +176,7 @@ func endLimited(ctx context.Context, e *framework.Environment, all []limited) er
 	return errors.Join(errs...)
 }
 
-// backForAll is the end of a test that has failed somewhere: it installs the operator for all again.
+// backForAll reinstalls the cluster-wide operator after the test has failed.
 func backForAll(ctx context.Context, e *framework.Environment, all []limited) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
@@ -185,7 +187,7 @@ func backForAll(ctx context.Context, e *framework.Environment, all []limited) er
 	return errors.Join(err, e.OperatorReady(ctx))
 }
 
-// podIDs are the Pods of a Cluster, each with its UID: another one is not the same.
+// podIDs lists a Cluster's Pods with their UIDs, so that a recreated Pod differs.
 func podIDs(t *testing.T, e *framework.Environment, key client.ObjectKey) string {
 	t.Helper()
 	pods, err := e.Pods(t.Context(), key)

@@ -22,8 +22,8 @@ while [ "$(date +%s)" -lt $end ]; do
   sleep 0.05
 done`
 
-// A primary is cut off from everything while somebody goes on writing to it from inside. Commits wait for no replica, so that nothing but
-// its own fence keeps it from acknowledging them. It leaves a Cluster whose former primary has writes that nobody else has.
+// A primary is fully partitioned while a local client keeps writing to it. Semi-sync is off, so only self-fencing stops
+// its commits. This leaves a Cluster whose former primary has writes that no other instance has.
 func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	ready(t, e, key)
@@ -40,7 +40,7 @@ func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Env
 	defer outside.Stop()
 
 	var printed string
-	var failed error // the container may be ended before the script is
+	var failed error // the container may be killed before the script ends
 	done := make(chan struct{})
 	root := &corev1.Secret{}
 	must(t, e.Client.Get(t.Context(), named(key, key.Name+"-root"), root))
@@ -62,7 +62,7 @@ func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Env
 	}
 	at, err := strconv.ParseFloat(lines[len(lines)-1], 64)
 	must(t, err)
-	// What the old primary acknowledged just before the cut may have been recorded just after it. No other begins within a second.
+	// A commit just before the partition may be recorded just after it. No new primary starts within a second.
 	last, first := time.UnixMicro(int64(at*1e6)), outside.Ledger.First(cut.Add(time.Second))
 	t.Logf("cut off, %s acknowledged writes for %.2f s; the first of the next primary came after %.2f s", old, last.Sub(cut).Seconds(), first.Sub(cut).Seconds())
 	if last.Sub(cut) < time.Second {

@@ -42,8 +42,8 @@ func blockApplier(t *testing.T, e *framework.Environment, key client.ObjectKey, 
 	return server.Close
 }
 
-// A replica that has fallen behind the bound leaves the read Services, goes on receiving and acknowledging, and comes back
-// once it has caught up. The lag of the others, and of the primary, is no matter.
+// A replica whose lag exceeds the limit leaves the read Services, keeps receiving and acknowledging, and returns once
+// it has caught up. The limit does not affect the other replicas or the primary.
 func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	c := status(t, e, key)
 	late := replica(t, e, key)
@@ -70,13 +70,13 @@ func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *fram
 	})
 }
 
-// probe is what an instance's readiness probe says.
+// probe returns the response of an instance's readiness probe.
 func probe(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) string {
 	t.Helper()
 	return ask(t, e, key, name, api.PortProbes, "/readyz")
 }
 
-// ask is what an instance answers over HTTP.
+// ask returns an instance's HTTP response.
 func ask(t *testing.T, e *framework.Environment, key client.ObjectKey, name string, port int, path string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s:%d%s", pod(t, e, key, name).Status.PodIP, port, path), http.NoBody)

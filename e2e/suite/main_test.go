@@ -17,14 +17,14 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// What `make e2e` tells the suite.
+// The environment variables that `make e2e` sets.
 const (
 	labVariable     = "CNMSQL_LAB"              // path of e2e/lab/lab
 	archiveVariable = "CNMSQL_OPERATOR_ARCHIVE" // the operator's image
 	binVariable     = "CNMSQL_BIN"              // folder with kubectl and the plugin
 )
 
-// namespace is where everything of the suite lives. It is made anew for each run.
+// namespace holds the suite's objects. It is recreated for each run.
 const namespace = "e2e"
 
 // readyWithin is how long a Cluster may take to become Ready.
@@ -33,7 +33,7 @@ const readyWithin = 6 * time.Minute
 // setUp connects, installs the operator and makes the namespace, once.
 var setUp = sync.OnceValues(func() (*framework.Environment, error) {
 	ctx := context.Background()
-	format.MaxLength = 0 // what was seen is shown as a whole
+	format.MaxLength = 0 // print values in full
 	e, err := framework.Open(ctx, framework.Lab{Script: os.Getenv(labVariable)}, os.Getenv(binVariable))
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func newCluster(name string, instances int32) *api.Cluster {
 	return tested.SmallCluster(client.ObjectKey{Namespace: namespace, Name: name}, instances)
 }
 
-// create makes a Cluster that is deleted at the end of the test.
+// create creates a Cluster that is deleted at the end of the test.
 func create(t *testing.T, e *framework.Environment, c *api.Cluster) client.ObjectKey {
 	t.Helper()
 	if err := e.Client.Create(t.Context(), c); err != nil {
@@ -88,7 +88,7 @@ func create(t *testing.T, e *framework.Environment, c *api.Cluster) client.Objec
 	return client.ObjectKeyFromObject(c)
 }
 
-// discarded is when a Cluster was deleted, by its name: with it go the rights of its instances.
+// discarded maps a Cluster's name to when it was deleted, along with its instances' permissions.
 var discarded sync.Map
 
 // discard deletes a Cluster, if it is there.
@@ -103,7 +103,7 @@ func discard(ctx context.Context, e *framework.Environment, key client.ObjectKey
 	return client.IgnoreNotFound(err)
 }
 
-// remove deletes a Cluster and waits until its Pods are gone: they take room.
+// remove deletes a Cluster and waits until its Pods are gone, to free their resources.
 func remove(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	ctx := context.Background()
 	if err := discard(ctx, e, key); err != nil {
@@ -130,7 +130,7 @@ func shared(t *testing.T) (*framework.Environment, client.ObjectKey) {
 	return ofThree(t, first)
 }
 
-// ofThree is a Cluster of three, Ready; it is made by the first test that uses it.
+// ofThree returns a Ready Cluster of three. The first test that uses it creates it.
 func ofThree(t *testing.T, name string) (*framework.Environment, client.ObjectKey) {
 	t.Helper()
 	e := environment(t)
@@ -142,7 +142,7 @@ func ofThree(t *testing.T, name string) (*framework.Environment, client.ObjectKe
 	}
 	must(t, err)
 	removeAfterFailure(t, e, key)
-	// What a test did to a node, it did to both.
+	// A test that disrupted a node has affected both shared Clusters.
 	if err := e.AwaitHealed(t.Context(), key, readyWithin, nil); err != nil {
 		logStatus(t, e, key)
 		t.Fatal(err)
@@ -150,8 +150,8 @@ func ofThree(t *testing.T, name string) (*framework.Environment, client.ObjectKe
 	return e, key
 }
 
-// removeAfterFailure deletes a Cluster when the test has failed: what it leaves behind in the middle is not for the next one,
-// which would fail without a fault of its own.
+// removeAfterFailure deletes a Cluster if the test fails. Its intermediate state would otherwise fail the next test
+// too.
 func removeAfterFailure(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -162,7 +162,7 @@ func removeAfterFailure(t *testing.T, e *framework.Environment, key client.Objec
 	})
 }
 
-// ready waits until a Cluster is.
+// ready waits until a Cluster is Ready.
 func ready(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	if err := e.AwaitReady(t.Context(), key, readyWithin, nil); err != nil {
@@ -171,7 +171,7 @@ func ready(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	}
 }
 
-// logStatus shows a Cluster as a person would see it.
+// logStatus logs a Cluster's status as the user would see it.
 func logStatus(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	if out, err := e.Plugin(context.Background(), key.Namespace, "status", key.Name); err == nil {

@@ -10,7 +10,7 @@ import (
 
 var failedCollector = regexp.MustCompile(`(?m)^mysql_exporter_collector_success\{.*\} 0$`)
 
-// Alerts and dashboard rest on these.
+// The alerts and the dashboard depend on these.
 func TestEachInstanceServesItsServersMetricsBesideItsOwn(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)

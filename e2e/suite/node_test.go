@@ -54,7 +54,7 @@ func withoutHelpers(t *testing.T, e *framework.Environment, key client.ObjectKey
 	return nil
 }
 
-// needNodes ends a test that the lab is too small for. make gives it three, unless it is told another number.
+// needNodes ends a test that the lab has too few nodes for. make starts three by default.
 func needNodes(t *testing.T, e *framework.Environment, n int) {
 	t.Helper()
 	nodes := &corev1.NodeList{}
@@ -64,8 +64,8 @@ func needNodes(t *testing.T, e *framework.Environment, n int) {
 	}
 }
 
-// The node of the primary is emptied for maintenance, as its administrator does it: the role moves in a switchover, then
-// the budget lets the Pod go.
+// The primary's node is drained for maintenance. The primary switches over, and then the disruption budget allows the
+// eviction.
 func TestADrainedNodeLosesNothing(t *testing.T) {
 	quick(featureMaintenance).require(t)
 	e, key := shared(t)
@@ -97,8 +97,8 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 	}
 }
 
-// Two nodes are emptied at once, that of the primary and another: the role moves meanwhile, and each instance is let go only
-// when the one before is back.
+// The primary's node and another are drained at once. The primary switches over, and each instance is evicted only once
+// the previous one is back.
 func TestNodesDrainedAtOnceTakeTurns(t *testing.T) {
 	extended(featureMaintenance).require(t)
 	e, key := shared(t)
@@ -130,7 +130,7 @@ func TestNodesDrainedAtOnceTakeTurns(t *testing.T) {
 	}
 }
 
-// watchEvictions follows a Cluster's Pods until the function that it returns is called, which tells how many were stopped,
+// watchEvictions watches a Cluster's Pods until the returned function is called. That returns how many were stopped,
 // and which of them while another was not Ready.
 func watchEvictions(t *testing.T, e *framework.Environment, key client.ObjectKey) func() (stopped int, together []string) {
 	t.Helper()
@@ -164,8 +164,8 @@ func watchEvictions(t *testing.T, e *framework.Environment, key client.ObjectKey
 	}
 }
 
-// maintenance sees that another instance is kept while one is away, and not while nodes are being maintained. It evicts
-// nobody.
+// maintenance checks that no second instance can be evicted while one is down, except during node maintenance. It
+// evicts nothing.
 func maintenance(t *testing.T, e *framework.Environment, key client.ObjectKey, instance string) {
 	t.Helper()
 	evict := func() error {
@@ -183,7 +183,7 @@ func maintenance(t *testing.T, e *framework.Environment, key client.ObjectKey, i
 	eventually(evict, readyWithin, "200ms").Should(MatchError(apierrors.IsTooManyRequests, "refused by the budget"))
 }
 
-// leadFrom has the operator lead from a node, and another wait elsewhere until that is lost.
+// leadFrom runs the leading operator on a node, and a standby on another.
 func leadFrom(t *testing.T, e *framework.Environment, node string) {
 	t.Helper()
 	nodes := &corev1.NodeList{}
@@ -200,7 +200,7 @@ func leadFrom(t *testing.T, e *framework.Environment, node string) {
 	is := func(name string) bool { return name == node }
 	isNot := func(name string) bool { return name != node }
 	t.Cleanup(func() {
-		// There is none left to remove, unless something failed.
+		// No taint is left unless something failed.
 		_, _ = e.Kubectl(context.WithoutCancel(t.Context()), "taint", "nodes", "--all", "e2e.cnmsql.co/elsewhere-")
 		must(t, e.ScaleOperator(context.WithoutCancel(t.Context()), 1))
 	})
@@ -213,9 +213,9 @@ func leadFrom(t *testing.T, e *framework.Environment, node string) {
 	taint(off, is)
 }
 
-// A node is unplugged on which one Cluster has its primary and another a replica, and the operator that leads. The old primary makes
-// itself read-only before another is writable, and follows when the node comes back; readers are not led to the replica for longer than
-// it takes to be known that the node is gone.
+// A node is partitioned that has one Cluster's primary, another's replica, and the leading operator. The old primary
+// becomes read-only before another is writable, and follows it when the node returns. Readers are routed to the replica
+// only until the node is known to be lost.
 func TestANodeThatIsCutOffLosesNothingAndIsNotReadFrom(t *testing.T) {
 	extended(featureFailover).require(t)
 	e, key := shared(t)
@@ -247,7 +247,7 @@ func TestANodeThatIsCutOffLosesNothingAndIsNotReadFrom(t *testing.T) {
 		must(t, e.Lab.Node(t.Context(), "cut", node))
 		cut := time.Now()
 		for _, s := range services {
-			// The lab gives a node up after 16 s without a word, Kubernetes by default after 50 s.
+			// The lab marks a node as lost after 16 s without a heartbeat. The Kubernetes default is 50 s.
 			readFrom(s, "30s", And(Not(ContainElement(lost)), Not(BeEmpty())))
 		}
 		t.Logf("%s was not read from %s after its node was cut off", lost, time.Since(cut).Round(time.Millisecond))

@@ -15,18 +15,18 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// killOperator ends its Pod without a warning.
+// killOperator kills the operator's Pod without a grace period.
 func killOperator(t *testing.T, e *framework.Environment) {
 	t.Helper()
 	_, err := e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "delete", "pod", "-l", "app.kubernetes.io/component=operator", "--grace-period=0", "--force")
 	must(t, err)
 }
 
-// What the operator was doing is carried on by the next one. That takes the lead when the killed one's lease has expired, and
-// until then the status says what was.
+// The next operator continues the work of a killed one. It becomes the leader when the old lease expires, and the
+// status is stale until then.
 func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
 	extended(featureOperator).require(t)
-	// Each begins something, and returns what shows that it is over, if ready does not.
+	// Each case starts an operation. It returns a check for its completion if ready is not enough.
 	for name, begin := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey) func(Gomega){
 		"of a switchover": func(t *testing.T, e *framework.Environment, key client.ObjectKey) func(Gomega) {
 			to := replica(t, e, key)
@@ -63,8 +63,8 @@ func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
 	}
 }
 
-// A hibernated Cluster has no Pod, and nobody writes to it, whichever operator looks. It wakes with the primary that it had, which
-// is not its first instance, in the same generation, and with everything that was acknowledged.
+// A hibernated Cluster has no Pod and is not written to, even across an operator restart. It wakes with the same
+// primary, which is not its first instance, in the same generation, and with every acknowledged write.
 func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T) {
 	quick(featureMaintenance).require(t)
 	e, key := shared(t)
@@ -117,7 +117,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 	g.Expect(events(t, e, key)).To(And(ContainSubstring(api.EventHibernating), ContainSubstring(api.EventWaking)))
 }
 
-// An operator that does not run keeps nobody from anything but a change of a specification.
+// While the operator is down, only changes of a spec are blocked.
 func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
 	quick(featureOperator).require(t)
 	e, key := shared(t)
@@ -144,7 +144,8 @@ func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
 	}
 }
 
-// One that ends in order is asked until another answers; with two, one always does.
+// An operator that shuts down cleanly serves the webhook until its successor does. With two replicas, one always serves
+// it.
 func TestSpecificationsCanBeChangedWhileAnOperatorGivesWayToTheNext(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, key := shared(t)
@@ -195,7 +196,7 @@ func TestSpecificationsCanBeChangedWhileAnOperatorGivesWayToTheNext(t *testing.T
 	}
 }
 
-// changeDry asks whether a specification may change, and changes nothing.
+// changeDry changes a spec in a dry run.
 func changeDry(ctx context.Context, e *framework.Environment, key client.ObjectKey) error {
 	c := &api.Cluster{}
 	c.Namespace, c.Name = key.Namespace, key.Name

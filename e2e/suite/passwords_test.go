@@ -69,7 +69,7 @@ func (p *passwordsCluster) password(t *testing.T, account string) string {
 	return string(p.secret(t, p.key.Name+"-"+account).Data[api.SecretKeyPassword])
 }
 
-// generate returns a password with the characters of SE-04.
+// generate returns a password with characters that need escaping.
 func (p *passwordsCluster) generate() string {
 	mark := rand.Text()[:16]
 	p.marks = append(p.marks, mark)
@@ -254,7 +254,6 @@ func (p *passwordsCluster) failOverWhileRotating(t *testing.T) {
 	p.verify(t, w)
 }
 
-// SE-02, SE-04
 func (p *passwordsCluster) ignoreUnusable(t *testing.T) {
 	good := p.password(t, api.BuiltinApp)
 	for _, bad := range []string{"", p.generate() + "\n"} {

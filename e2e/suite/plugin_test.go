@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// Whoever has the Role of the plugin's page, and nothing outside its namespace, can do with the plugin what there is to do.
+// The Role on the plugin's page, with no permission outside its namespace, is enough for every plugin command.
 func theRoleOfTheManualIsEnoughForThePlugin(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "plugin.md"))
 	must(t, err)
@@ -56,7 +56,7 @@ func theRoleOfTheManualIsEnoughForThePlugin(t *testing.T, e *framework.Environme
 			t.Errorf("%s: %v\n%s", strings.Join(tc.args, " "), err, out)
 		}
 		if tc.args[0] == "promote" {
-			// The former primary has to follow before it can have the role again.
+			// The former primary must be replicating before it can be promoted again.
 			NewWithT(t).Eventually(func() []string { return silent(t, e, key) }, "60s", "200ms").Should(BeEmpty(), "instances that acknowledge nothing")
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// A server that is killed before its lease was given back may be back, and resume, before the lease has expired. A Pod that
-// is deleted in peace is in the demonstration.
+// A server that is killed before its lease is released may return and resume before the lease expires. The demo covers
+// a Pod that is deleted gracefully.
 func podOfThePrimaryDeletedAtOnceLosesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	whileWriting(t, e, key, func() {
@@ -29,8 +29,8 @@ func podOfThePrimaryDeletedAtOnceLosesNothing(t *testing.T, e *framework.Environ
 	})
 }
 
-// The new Pods have the volumes of the old. That is looked at before all is well: a primary that stops together with its replicas may
-// hold a write that none of them received, and is then made anew by whileWriting.
+// Check that the new Pods have the old volumes before the Cluster is healthy. A primary that stops together with its
+// replicas may have a write that none of them received, and whileWriting then re-clones it.
 func allPodsDeletedAtOnceComeBackWithEverything(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	claims := func() map[string]types.UID {
 		all := map[string]types.UID{}

@@ -16,29 +16,29 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// primaries are the Pods with the primary's label, as a watch of all Pods tells it: in the order of the
-// changes, none left out.
+// primaries tracks the Pods with the primary's label. It is fed by a watch that sees every change of every Pod in
+// order.
 var primaries struct {
 	sync.Mutex
 	byCluster map[string][]string
 	broken    []string
-	// known are the Pods that were seen, wereReady those that were Ready at any time. early are those that
-	// were made before another of their Cluster had ever been Ready.
+	// known holds the Pods that were seen, and wereReady those that were ever Ready. early holds those that were
+	// created before another Pod of their Cluster had ever been Ready.
 	known     map[types.UID]*corev1.Pod
 	wereReady map[types.UID]bool
 	early     map[string]string
-	// whenStopped is, by a Pod that was deleted, which of its Cluster had the primary's label when that began.
+	// whenStopped maps a deleted Pod to the Pod of its Cluster that had the primary's label when the deletion began.
 	whenStopped map[types.UID]string
 }
 
-// early says of a Cluster's Pods which one was made too soon; empty when none was.
+// early returns the Pod of a Cluster that was created too soon, or "".
 func early(cluster string) string {
 	primaries.Lock()
 	defer primaries.Unlock()
 	return primaries.early[cluster]
 }
 
-// made are the names of all Pods that a Cluster ever had: one that was made twice is there twice.
+// made returns the names of all Pods that a Cluster ever had. A recreated Pod appears twice.
 func made(cluster string) (names []string) {
 	primaries.Lock()
 	defer primaries.Unlock()
@@ -51,14 +51,14 @@ func made(cluster string) (names []string) {
 	return names
 }
 
-// primaryWhenStopped is who had the primary's label when the deletion of a Pod of the same Cluster began.
+// primaryWhenStopped returns the Pod that had the primary's label when the deletion of a Pod of the same Cluster began.
 func primaryWhenStopped(uid types.UID) string {
 	primaries.Lock()
 	defer primaries.Unlock()
 	return primaries.whenStopped[uid]
 }
 
-// violations are those since the last call.
+// violations returns the violations since the last call.
 func violations() []string {
 	primaries.Lock()
 	defer primaries.Unlock()
@@ -84,7 +84,7 @@ func watchPrimaries(e *framework.Environment) error {
 					seen(pod, event.Type == watch.Deleted)
 				}
 			}
-			// The server ends watches now and then; a new one begins with the Pods that there are.
+			// The API server closes watches periodically. A new watch starts with the existing Pods.
 			for w, err = e.Client.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace)); err != nil; {
 				w, err = e.Client.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace))
 			}

@@ -15,7 +15,7 @@ import (
 // quickStart is the page that is followed, from the root of the checkout.
 const quickStart = "docs/quickstart.md"
 
-// commands are the lines of a page that a reader copies. What a layer of its own runs is left out.
+// commands returns the lines of a page that a reader copies, except for make demo, which is tested separately.
 func commands(t *testing.T, page string) []string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", page))
@@ -30,8 +30,7 @@ func commands(t *testing.T, page string) []string {
 	return out
 }
 
-// A newcomer copies the commands of the quick start one after the other, as they stand there, into a terminal, and answers
-// what they ask.
+// A new user copies the quick start's commands verbatim into a terminal, in order, and answers their prompts.
 func quickStartRunsAsItStands(t *testing.T) {
 	onlyMySQL(t, "the quick start creates a MySQL Cluster")
 	e := environment(t)
@@ -58,7 +57,7 @@ func quickStartRunsAsItStands(t *testing.T) {
 		}
 		return nil
 	}
-	// What is to be seen after a command that begins like this.
+	// The expected output, by command prefix.
 	want := map[string]string{
 		"kubectl apply ":                "cluster.mysql.cnmsql.co/demo created",
 		"kubectl wait ":                 "condition met",
@@ -82,7 +81,8 @@ func quickStartRunsAsItStands(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
 		if command == "kubectl get mysql" && !strings.Contains(out, want[command]) {
-			// A kubelet that syncs a Pod just as its probe first succeeds may take Ready back until the next sync. A reader looks again.
+			// A kubelet that syncs a Pod just as its probe first succeeds may clear Ready until the next sync. A reader
+			// would retry.
 			t.Logf("not Ready any more right after the wait:\n%s", out)
 			g.Eventually(func() (string, error) {
 				out, err = shell.Typed(t.Context(), command)

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// claimUID tells the volume of an instance from any other that it had before.
+// claimUID returns the UID of an instance's PVC, which changes with a re-clone.
 func claimUID(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) types.UID {
 	t.Helper()
 	claim := &corev1.PersistentVolumeClaim{}
@@ -23,7 +23,7 @@ func claimUID(t *testing.T, e *framework.Environment, key client.ObjectKey, name
 	return claim.UID
 }
 
-// asked asks an instance's server for one value, until it answers.
+// asked queries an instance for one value, retrying until it responds.
 func asked(t *testing.T, e *framework.Environment, key client.ObjectKey, name, query string, args ...any) string {
 	t.Helper()
 	db, err := e.Database(t.Context(), key)
@@ -36,8 +36,8 @@ func asked(t *testing.T, e *framework.Environment, key client.ObjectKey, name, q
 	return value
 }
 
-// A replica on which somebody wrote is out of service and untouched until a person has it made anew: then it is a copy of
-// the primary again, with its name, its number and its server_id, and no write of anybody is missing.
+// A replica with errant transactions is out of service and untouched until the user re-clones it. It is then a copy of
+// the primary with its old name, number and server_id, and no write is missing.
 func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	name, primary := replica(t, e, key), before.CurrentPrimary
@@ -56,7 +56,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 			g.Eventually(func() []string { return endpoints(t, e, named(key, key.Name+"-"+service)) }, "60s", "200ms").ShouldNot(ContainElement(name), "Service %s", service)
 		}
 
-		// What must not be.
+		// Requests that must be refused.
 		_, err := e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, primary, "--yes")
 		g.Expect(err).To(MatchError(ContainSubstring("promote another instance first")))
 		_, err = e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, name)
@@ -90,7 +90,7 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 	}
 }
 
-// What a server cannot read does not mend itself. The status says so, once, and the primary is not what is made anew from nothing.
+// Unreadable data does not repair itself. The status reports it once, and the primary is never what is reinitialized.
 func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume := claimUID(t, e, key, name)
@@ -111,8 +111,8 @@ func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *fram
 	}
 }
 
-// A replica that was away for longer than the primary keeps its binary logs is told apart from one that merely lags, and
-// is not tried in vain.
+// A replica that was down for longer than the primary keeps its binary logs is distinguished from one that merely lags,
+// and its receiver is not retried.
 func aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume, restarts := claimUID(t, e, key, name), pod(t, e, key, name).Status.ContainerStatuses[0].RestartCount

@@ -12,16 +12,16 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// An order to restart waits for a specification that servers start with. A mistake costs nobody where mysqld can be asked beforehand,
-// and one replica where only its start shows it: what runs takes writes, and the corrected specification is all that it needs to go on.
-// The role moves once, before the primary's Pod is deleted.
+// A requested restart waits for a spec that the servers can start with. A mistake that mysqld's validation detects
+// affects no instance. One that only shows at startup affects one replica, while the primary keeps taking writes, and
+// correcting the spec is enough to continue. There is one switchover, before the primary's Pod is deleted.
 func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	rolloutIsManual(t, e, key)
 	generation := status(t, e, key).Status.CurrentPrimaryGeneration
 	g := NewWithT(t)
 	before := podUIDs(t, e, key)
 	set := func(parameters string) { patch(`{"spec":{"mysql":{"parameters":`+parameters+`}}}`)(t, e, key) }
-	// It stays: nobody minds, and no Pod is left outdated.
+	// This setting stays after the test. It is harmless, and leaves no Pod outdated.
 	set(`{"max_connections":"123"}`)
 	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "60s", "200ms").ShouldNot(BeEmpty(), "it is said that a restart is needed")
 	whileWritingInPeace(t, e, key, func() {
@@ -57,8 +57,8 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 	}
 }
 
-// A parameter that is in effect after a restart needs no more than the order: the replica comes first, and the primary's Pod is deleted
-// when the replica has the role.
+// A parameter that needs a restart only needs the request. The replica restarts first, and the primary's Pod is deleted
+// once the replica is the primary.
 func aRestartMovesTheRoleBeforeItTakesThePrimarysPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	rolloutIsManual(t, e, key)
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
@@ -80,7 +80,7 @@ func aRestartMovesTheRoleBeforeItTakesThePrimarysPod(t *testing.T, e *framework.
 	}
 }
 
-// podUIDs are those of all instances' Pods.
+// podUIDs returns the UIDs of all instances' Pods.
 func podUIDs(t *testing.T, e *framework.Environment, key client.ObjectKey) map[string]types.UID {
 	t.Helper()
 	out := map[string]types.UID{}
@@ -90,7 +90,7 @@ func podUIDs(t *testing.T, e *framework.Environment, key client.ObjectKey) map[s
 	return out
 }
 
-// madeAgain are the instances that have another Pod than before.
+// madeAgain returns the instances whose Pods were recreated.
 func madeAgain(t *testing.T, e *framework.Environment, key client.ObjectKey, before map[string]types.UID) []string {
 	t.Helper()
 	pods, err := e.Pods(t.Context(), key)
@@ -104,7 +104,7 @@ func madeAgain(t *testing.T, e *framework.Environment, key client.ObjectKey, bef
 	return out
 }
 
-// restartReason is how far an order to restart has come; empty where none was given.
+// restartReason returns the progress of a requested restart, or "" if none was requested.
 func restartReason(t *testing.T, e *framework.Environment, key client.ObjectKey) string {
 	t.Helper()
 	told := meta.FindStatusCondition(status(t, e, key).Status.Conditions, api.ConditionRestartFollowed)

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// UP-01, UP-05: the switchover's target is already updated, and the switchover itself restarts nothing.
+// The switchover's target is already updated, and the switchover itself restarts nothing.
 func TestRolloutSwitchesOverOnce(t *testing.T) {
 	quick(featureOperations).require(t)
 	e, key := shared(t)
@@ -130,7 +130,7 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 	rolloutLeavesNoTrial(t, e, key)
 }
 
-// UP-06: the first failing Pod stops the rollout, with the server's error.
+// The first failing Pod stops the rollout, with the server's error.
 func rolloutOfAValueThatFailsAtStart(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, bad := NewWithT(t), expected().failsAtStart
 	serverError, _, _ := strings.Cut(bad.pattern, "; ") // without the remedy

@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// A Cluster shrinks and grows under writes. The volume of the removed instance stays, and its number is not given again; nothing
-// else is left of it.
+// A Cluster scales down and up under writes. The removed instance's volume stays and its number is not reused. Nothing
+// else of it remains.
 func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	instances := func() []string { return status(t, e, key).Status.InstanceNames }
 	before := instances()
@@ -49,7 +49,7 @@ func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key cl
 	}
 	g := NewWithT(t)
 	g.Eventually(of(removed[0]), readyWithin, "500ms").Should(BeEmpty(), "of the removed instance something is left")
-	// The same question about one that exists: else an empty answer says nothing.
+	// Control: the same query for an existing instance must find something.
 	names, err := of(added[0])()
 	must(t, err)
 	if got := strings.Fields(names); len(got) != 6 {
@@ -58,7 +58,7 @@ func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key cl
 	if got := claims(t, e, key); !equal(got, append(before, added...)...) {
 		t.Errorf("volume claims %v, want those of all four instances that ever were", got)
 	}
-	// Only a person discards what the removed one left.
+	// Only the user deletes the removed instance's volume.
 	number := func(instance string) string { return instance[strings.LastIndex(instance, "-")+1:] }
 	if _, err := e.Plugin(t.Context(), key.Namespace, "destroy", key.Name, number(added[0]), "--yes"); err == nil || !strings.Contains(err.Error(), "reinit") {
 		t.Errorf("an instance that exists: %v", err)
@@ -67,7 +67,7 @@ func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key cl
 	g.Eventually(func() []string { return claims(t, e, key) }, readyWithin, "200ms").Should(Equal(after))
 }
 
-// claims are the names of a Cluster's volume claims that are to stay.
+// claims returns the names of a Cluster's PVCs that are not being deleted.
 func claims(t *testing.T, e *framework.Environment, key client.ObjectKey) (names []string) {
 	t.Helper()
 	list := &corev1.PersistentVolumeClaimList{}

@@ -15,10 +15,11 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// mostAcks is for how many of two replicas the flavor's commits can wait.
+// mostAcks returns how many of two replicas the flavor's commits can wait for.
 func mostAcks() int32 { return min(2, tested.MaxAcknowledgements) }
 
-// awaitsMost makes commits wait for mostAcks replicas until the test ends, and returns for how many they wait.
+// awaitsMost makes commits wait for mostAcks replicas until the test ends. It returns a function that reads the
+// effective count.
 func awaitsMost(t *testing.T, e *framework.Environment, key client.ObjectKey) (effective func() int32) {
 	t.Helper()
 	patch(fmt.Sprintf(`{"spec":{"minSyncReplicas":%d}}`, mostAcks()))(t, e, key)
@@ -33,7 +34,7 @@ func awaitsMost(t *testing.T, e *framework.Environment, key client.ObjectKey) (e
 	return effective
 }
 
-// silent are the instances beside the primary that do not acknowledge its commits.
+// silent returns the replicas that do not acknowledge the primary's commits.
 func silent(t *testing.T, e *framework.Environment, key client.ObjectKey) []string {
 	t.Helper()
 	now := status(t, e, key).Status
@@ -42,8 +43,8 @@ func silent(t *testing.T, e *framework.Environment, key client.ObjectKey) []stri
 	})
 }
 
-// With dataDurability: preferred commits wait for as many replicas as there are to acknowledge, and for all that are asked
-// for again once these are back. Clients hardly notice.
+// With dataDurability: preferred, commits wait for as many replicas as are available, and for the configured number
+// once they are back. Clients hardly notice.
 func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	if mostAcks() < 2 {
 		t.Skipf("%s waits for exactly one acknowledgement, so there is no number to lower", tested.Name)
@@ -54,7 +55,7 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 	gap := whileWriting(t, e, key, func() {
 		asked := time.Now()
 		plugin(t, e, key, "fence", "on", key.Name, name)
-		// Before its server has even stopped: no commit waits for it in vain.
+		// The count drops before the replica's server stops, so no commit waits for it.
 		g.Eventually(effective, "20s", "20ms").Should(BeEquivalentTo(1))
 		t.Logf("lowered %s after the fence was asked for", time.Since(asked).Round(time.Millisecond))
 		g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncLowered + ": "))
@@ -67,8 +68,8 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 	}
 }
 
-// With dataDurability: required commits wait for all that are asked for, however long one of them is missing, and the Cluster
-// says for whom. Nothing that was acknowledged meanwhile is on fewer.
+// With dataDurability: required, commits wait for the configured number however long a replica is missing, and the
+// Cluster names that replica. No commit succeeds with fewer acknowledgements.
 func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	effective := awaitsMost(t, e, key)
@@ -99,8 +100,9 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 	}
 }
 
-// Replicas that acknowledge are lost one after the other: their servers are killed, which their managers tell at once, and then
-// hang, which nobody tells; and the way to one is cut, while the operator reaches both ends. Commits do not wait for any.
+// Ackers are lost one after another in three ways. Their servers are killed, which their managers report at once. They
+// hang, which nothing reports. One is partitioned from the primary while the operator reaches both. Commits are not
+// blocked by any of these.
 func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 	extended(featureFailover).require(t)
 	e, key := shared(t)
@@ -131,7 +133,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 				lost := time.Now()
 				NewWithT(t).Eventually(effective, "30s", "10ms").Should(BeEquivalentTo(1), "%s: %s", name, way.name)
 				t.Logf("%s: %s; lowered %s later", name, way.name, time.Since(lost).Round(time.Millisecond))
-				// One that hangs or is cut off stays so until then: without the lower number no write would end.
+				// A hung or partitioned replica stays so until this succeeds, which needs the lower count.
 				NewWithT(t).Eventually(written, "60s", "100ms").ShouldNot(Equal(written()), "%s: %s; writes go on", name, way.name)
 			})
 			if gap > 30*time.Second {
@@ -145,7 +147,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 	}
 }
 
-// part drops on the node of an instance what it and another send to one another, until join.
+// part partitions two instances from each other, on the node of one of them, until join is called.
 func part(t *testing.T, e *framework.Environment, key client.ObjectKey, other, instance string) {
 	t.Helper()
 	here, there := pod(t, e, key, instance), pod(t, e, key, other)

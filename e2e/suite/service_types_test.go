@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// edge is a Service that a user adds and changes, and on which a cloud's controller works.
+// edge is a Service that a user adds and changes, and that a cloud controller also writes to.
 type edge struct {
 	*WithT
 	t   *testing.T
@@ -27,13 +27,13 @@ type edge struct {
 	key client.ObjectKey // of the Cluster
 }
 
-// user says what the Service is to be; its specification as in the manifest.
+// user sets the Service's spec, given as in the manifest.
 func (s edge) user(spec string) {
 	s.t.Helper()
 	must(s.t, s.ask(spec))
 }
 
-// ask is what user does, and returns why it is refused.
+// ask is user, but returns the refusal.
 func (s edge) ask(spec string) error {
 	s.t.Helper()
 	return tryPatch(s.t, s.e, s.key, `{"spec":{"managed":{"services":{"additional":[{"name":"edge","selectorType":"ro","serviceTemplate":{"spec":`+spec+`}}]}}}}`)
@@ -60,8 +60,8 @@ func isA(kind corev1.ServiceType) func(*corev1.Service) bool {
 	return func(s *corev1.Service) bool { return s.Spec.Type == kind }
 }
 
-// cloud writes what a cloud's controller writes: an annotation of its own and an address in turn. It returns the Service as it
-// is then.
+// cloud writes what a cloud controller writes: alternately its own annotation and an address. It returns the updated
+// Service.
 func (s edge) cloud(call int) *corev1.Service {
 	s.t.Helper()
 	now := s.now()
@@ -76,12 +76,12 @@ func (s edge) cloud(call int) *corev1.Service {
 	return now
 }
 
-// clouded tells whether everything is there that the cloud wrote in ten calls.
+// clouded reports whether a Service has everything that ten calls of cloud wrote.
 func clouded(s *corev1.Service) bool {
 	return s.Annotations["cloud.example.com/checked"] == "9" && len(s.Status.LoadBalancer.Ingress) == 1 && s.Status.LoadBalancer.Ingress[0].IP == "192.0.2.10"
 }
 
-// operatorMetrics are what the operator serves.
+// operatorMetrics returns the operator's metrics.
 func operatorMetrics(t *testing.T, e *framework.Environment) (string, error) {
 	pods := &corev1.PodList{}
 	must(t, e.Client.List(t.Context(), pods, client.InNamespace(framework.OperatorNamespace), client.MatchingLabels{"app.kubernetes.io/component": "operator"}))
@@ -91,7 +91,7 @@ func operatorMetrics(t *testing.T, e *framework.Environment) (string, error) {
 		}
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+net.JoinHostPort(pods.Items[n].Status.PodIP, "8443")+"/metrics", http.NoBody)
 		must(t, err)
-		// Who it is matters to nobody here.
+		// The server's identity does not matter here.
 		transport := &http.Transport{DialContext: e.Dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} // #nosec G402
 		response, err := (&http.Client{Transport: transport}).Do(request)
 		if err != nil {
@@ -104,7 +104,7 @@ func operatorMetrics(t *testing.T, e *framework.Environment) (string, error) {
 	return "", fmt.Errorf("no operator is Ready")
 }
 
-// reconciled counts how often the Services of any Cluster were looked at.
+// reconciled counts the Service reconciles of all Clusters.
 var reconciled = regexp.MustCompile(`^controller_runtime_reconcile_total\{controller="services",.*\} (\S+)$`)
 
 func reconciles(t *testing.T, e *framework.Environment) func() (float64, error) {
@@ -118,9 +118,9 @@ func reconciles(t *testing.T, e *framework.Environment) func() (float64, error) 
 	}
 }
 
-// Against a real API server, which gives and takes the fields that belong to a type: a Service goes through all types and
-// back; what others wrote into it stays; and no write of theirs is answered. That is counted for all Clusters together, so no other
-// test may run beside this one.
+// This needs a real API server, which adds and removes the fields that belong to a type. A Service goes through all
+// types and back. Other writers' fields stay, and their writes trigger no write by the operator. The count covers all
+// Clusters, so this test must run alone.
 func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	extended(featureCluster).require(t)
 	e, key := shared(t)
@@ -155,8 +155,8 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 		t.Errorf("with other ranges: %+v, %v, %+v", changed.Spec, changed.Annotations, changed.Status)
 	}
 
-	// What the API server lets nobody change is said, with its name, until it is taken back. Where the specification tells what
-	// there is, it is refused.
+	// A change of an immutable field is reported with the field's name until it is reverted. If the spec itself shows
+	// the old value, the change is refused.
 	another := 32_767
 	if int(lb.Spec.HealthCheckNodePort) == another {
 		another--
@@ -193,10 +193,12 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	}, "10s", "100ms").Should(BeTrue(), "the Service that is not asked for any more")
 }
 
-// applied counts what was applied to Services: by the operator, since neither this suite nor a cloud does that.
+// applied counts the server-side applies to Services. Only the operator makes them; this suite and a cloud controller
+// do not.
 var applied = regexp.MustCompile(`^apiserver_request_total\{.*resource="services".*verb="APPLY".*\} (\S+)$`)
 
-// cloudWritesTenTimes lets the operator look at each write of the cloud's, and finds that it answers none.
+// cloudWritesTenTimes lets the operator reconcile after each write of the cloud controller, and checks that it writes
+// nothing in response.
 func (s edge) cloudWritesTenTimes() {
 	s.t.Helper()
 	before := count(metrics(s.t, s.e), applied)

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// endpoints are the Pods that a Service leads to.
+// endpoints returns the Pods that a Service routes to.
 func endpoints(t *testing.T, e *framework.Environment, service client.ObjectKey) []string {
 	t.Helper()
 	names, err := e.Endpoints(t.Context(), service)
@@ -47,7 +47,7 @@ func servicesAreAddedDisabledAndTakenBack(t *testing.T, e *framework.Environment
 	g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("reporting"))) }, "20s", "200ms").Should(Equal(ro))
 	g.Eventually(exists("r"), "20s", "200ms").Should(BeFalse(), "the disabled Service")
 	for _, instance := range c.Status.InstanceNames {
-		// A client that looks whether it is led to the right server: the certificate has the new name, and the server uses it.
+		// A client that verifies the host name: the certificate has the new name, and the server uses it.
 		g.Eventually(func() (string, error) {
 			return e.Kubectl(t.Context(), "cnmsql", "mysql", key.Name, instance, "-n", key.Namespace, "--account", "app", "--", "--protocol=TCP", "--host="+c.ServiceName("reporting"),
 				tested.VerifyIdentity, "--ssl-ca=/etc/cnmsql/server-tls/ca.crt", "--skip-column-names", "--execute", "SELECT CURRENT_USER() <> ''")

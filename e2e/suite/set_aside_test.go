@@ -12,11 +12,11 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// atOnce is how many tests on Clusters of their own run at a time: they wait and start servers, and this is what two cores bear
-// without being late.
+// atOnce is how many tests with their own Clusters run at a time. They mostly wait and start servers, and two cores
+// handle this many without delays.
 const atOnce = 3
 
-// TestMain lets go test begin all tests that may run together: they take turns by themselves.
+// TestMain lets go test start all parallel tests at once. They limit their concurrency themselves.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	var err error
@@ -30,13 +30,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Tests that disturb nothing but their own Cluster do not disturb one another, and much of what they do is wait: they wait
-// together. What the operator, the nodes or the API server feel is not here.
+// Tests that affect only their own Cluster mostly wait, so they run in parallel. Tests that affect the operator, the
+// nodes or the API server do not belong here.
 func TestOnClustersOfTheirOwn(t *testing.T) {
 	environment(t)
 	running, begun := make(chan struct{}, atOnce), make(chan struct{})
 	close(begun)
-	// aside begins a test when those before it have begun: go test alone would take them in an order of its own.
+	// aside starts a test once the earlier ones have started. go test alone would choose its own order.
 	aside := func(name string, test func(*testing.T)) {
 		t.Run(name, func(t *testing.T) {
 			before, now := begun, make(chan struct{})
@@ -49,7 +49,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 			test(t)
 		})
 	}
-	// The longest first, so that none is left alone at the end.
+	// The longest come first, so that none runs alone at the end.
 	aside("a deleted namespace is recovered from the bucket", extended(featureBackup).of(aDeletedNamespaceIsRecoveredFromTheBucket))
 	aside("one after the other on the second Cluster", onTheSecondCluster)
 	aside("one after the other on the shared Cluster", onTheSharedCluster)
@@ -90,7 +90,7 @@ func onTheSharedCluster(t *testing.T) {
 		{"a killed manager of the primary loses nothing", killedManagerOfThePrimaryLosesNothing, extended(featureFailover)},
 		{"a killed server of a replica disturbs nobody", killedServerOfAReplicaDisturbsNobody, extended(featureFailover)},
 		{"all Pods deleted at once come back with everything", allPodsDeletedAtOnceComeBackWithEverything, extended(featureFailover)},
-		// Last, when others have become quiet: it is held to a time.
+		// This has a time limit, so it runs last, when the machine is quieter.
 		{"a hung server of the primary is replaced and loses nothing", hungServerOfThePrimaryIsReplacedAndLosesNothing, quick(featureFailover)},
 	})
 }
@@ -109,7 +109,8 @@ func onTheSecondCluster(t *testing.T) {
 	})
 }
 
-// onAClusterOfTwo is where every commit waits for the only replica. Each test needs what the one before leaves.
+// onAClusterOfTwo runs the tests in which every commit waits for the only replica. Each test needs the state that the
+// previous one leaves.
 func onAClusterOfTwo(t *testing.T) {
 	all := slices.DeleteFunc([]disturbance{
 		{"an application that writes from the first moment on holds nothing up", earlyApplicationHoldsNothingUp, quick(featureCluster)},

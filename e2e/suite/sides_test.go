@@ -12,17 +12,17 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// sides is what a server says of both sides of its semi-synchronous replication: which are switched on, and which work.
+// sides is a server's semi-sync state: whether each side is enabled, and whether it is active.
 type sides struct{ Source, SourceWorks, Replica, ReplicaWorks string }
 
-// The sides of a primary and of a replica, whichever roles they had before.
+// The expected sides of a primary and of a replica, whatever their previous roles.
 var (
 	ofPrimary = sides{Source: "ON", SourceWorks: "ON", Replica: "OFF", ReplicaWorks: "OFF"}
 	ofReplica = sides{Source: "OFF", SourceWorks: "OFF", Replica: "ON", ReplicaWorks: "ON"}
 )
 
-// rightSides asks every server of a Cluster with semi-synchronous replication, until the primary alone waits for
-// acknowledgements and its replicas alone give them. Every test that may move the role ends with it, see whileWriting.
+// rightSides polls every server of a semi-sync Cluster until only the primary waits for acknowledgements and only the
+// replicas send them. Every test that may change the primary ends with it; see whileWriting.
 func rightSides(t *testing.T, e *framework.Environment, key client.ObjectKey, db *framework.Database) {
 	t.Helper()
 	if !status(t, e, key).SemiSyncEnabled() {
@@ -32,7 +32,7 @@ func rightSides(t *testing.T, e *framework.Environment, key client.ObjectKey, db
 		"servers with the sides of another role; a primary has %+v, a replica %+v", ofPrimary, ofReplica)
 }
 
-// wrongSides are those of servers that have other ones than their role wants.
+// wrongSides returns the servers whose sides do not match their role.
 func wrongSides(t *testing.T, db *framework.Database, c *api.Cluster) (map[string]sides, error) {
 	wrong := map[string]sides{}
 	for _, name := range c.Status.InstanceNames {

@@ -50,7 +50,7 @@ func storageGrowsOnline(t *testing.T, e *framework.Environment, key client.Objec
 	g.Expect(storagePods(t, e, key)).To(Equal(pods), "an instance was restarted")
 }
 
-// PV-10: the file system is expanded only once a Pod mounts the volume, so the Pod must return before the resize ends.
+// The file system is expanded only once a Pod mounts the volume, so the Pod must return before the resize ends.
 func storageGrowsOffline(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, before := NewWithT(t), status(t, e, key).Status
 	order := []string{replica(t, e, key), before.CurrentPrimary}

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// Nobody can ask for a target that does not exist: the API server refuses it, and the plugin does not even ask.
+// The API server refuses a target that does not exist, and the plugin does not even send the request.
 func TestSwitchoverToNobodyIsRefused(t *testing.T) {
 	quick(featureFailover).require(t)
 	e, key := shared(t)
@@ -27,14 +27,15 @@ func TestSwitchoverToNobodyIsRefused(t *testing.T) {
 	}
 }
 
-// A node whose routes lag leads a client to the former primary when that lets readers in again. Here the client goes there by name.
+// A node with stale routes sends a client to the former primary once that admits readers again. Here the client
+// connects to it by name.
 func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, ctx := NewWithT(t), t.Context()
 	former := status(t, e, key).Status.CurrentPrimary
 	whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
 	db, err := e.Database(ctx, key)
 	must(t, err)
-	db.Patience = time.Minute // a slow answer ends no session
+	db.Patience = time.Minute // so that a slow response does not end the session
 	server, err := db.Open(former)
 	must(t, err)
 	defer server.Close()

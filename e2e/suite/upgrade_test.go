@@ -19,8 +19,8 @@ import (
 )
 
 // The oldest release creates a Cluster. The checkout's operator takes it over under writes without restarting a server
-// or changing a password, although a change is pending and root's Secret is stale; opting in to rollouts does neither
-// (UP-02). It fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
+// or changing a password, although a change is pending and root's Secret is stale. Opting in to rollouts does neither.
+// It fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
 func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	extended(featureOperator).require(t)
 	onlyMySQL(t, "the oldest release has no other flavor")

@@ -11,8 +11,8 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The primary of an established Cluster that loses its volume with its Pod is replaced by an instance that has the
-// data, and comes back with a new, empty volume only after that: never as an empty primary.
+// The primary of an established Cluster loses its volume and its Pod. An instance with the data replaces it, and only
+// then does it return with a new volume. It never returns as an empty primary.
 func primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	lost := client.ObjectKey{Namespace: key.Namespace, Name: before.CurrentPrimary}
@@ -44,8 +44,8 @@ func loseVolume(t *testing.T, e *framework.Environment, instance client.ObjectKe
 	}
 }
 
-// The only replica of a Cluster loses its volume while an application writes. The commits that wait for it would keep it from
-// being made anew for an hour.
+// A Cluster's only replica loses its volume under writes. The commits that wait for it would block its re-clone for an
+// hour.
 func theOnlyReplicaIsMadeAnewUnderWrites(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	before := status(t, e, key).Status

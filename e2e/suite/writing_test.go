@@ -11,15 +11,16 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// whileWriting does something to a Cluster while an application writes through its rw Service, waits until
-// all is well again and writes are acknowledged, and then holds every instance to the ledger, and to the side of
-// semi-synchronous replication that belongs to its role. It returns for how long writes stood still.
+// whileWriting disrupts a Cluster while an application writes through its rw Service. It waits until the Cluster is
+// healthy and writes succeed, then checks every instance against the ledger and checks its semi-sync sides. It returns
+// the write downtime.
 func whileWriting(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
 	t.Helper()
 	return writeUntil(t, e, key, e.AwaitHealed, do)
 }
 
-// whileWritingInPeace is whileWriting for what moves the role by a switchover, if at all: nobody may have diverged afterwards.
+// whileWritingInPeace is whileWriting for operations that change the primary only by switchover. No instance may
+// diverge.
 func whileWritingInPeace(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
 	t.Helper()
 	return writeUntil(t, e, key, e.AwaitUnharmed, do)
@@ -63,7 +64,7 @@ func writeUntil(t *testing.T, e *framework.Environment, key client.ObjectKey, we
 	return gap
 }
 
-// tableName is the test's own: the end of its name, which tells it from others of a group.
+// tableName derives a table name from the end of the test's name, which distinguishes it from its siblings.
 func tableName(t *testing.T) string {
 	name := strings.ToLower(strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {

@@ -9,15 +9,15 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// lacksRight is how the API server says that somebody has no right to something. It forbids for other reasons, too.
+// lacksRight is how the API server reports a missing RBAC permission. It also forbids requests for other reasons.
 const lacksRight = "forbidden: User "
 
 // suiteStart separates the suite's log lines from those that earlier runs left on the same lab.
 var suiteStart = time.Now()
 
-// Nobody lacked a right: what the suite did, it did with the shipped Roles. The file's name makes it the last one. It reads
-// the logs of every operator and of every instance that there was, those that were killed and deleted included. The Roles of
-// a Cluster that is deleted go while its instances end, and those of an operator that is uninstalled while that does.
+// The shipped Roles were enough for everything that the suite did. The file's name makes this the last test. It reads
+// the logs of every operator and instance, including killed and deleted ones. A deleted Cluster's Roles disappear while
+// its instances terminate, and an uninstalled operator's while it does.
 func TestNothingWasForbidden(t *testing.T) {
 	read, begin := map[string]int{}, map[string]time.Time{}
 	must(t, environment(t).Lab.ReadKeptPodLogs(func(pod, line string) {

@@ -1,4 +1,4 @@
-// Package program is what the programs have in common.
+// Package program holds the startup code that the programs share.
 package program
 
 import (
@@ -15,7 +15,7 @@ import (
 // version is set when a program is built, with -ldflags "-X cnmsql.co/operator/cmd/internal/program.version=v1.2.3".
 var version string
 
-// Version is this program's, or the one of its module when nobody has set it.
+// Version returns the program's version, or its module's version if none was set at build time.
 func Version() string {
 	if version != "" {
 		return version
@@ -26,7 +26,7 @@ func Version() string {
 	return "unknown"
 }
 
-// Logger writes one JSON object a line. What client-go has to say goes there too.
+// Logger returns a logger that writes one JSON object per line. It also receives client-go's logs.
 func Logger(level zapcore.Level, out io.Writer) logr.Logger {
 	encoding := zap.NewProductionEncoderConfig()
 	encoding.EncodeTime = zapcore.RFC3339NanoTimeEncoder

@@ -32,14 +32,13 @@ func Default() Lab {
 	return Lab(defaultDir)
 }
 
-// Dial connects to HOST:PORT inside the lab. HOST is an address or a name in
-// the cluster's DNS: "db.demo", "db.demo.svc" and "db.demo.svc.cluster.local"
-// are the same Service. The lab gives up after 5 seconds; ctx may do so sooner.
+// Dial connects to HOST:PORT inside the lab. HOST is an address or a name in the cluster's DNS: "db.demo",
+// "db.demo.svc" and "db.demo.svc.cluster.local" are the same Service. It times out after 5 seconds, or when ctx ends.
 func (l Lab) Dial(ctx context.Context, target string) (net.Conn, error) {
 	return l.DialFrom(ctx, "", target)
 }
 
-// DialFrom connects from a node (n2), which reaches the Pods that run there also while its cable is unplugged.
+// DialFrom connects from a node (n2), which reaches its own Pods even while it is partitioned.
 func (l Lab) DialFrom(ctx context.Context, node, target string) (net.Conn, error) {
 	var d net.Dialer
 	c, err := d.DialContext(ctx, "unix", string(l)+"/control.sock")
@@ -60,7 +59,7 @@ func (l Lab) DialContext(ctx context.Context, _, target string) (net.Conn, error
 	return l.Dial(ctx, target)
 }
 
-// request asks for the connection. Until it is there, the end of ctx closes c.
+// request requests the connection. It closes c if ctx ends before that is established.
 func request(ctx context.Context, c *net.UnixConn, query url.Values) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { c.SetDeadline(time.Now()) })
 	if _, err := fmt.Fprintf(c, "GET /dial?%s HTTP/1.1\r\nHost: lab\r\n\r\n", query.Encode()); err != nil {
@@ -92,5 +91,5 @@ type Conn struct {
 	ahead *bufio.Reader
 }
 
-// Read reads first what came together with the lab's answer.
+// Read first returns the bytes that were buffered with the lab's response.
 func (c *Conn) Read(b []byte) (int, error) { return c.ahead.Read(b) }

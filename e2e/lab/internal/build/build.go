@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/image"
 )
 
-// Options say where a build reads and writes.
+// Options configures a build.
 type Options struct {
 	// Source is the directory of the lab's sources, that of components/ and mysql/.
 	Source string
@@ -27,7 +27,7 @@ type Options struct {
 	RefreshMySQL bool
 	// Prune removes results that this build did not use.
 	Prune bool
-	// Say reports a step that took some time.
+	// Say reports a slow step.
 	Say func(format string, args ...any)
 }
 
@@ -53,7 +53,7 @@ type output struct {
 	files map[string]string
 }
 
-// Run brings the cache up to date and says where everything is. It downloads while it compiles. When nothing has changed
+// Run updates the cache and returns the paths of the results. It downloads while it compiles. If nothing has changed,
 // it only hashes the sources.
 func Run(ctx context.Context, o Options) (Result, error) {
 	b, unlock, err := open(ctx, o)
@@ -226,7 +226,7 @@ func (b *builder) goIn(ctx context.Context, p part, args []string) error {
 	return nil
 }
 
-// mysql makes the root filesystem unless the cache has one by the same script.
+// mysql builds the root filesystem unless the cache has one from the same script.
 func (b *builder) mysql(ctx context.Context) (Result, error) {
 	src := filepath.Join(b.Source, "mysql")
 	k, err := key(os.DirFS(src))

@@ -116,7 +116,7 @@ func TestOnlyPackagesThatAreNotInstalledAreNamed(t *testing.T) {
 	}
 }
 
-// A mirror keeps the newest of a package alone, so lists of last month name files that are gone.
+// A mirror keeps only a package's newest version, so old package lists name files that are gone.
 func TestPackagesAreInstalledThoughTheListsAreOld(t *testing.T) {
 	dir := t.TempDir()
 	script := `#!/bin/sh

@@ -15,8 +15,8 @@ const partial = ".partial-"
 // cache is a directory of finished results by kind and key.
 type cache struct{ dir string }
 
-// lock takes the cache for this process alone, waiting for another build, and
-// clears what killed builds left. The lock ends with the process at the latest.
+// lock locks the cache, waiting for any other build, and removes the remains of killed builds. The lock is released at
+// the latest when the process exits.
 func (c cache) lock(say func(string, ...any)) (unlock func(), err error) {
 	if err := os.MkdirAll(c.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make the cache: %w", err)
@@ -51,8 +51,8 @@ func (c cache) has(kind, key string) bool {
 	return err == nil
 }
 
-// put calls fill with an empty directory and gives it its name when fill has
-// succeeded. A result of the same name is replaced.
+// put calls fill with an empty directory, and renames it into place if fill succeeds. It replaces a result of the same
+// name.
 func (c cache) put(kind, key string, fill func(dir string) error) (err error) {
 	if err := os.MkdirAll(filepath.Join(c.dir, kind), 0o755); err != nil {
 		return fmt.Errorf("make the cache: %w", err)
@@ -69,7 +69,7 @@ func (c cache) put(kind, key string, fill func(dir string) error) (err error) {
 	if err := fill(full); err != nil {
 		return err
 	}
-	if c.has(kind, key) { // the old one goes with tmp
+	if c.has(kind, key) { // the old result is deleted with tmp
 		if err := os.Rename(c.path(kind, key), filepath.Join(tmp, "old")); err != nil {
 			return fmt.Errorf("replace a result: %w", err)
 		}
@@ -80,8 +80,8 @@ func (c cache) put(kind, key string, fill func(dir string) error) (err error) {
 	return nil
 }
 
-// prune removes every result but those at the paths in keep. A lab that runs
-// from another result loses its programs, so this is never done unasked.
+// prune removes every result except those in keep. A lab that runs from another result would lose its programs, so this
+// is only done on request.
 func (c cache) prune(keep []string, say func(string, ...any)) error {
 	for _, kind := range []string{"lab", "mysql", "parts/*"} {
 		all, err := filepath.Glob(filepath.Join(c.dir, kind, "*"))

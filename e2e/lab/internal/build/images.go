@@ -70,7 +70,7 @@ func series(version string) string {
 	return f[0] + "." + f[1]
 }
 
-// imagesText is the recipe of the images as a key sees it.
+// imagesText returns the images' recipe for the cache key.
 func imagesText(mysqlVersion string) string {
 	return fmt.Sprintf("%+v", images(sources{mysqlVersion: mysqlVersion})) // maps print in the order of their keys
 }

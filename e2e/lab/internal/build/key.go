@@ -7,8 +7,7 @@ import (
 	"io/fs"
 )
 
-// key is a hash over texts and over every file of a tree: names, executable
-// bits and contents, none of which can be mistaken for another.
+// key hashes texts and every file of a tree: names, executable bits and contents, encoded unambiguously.
 func key(tree fs.FS, texts ...string) (string, error) {
 	h := sha256.New()
 	for _, t := range texts {

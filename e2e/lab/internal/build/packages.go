@@ -15,7 +15,7 @@ var runtimePackages = []string{"iproute2", "nftables", "util-linux", "kmod", "li
 // mysqlPackages are needed to make the MySQL root filesystem.
 var mysqlPackages = []string{"mmdebstrap", "debian-archive-keyring"}
 
-// install installs those of the Debian packages that are missing, and says which.
+// install installs the missing Debian packages, and reports which.
 func install(ctx context.Context, say func(string, ...any), names ...string) error {
 	lack, err := missing(ctx, names)
 	if err != nil || len(lack) == 0 {
@@ -25,8 +25,8 @@ func install(ctx context.Context, say func(string, ...any), names ...string) err
 	return installNow(ctx, say, lack)
 }
 
-// installNow installs packages. Where it fails there may be no lists of what the mirror has, or lists of what it had once:
-// they are fetched, and it is tried again.
+// installNow installs packages. A failure may mean that the package lists are missing or stale, so it updates them and
+// retries.
 func installNow(ctx context.Context, say func(string, ...any), names []string) error {
 	args := append([]string{"install", "-y", "--no-install-recommends"}, names...)
 	if apt(ctx, args...) == nil {

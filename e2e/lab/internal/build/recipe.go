@@ -19,7 +19,7 @@ type program struct {
 	// names are those by which a multi-call program is run; empty means out.
 	names   []string
 	ldflags string
-	minutes int // that two cores take from nothing, if it is long
+	minutes int // approximate cold build time on two cores, if it is long
 }
 
 // Versions stamped into the programs. They follow the requirements in the
@@ -72,7 +72,7 @@ func (p part) files() map[string]string {
 	return files
 }
 
-// what names the program of a part for who waits for it.
+// what describes the program in progress messages.
 func (p program) what(part string) string {
 	if p.minutes == 0 {
 		return part + ": " + p.out
@@ -85,11 +85,11 @@ func (p program) args(dir string) []string {
 	return []string{"build", "-o", dir + "/" + p.out, "-ldflags", p.ldflags, p.pkg}
 }
 
-// goEnv decides what go builds. It matches the Makefile, so that both use the same entries of Go's build cache. Two
-// compilers at once are what a small machine bears.
+// goEnv is the build environment. It matches the Makefile, so that both use the same entries of Go's build cache. A
+// small machine handles two compilers at once.
 var goEnv = []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath -p=2 -buildvcs=false", "GOWORK=off"}
 
-// text is the recipe as a key sees it.
+// text returns the recipe for the cache key.
 func (p part) text() string {
 	lines := append([]string{p.name}, goEnv...)
 	for _, g := range p.programs {

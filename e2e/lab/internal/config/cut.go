@@ -5,22 +5,22 @@ import (
 	"strings"
 )
 
-// Side is what a node may be cut off from while its cable stays plugged in.
+// Side is what a node can be partitioned from while its link stays up.
 type Side string
 
-// Sides. FromAPI is the apiserver alone, as the node and its pods ask it; what the apiserver asks of the node (logs,
-// exec, webhooks) still arrives. FromPeers is all other nodes and their pods; the control plane stays in reach.
+// The sides. FromAPI blocks only the requests of the node and its Pods to the API server; the API server's requests to
+// the node (logs, exec, webhooks) still arrive. FromPeers blocks all other nodes and their Pods; the control plane
+// stays reachable.
 const (
 	FromAPI   Side = "api"
 	FromPeers Side = "peers"
 )
 
-// CutTable is the nftables table of a node that holds its cuts.
+// CutTable is the nftables table that holds a node's partition rules.
 const CutTable = "inet lab_cut"
 
-// CutRules are nftables commands that drop, in a node, what comes from a side and what goes there. They see
-// packets as they are on the cable, before and after any address translation, so connections that are open
-// stand still like new ones.
+// CutRules returns the nftables commands that drop a node's traffic to and from a side. They match packets as they are
+// on the link, outside any address translation, so established connections stall like new ones.
 func CutRules(from Side) (string, error) {
 	var in, out string
 	switch from {
@@ -43,5 +43,5 @@ func CutRules(from Side) (string, error) {
 	}, "; "), nil
 }
 
-// HealRules undo all cuts of a node, also when there are none.
+// HealRules returns the commands that remove all partitions of a node. They also succeed if there are none.
 func HealRules() string { return "add table " + CutTable + "; delete table " + CutTable }

@@ -1,7 +1,5 @@
-// Package config says where everything in the lab is: the names and addresses
-// of nodes, pods and services, and the configuration files of the programs
-// that run on a node.
+// Package config defines the lab's layout: the names and addresses of nodes, Pods and Services, and the configuration
+// files of the programs that run on a node.
 //
-// It is pure: it reads only the files embedded in it. It may import the
-// standard library alone.
+// It is pure: it reads only its embedded files. It may import only the standard library.
 package config

@@ -12,22 +12,20 @@ import (
 //go:embed files
 var templates embed.FS
 
-// Places are the directories that configuration files speak of. All are
-// absolute.
+// Places holds the values that the configuration files refer to. All directories are absolute.
 type Places struct {
 	// State is the lab's state directory.
 	State string
 	// Bin holds the programs.
 	Bin string
-	// RestartDelay is the longest that a kubelet waits before it starts a container that keeps ending. Zero
-	// is Kubernetes' own 5 minutes.
+	// RestartDelay is the kubelet's longest restart backoff for a crashing container. Zero means the Kubernetes default
+	// of 5 minutes.
 	RestartDelay time.Duration
-	// ProxySync is the least time between two changes that a kube-proxy makes to its node. Zero is Kubernetes' own
-	// second.
+	// ProxySync is kube-proxy's minimum sync period. Zero means the Kubernetes default of one second.
 	ProxySync time.Duration
 }
 
-// What Kubernetes does by itself.
+// The Kubernetes defaults.
 const (
 	kubernetesRestartDelay = 5 * time.Minute
 	kubernetesProxySync    = time.Second

@@ -56,15 +56,14 @@ func (n Node) IP() string { return fmt.Sprintf("%s.%d", hostNet, 10+int(n)) }
 // PodCIDR is the range of the node's pods.
 func (n Node) PodCIDR() string { return fmt.Sprintf("10.244.%d.0/24", int(n)) }
 
-// Veth is the root's end of the node's network cable.
+// Veth is the root's end of the node's veth pair.
 func (n Node) Veth() string { return "v" + n.Name() }
 
 // Cgroup is the parent of the node's pods in each cgroup hierarchy.
 func (n Node) Cgroup() string { return Cgroup + "/" + n.Name() }
 
-// LookupNames are the rooted DNS names to ask for, in order, when somebody
-// outside the cluster names a Service or a pod: "db.default", "db.default.svc"
-// and the full name all mean the same.
+// LookupNames returns the rooted DNS names to try, in order, for a Service or Pod that is named from outside the
+// cluster. "db.default", "db.default.svc" and the full name are equivalent.
 func LookupNames(host string) []string {
 	host = strings.TrimSuffix(host, ".")
 	switch {

@@ -17,7 +17,7 @@ import (
 
 const cgroupMount = "/sys/fs/cgroup"
 
-// unified says whether the machine has the one tree of cgroup v2 only.
+// unified reports whether the machine has only the cgroup v2 hierarchy.
 func unified() bool {
 	_, err := os.Stat(cgroupMount + "/cgroup.controllers")
 	return err == nil
@@ -130,8 +130,7 @@ func collect(dir string, seen map[int]bool) {
 	}
 }
 
-// KillAll ends whatever still runs in the lab's cgroup, for limit at most. Only
-// the lab puts processes there.
+// KillAll kills everything in the lab's cgroup, waiting at most limit. Only the lab puts processes there.
 func KillAll(limit time.Duration) error {
 	for deadline := time.Now().Add(limit); ; time.Sleep(50 * time.Millisecond) {
 		pids := Processes()

@@ -9,9 +9,8 @@ import (
 	"syscall"
 )
 
-// UnmountBelow unmounts everything that is mounted at or below dir in this
-// mount namespace. The lab's own mounts end with its processes; this is for
-// what somebody else left, because down removes the directory.
+// UnmountBelow unmounts everything at or below dir in this mount namespace. The lab's own mounts disappear with its
+// processes. This handles any other mount there, because down removes the directory.
 func UnmountBelow(dir string) error {
 	b, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {

@@ -55,8 +55,8 @@ func RestoreSysctls(file string) (changed []string, err error) {
 
 type setting struct{ key, value string }
 
-// parseSysctls reads the lines "KEY VALUE". Keys that the lab does not save are
-// dropped: the file is no way to write any setting.
+// parseSysctls parses lines of "KEY VALUE". It drops keys that the lab does not save, so that the file cannot set
+// arbitrary sysctls.
 func parseSysctls(text string) []setting {
 	var out []setting
 	for line := range strings.Lines(text) {

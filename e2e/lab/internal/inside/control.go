@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/pipe"
 )
 
-// Status is what the control socket says at /status.
+// Status is the control socket's response at /status.
 type Status struct {
 	Nodes []NodeStatus
 	Units []UnitStatus
@@ -29,7 +29,7 @@ type Status struct {
 type NodeStatus struct {
 	Name string
 	PID  int
-	// Cut tells that the cable is unplugged, CutFrom what else the node cannot reach.
+	// Cut is true if the node's link is down. CutFrom lists its partial partitions.
 	Cut     bool
 	CutFrom []config.Side `json:",omitempty"`
 }
@@ -81,7 +81,7 @@ func (c *root) onNode(act func(*machine) error) http.HandlerFunc {
 	}
 }
 
-// kill ends a node as a power cut would, and returns when it is gone.
+// kill kills a node as a power failure would, and waits until it is gone.
 func (c *root) kill(m *machine) error {
 	c.mu.Lock()
 	pid := m.pid
@@ -116,8 +116,8 @@ func (c *root) status(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// dial joins the caller with a TCP address inside the lab. After the answer's
-// header the connection carries that traffic alone.
+// dial proxies the caller's connection to a TCP address inside the lab. After the response header, the connection
+// carries only that traffic.
 func (c *root) dial(w http.ResponseWriter, q *http.Request) {
 	ctx, cancel := context.WithTimeout(q.Context(), dialTimeout)
 	defer cancel()
@@ -139,11 +139,12 @@ func (c *root) dial(w http.ResponseWriter, q *http.Request) {
 	pipe.Join(in.(*net.TCPConn), out.(*net.UnixConn), buf.Reader)
 }
 
-// A thread that has entered another network ends with its goroutine, but for the main thread, which cannot: so that is never given away.
+// A thread that has entered another network namespace must exit with its goroutine. The main thread cannot exit, so
+// keep it from running other goroutines.
 func init() { runtime.LockOSThread() } //nolint:gochecknoinits // later it may be too late
 
-// dialFrom opens a connection from a node, which reaches the Pods that run there also while its cable is unplugged. Without a node it is
-// opened beside them all.
+// dialFrom opens a connection from a node, which reaches its own Pods even while it is partitioned. Without a node, the
+// connection starts in the root's namespace.
 func (c *root) dialFrom(ctx context.Context, node, target string) (net.Conn, error) {
 	if node == "" {
 		return dialName(ctx, target)
@@ -165,7 +166,7 @@ func (c *root) dialFrom(ctx context.Context, node, target string) (net.Conn, err
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // and never unlocked: the thread ends with this, and its network
+		runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 		if err = enterNetwork(pid); err == nil {
 			conn, err = dialName(ctx, target)
 		}
@@ -174,7 +175,8 @@ func (c *root) dialFrom(ctx context.Context, node, target string) (net.Conn, err
 	return conn, err
 }
 
-// enterNetwork brings this thread into the network of a process. A socket belongs to that of the thread which makes it.
+// enterNetwork moves this thread into a process's network namespace. A socket belongs to the namespace of the thread
+// that creates it.
 func enterNetwork(pid int) error {
 	f, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {
@@ -216,7 +218,7 @@ func dialName(ctx context.Context, target string) (net.Conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-// lookup asks the cluster's DNS. The machine's resolver is never asked.
+// lookup queries the cluster's DNS, never the machine's resolver.
 func lookup(ctx context.Context, host string) ([]string, error) {
 	r := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		var d net.Dialer

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/config"
 )
 
-// cut unplugs a node, or drops what it exchanges with one side.
+// cut takes a node's link down, or drops its traffic with one side.
 func (c *root) cut(m *machine, from config.Side) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,7 +33,7 @@ func (c *root) cut(m *machine, from config.Side) error {
 	return nil
 }
 
-// heal undoes every cut of a node.
+// heal removes every partition of a node.
 func (c *root) heal(m *machine) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -55,9 +55,9 @@ func nodeMounts(dir string) error {
 	return errors.Join(os.MkdirAll("/var/log/containers", 0o755), os.MkdirAll("/run/netns", 0o755))
 }
 
-// mountVolumes puts the file system of limited size, if there is one, where the volumes will be. It is gone with
-// the node's mount namespace; the file stays. Nothing waits until this machine's disk has what is written: a node's
-// death leaves the kernel alive, and through a loop device each such wait takes seven times as long.
+// mountVolumes mounts the size-limited file system for the volumes, if there is one. The mount disappears with the
+// node's mount namespace; the file stays. Syncs do not wait for this machine's disk: the kernel survives a node's
+// death, and each sync takes seven times as long through a loop device.
 func mountVolumes(dir string) error {
 	image, at := filepath.Join(dir, VolumesImage), filepath.Join(dir, "local-path")
 	if _, err := os.Stat(image); errors.Is(err, os.ErrNotExist) {

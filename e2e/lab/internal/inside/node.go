@@ -16,8 +16,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/state"
 )
 
-// ImagesDone is the file in a node's directory that says that the node has
-// imported all images. It holds nothing.
+// ImagesDone is an empty file in a node's directory that marks that the node has imported all images.
 const ImagesDone = "images.done"
 
 // lateImages is the prefix of the archives that a node does not need to
@@ -63,8 +62,7 @@ func (w *worker) path(names ...string) string {
 
 func (w *worker) bin(name string) string { return filepath.Join(w.dir.BinLink(), name) }
 
-// network waits for the cable, which the root plugs in, and makes the routes to
-// the pods of all other nodes that there may be.
+// network waits for the root to connect the node's link, and adds routes to the Pods of all other possible nodes.
 func (w *worker) network() error {
 	if err := runAll(w.reaper, "ip link set lo up"); err != nil {
 		return err
@@ -109,7 +107,7 @@ func (w *worker) run() error {
 	}
 	w.start("kubelet", w.bin("kubelet"), "--config="+w.path("kubelet.yaml"), "--kubeconfig="+w.path("kubelet.kubeconfig"),
 		"--hostname-override="+w.node.Name(), "--node-ip="+w.node.IP(), "--root-dir=/var/lib/kubelet", "--v=2",
-		// How much memory Pods take decides nothing here.
+		// Nothing here depends on the Pods' memory usage.
 		"--housekeeping-interval=10m", "--global-housekeeping-interval=10m")
 	w.start("kube-proxy", w.bin("kube-proxy"), "--config="+w.path("proxy.yaml"))
 	if err := w.importAll(late); err != nil {
@@ -125,9 +123,8 @@ func (w *worker) start(name string, argv ...string) {
 	w.reaper.Supervise(&proc.Unit{Name: name, Argv: argv, LogFile: w.path("log", name+".log")})
 }
 
-// archives lists the images to import before the kubelet starts and after. A
-// node that has had them all before its crash has only those to import that
-// were loaded since.
+// archives lists the images to import before and after the kubelet starts. A node that had imported all of them before
+// a crash imports only those loaded since.
 func (w *worker) archives() (early, late []string, err error) {
 	loaded, err1 := filepath.Glob(filepath.Join(w.dir.Loaded(), "*.tar"))
 	all, err2 := filepath.Glob(filepath.Join(w.dir.ImagesLink(), "*.tar"))

@@ -40,7 +40,7 @@ type machine struct {
 	node config.Node
 	pid  int // in the root's PID namespace; 0 when it does not run
 	cut  bool
-	// cutFrom is what its packet filter keeps it from.
+	// cutFrom lists the sides that its packet filter blocks.
 	cutFrom []config.Side
 }
 
@@ -70,7 +70,7 @@ func Root(dir state.Dir, nodes int) error {
 	select {}
 }
 
-// settle makes the namespaces a place to live in: mounts, cgroups, the bridge.
+// settle sets up the namespaces: mounts, cgroups and the bridge.
 func (c *root) settle() error {
 	if err := freshMounts(); err != nil {
 		return err
@@ -86,7 +86,7 @@ func (c *root) settle() error {
 	if err := runAll(c.reaper,
 		"ip link set lo up", "ip link add br0 type bridge",
 		"ip addr add "+config.ControlPlaneIP+"/24 dev br0", "ip link set br0 up",
-		// Service addresses need some route, or a connection fails before the kube-proxy's rules can turn it.
+		// Service addresses need some route, or a connection fails before kube-proxy's rules can rewrite it.
 		"ip route add "+config.ServiceCIDR+" dev br0"); err != nil {
 		return fmt.Errorf("make the bridge: %w", err)
 	}
@@ -111,7 +111,7 @@ func (c *root) controlPlane() error {
 	}
 	c.start("kube-controller-manager", controllerFlags(c.dir)...)
 	c.start("kube-scheduler", schedulerFlags(c.dir)...)
-	c.start("kube-proxy", "--config="+c.dir.Path("n1", "proxy.yaml")) // the root stands where n1 stands
+	c.start("kube-proxy", "--config="+c.dir.Path("n1", "proxy.yaml")) // the root uses n1's node name
 	return nil
 }
 
@@ -124,14 +124,14 @@ func (c *root) start(name string, flags ...string) {
 	c.reaper.Supervise(u)
 }
 
-// machines are the nodes that there are by now.
+// machines returns the current nodes.
 func (c *root) machines() []*machine {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.nodes)
 }
 
-// addNode gives the lab one node more. Everything that it reads was written when the lab was made.
+// addNode adds a node. All its files were written when the lab was created.
 func (c *root) addNode() error {
 	c.mu.Lock()
 	if len(c.nodes) == config.MaxNodes {
@@ -144,14 +144,14 @@ func (c *root) addNode() error {
 	return c.startNode(m)
 }
 
-// startNode starts a node and plugs its cable in.
+// startNode starts a node and connects it to the bridge.
 func (c *root) startNode(m *machine) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if m.pid != 0 {
 		return fmt.Errorf("%s is running", m.node.Name())
 	}
-	// A crashed node leaves its pods' cgroups; the next kubelet would stand 12 s in their recovery.
+	// A crashed node leaves its Pods' cgroups, and the next kubelet would spend 12 s recovering them.
 	if err := host.RemoveCgroup(m.node.Cgroup(), 5*time.Second); err != nil {
 		return err
 	}
@@ -179,9 +179,8 @@ func (c *root) startNode(m *machine) error {
 	return c.plug(m)
 }
 
-// plug makes the node's cable and the route to its pods. Both went with an
-// earlier life of the node, unless a connection that was opened from there
-// still holds its network.
+// plug creates the node's veth pair and the route to its Pods. Those of the node's previous run are gone, unless a
+// connection that was opened from there still holds its network namespace.
 func (c *root) plug(m *machine) error {
 	v := m.node.Veth()
 	if _, err := net.InterfaceByName(v); err == nil {

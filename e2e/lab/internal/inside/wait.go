@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/lab/internal/proc"
 )
 
-// pollEvery is how often waitFor asks.
+// pollEvery is waitFor's polling interval.
 const pollEvery = 50 * time.Millisecond
 
 // waitFor returns when ok does, or an error after limit.
@@ -29,8 +29,8 @@ func waitFor(what string, limit time.Duration, ok func() bool) error {
 	return nil
 }
 
-// healthy says whether a URL inside the lab answers 200. It proves that a
-// server is up, not who it is, so certificates are not checked.
+// healthy reports whether a URL inside the lab returns 200. It checks only that a server is up, so it does not verify
+// certificates.
 func healthy(url string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -8,20 +8,19 @@ import (
 	"net"
 )
 
-// Conn is a connection whose one direction can end before the other.
+// Conn is a connection that supports half-close.
 type Conn interface {
 	net.Conn
 	CloseWrite() error
 }
 
-// Join copies both ways until both directions have ended, each on its own: a
-// client that has said all it wants may still be listening. What comes from b
-// is read from fromB, which may hold what was read ahead.
+// Join copies in both directions until each has ended, because a client that has finished sending may still be reading.
+// It reads b through fromB, which may hold buffered data.
 func Join(a, b Conn, fromB io.Reader) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_, _ = io.Copy(a, fromB) // an end, of whatever kind, is passed on
+		_, _ = io.Copy(a, fromB) // propagate EOF and errors alike as a half-close
 		_ = a.CloseWrite()
 	}()
 	_, _ = io.Copy(b, a)

@@ -35,7 +35,7 @@ func TestOneDirectionMayEndBeforeTheOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	client.CloseWrite()
-	got, err := io.ReadAll(server) // sees the end, so it was passed on
+	got, err := io.ReadAll(server) // gets EOF, so the half-close was propagated
 	if err != nil || string(got) != "question" {
 		t.Fatalf("server read %q, %v", got, err)
 	}

@@ -1,8 +1,7 @@
-// Package pki makes the keys and certificates of a lab, and the kubeconfigs
-// that carry them. Each lab has an authority of its own that lives as long as
-// the lab does.
+// Package pki creates a lab's keys and certificates, and the kubeconfigs that hold them. Each lab has its own CA, which
+// lasts as long as the lab.
 //
-// It may import the standard library alone.
+// It may import only the standard library.
 package pki
 
 import (
@@ -19,8 +18,7 @@ import (
 	"time"
 )
 
-// lifetime is that of every certificate; the start lies back an hour for
-// clocks that differ.
+// lifetime applies to every certificate. Validity starts an hour early to allow for clock skew.
 const (
 	lifetime = 365 * 24 * time.Hour
 	backdate = time.Hour
@@ -29,23 +27,23 @@ const (
 // Pair is a certificate and its key, both in PEM.
 type Pair struct{ Cert, Key []byte }
 
-// Request says whom a certificate is for. SANs are addresses or DNS names.
+// Request describes a certificate's subject. SANs are addresses or DNS names.
 type Request struct {
 	CommonName string
 	Groups     []string
 	SANs       []string
 }
 
-// Authority signs certificates.
+// Authority is a CA.
 type Authority struct {
-	// Cert is the authority's own certificate in PEM; Key its key.
+	// Pair is the CA's own certificate and key.
 	Pair
 	now  time.Time
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-// NewAuthority makes an authority whose certificates are valid at now.
+// NewAuthority creates a CA whose certificates are valid at now.
 func NewAuthority(now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -70,7 +68,7 @@ func NewAuthority(now time.Time) (*Authority, error) {
 	return a, nil
 }
 
-// Issue makes a certificate that is good both for a client and for a server.
+// Issue issues a certificate for both client and server authentication.
 func (a *Authority) Issue(r Request) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -143,8 +141,7 @@ func SigningKey() (Pair, error) {
 	return Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: pub}), Key: k}, nil
 }
 
-// Kubeconfig is a kubeconfig for server, an address with its port, that trusts
-// the authority and carries the client's certificate.
+// Kubeconfig returns a kubeconfig for server, a host and port, that trusts the CA and holds the client's certificate.
 func (a *Authority) Kubeconfig(server string, client Pair) []byte {
 	b64 := base64.StdEncoding.EncodeToString
 	return fmt.Appendf(nil, `apiVersion: v1

@@ -1,9 +1,8 @@
 // Package proc starts, supervises and identifies processes.
 //
-// Reaper is for a process that is PID 1 of a PID namespace: it owns every
-// wait, so nothing else in such a process may wait for a child; os/exec would
-// race with it. Identity is for everybody: no process is ever signalled by a
-// number alone, since numbers are used again.
+// Reaper is for PID 1 of a PID namespace. It does all waiting for children, so nothing else in that process may wait
+// for one; os/exec would race with it. Identity is for any process: no process is signaled by its PID alone, because
+// PIDs are reused.
 //
-// It may import the standard library alone.
+// It may import only the standard library.
 package proc

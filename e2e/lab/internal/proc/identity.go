@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Identity tells one process from any later one with the same number: the pid
-// with the time it started, in clock ticks since boot.
+// Identity distinguishes a process from any later one with the same PID. It is the PID and the start time, in clock
+// ticks since boot.
 type Identity struct {
 	PID   int
 	Start string
@@ -58,7 +58,7 @@ func ParseIdentity(s string) (Identity, error) {
 
 func (i Identity) String() string { return fmt.Sprintf("%d %s\n", i.PID, i.Start) }
 
-// Alive says whether this very process still runs. A zombie does not.
+// Alive reports whether this same process still runs. A zombie does not.
 func (i Identity) Alive() bool {
 	if i.PID <= 1 {
 		return false
@@ -71,8 +71,8 @@ func (i Identity) Alive() bool {
 	return err == nil && st != 'Z' && st != 'X' && start == i.Start
 }
 
-// End kills this very process and waits until it is gone, for limit at most.
-// It does nothing when the process has ended or its number has a new owner.
+// End kills the process and waits at most limit for it to exit. It does nothing if the process has exited or its PID
+// was reused.
 func (i Identity) End(limit time.Duration) error {
 	if !i.Alive() {
 		return nil

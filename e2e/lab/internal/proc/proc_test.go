@@ -65,7 +65,7 @@ func TestAnotherProcessWithTheSameNumberIsLeftAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id.Start += "0" // a process of this number that started at another time
+	id.Start += "0" // same PID, different start time
 	if id.Alive() {
 		t.Error("taken for the same process")
 	}

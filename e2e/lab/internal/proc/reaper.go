@@ -29,8 +29,7 @@ func NewReaper() *Reaper {
 	return r
 }
 
-// reap collects whatever has ended. Signals are merged, so one of them may
-// stand for several children.
+// reap reaps all children that have exited. Signals coalesce, so one may stand for several children.
 func (r *Reaper) reap() {
 	for {
 		var ws syscall.WaitStatus
@@ -60,7 +59,7 @@ func (r *Reaper) Start(out *os.File, argv []string, attr *syscall.SysProcAttr) (
 	}
 	defer null.Close()
 	c := make(chan syscall.WaitStatus, 1)
-	// The lock is held over the fork: the child may end before its number is known here.
+	// Hold the lock across the fork: the child may exit before its PID is recorded.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	pid, err := syscall.ForkExec(path, argv, &syscall.ProcAttr{
@@ -85,7 +84,7 @@ func (r *Reaper) Run(argv ...string) error {
 	return nil
 }
 
-// Describe says in words how a process ended.
+// Describe describes how a process exited.
 func Describe(ws syscall.WaitStatus) string {
 	if ws.Signaled() {
 		return "ended by signal " + ws.Signal().String()

@@ -31,8 +31,7 @@ func (u *Unit) Status() (pid, starts int) {
 	return u.pid, u.starts
 }
 
-// Supervise starts the unit and starts it again a second after each end, until
-// this process ends.
+// Supervise starts the unit and restarts it a second after each exit, until this process exits.
 func (r *Reaper) Supervise(u *Unit) {
 	go func() {
 		for {
