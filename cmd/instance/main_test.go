@@ -42,7 +42,7 @@ func TestTheEnvironmentOfThePodIsTheConfiguration(t *testing.T) {
 	delete(pod, "CNMSQL_MEMORY_LIMIT")
 	pod["CNMSQL_LOG_LEVEL"] = "loud"
 	if c, level, err := environment(func(k string) string { return pod[k] }); err != nil || c.MemoryLimit != 0 || level != zapcore.InfoLevel {
-		t.Errorf("without a limit, with a level that nobody knows: %d, %s, %v", c.MemoryLimit, level, err)
+		t.Errorf("without a limit, with an unknown level: %d, %s, %v", c.MemoryLimit, level, err)
 	}
 }
 

@@ -41,7 +41,7 @@ func (e *Environment) Endpoints(ctx context.Context, service client.ObjectKey) (
 	list := &discoveryv1.EndpointSliceList{}
 	err := e.Client.List(ctx, list, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
 	if err != nil {
-		return nil, fmt.Errorf("listing where Service %s leads: %w", service, err)
+		return nil, fmt.Errorf("listing the endpoints of Service %s: %w", service, err)
 	}
 	var names []string
 	for _, s := range list.Items {
@@ -92,7 +92,7 @@ func (e *Environment) AwaitReady(ctx context.Context, key client.ObjectKey, limi
 // AwaitPrimary waits until an instance other than old is the primary and its Pod has the primary's label.
 func (e *Environment) AwaitPrimary(ctx context.Context, key client.ObjectKey, old string, limit time.Duration) (string, error) {
 	name := ""
-	err := Await(ctx, "another primary than "+old, limit, func(ctx context.Context) (bool, string, error) {
+	err := Await(ctx, "a primary other than "+old, limit, func(ctx context.Context) (bool, string, error) {
 		c, err := e.Cluster(ctx, key)
 		if err != nil {
 			return false, "", err

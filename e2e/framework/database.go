@@ -85,7 +85,7 @@ func (a *authorities) refresh(ctx context.Context) error {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return errors.New("no authority is trusted yet")
+		return errors.New("no CA is trusted yet")
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -140,7 +140,7 @@ func (e *Environment) OperatorReadyFor(ctx context.Context, operator, clusters s
 		return err
 	}
 	// A Pod's readiness takes a moment to reach the nodes.
-	return Await(ctx, "the operator to be asked about Clusters", 30*time.Second, func(ctx context.Context) (bool, string, error) {
+	return Await(ctx, "the operator's webhook to admit Clusters", 30*time.Second, func(ctx context.Context) (bool, string, error) {
 		err := e.Client.Create(ctx, SmallCluster(client.ObjectKey{Namespace: clusters, Name: "asked-about"}, 1), client.DryRunAll)
 		if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
 			return false, err.Error(), nil
@@ -157,7 +157,7 @@ func (e *Environment) ScaleOperator(ctx context.Context, replicas int) error {
 	if replicas > 0 {
 		return e.OperatorReady(ctx)
 	}
-	return Await(ctx, "the operator to end", time.Minute, func(ctx context.Context) (bool, string, error) {
+	return Await(ctx, "the operator to stop", time.Minute, func(ctx context.Context) (bool, string, error) {
 		pods := &corev1.PodList{}
 		err := e.Client.List(ctx, pods, client.InNamespace(OperatorNamespace), client.MatchingLabels{"app.kubernetes.io/component": "operator"})
 		return len(pods.Items) == 0, fmt.Sprintf("%d Pods", len(pods.Items)), err

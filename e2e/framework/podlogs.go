@@ -58,7 +58,7 @@ func link(file, to string) error {
 		return nil
 	}
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return fmt.Errorf("making the folder for a log: %w", err)
+		return fmt.Errorf("creating the folder for a log: %w", err)
 	}
 	err := os.Link(file, to)
 	if err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) { // the Pod is gone already

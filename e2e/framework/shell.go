@@ -144,7 +144,7 @@ func (s *screen) await(ctx context.Context, words string) error {
 		}
 		s.mu.Unlock()
 		if ended {
-			return fmt.Errorf("ended without asking %q; it wrote:\n%s", words, s.text())
+			return fmt.Errorf("exited without asking %q; it wrote:\n%s", words, s.text())
 		}
 		select {
 		case <-s.more:

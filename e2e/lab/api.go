@@ -25,7 +25,7 @@ func (l lab) api() (*api, error) {
 	}
 	ca, err := os.ReadFile(l.dir.PKI("ca.crt"))
 	if err != nil {
-		return nil, fmt.Errorf("load the lab's authority: %w", err)
+		return nil, fmt.Errorf("load the lab's CA: %w", err)
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
@@ -43,17 +43,17 @@ func (a *api) call(ctx context.Context, path, body string, out any) error {
 	}
 	q, err := http.NewRequestWithContext(ctx, method, "https://"+config.APIServer+path, strings.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("ask the apiserver: %w", err)
+		return fmt.Errorf("call the API server: %w", err)
 	}
 	q.Header.Set("Content-Type", "application/json")
 	r, err := a.client.Do(q)
 	if err != nil {
-		return fmt.Errorf("ask the apiserver: %w", err)
+		return fmt.Errorf("call the API server: %w", err)
 	}
 	defer r.Body.Close()
 	b, err := io.ReadAll(r.Body)
 	if err != nil {
-		return fmt.Errorf("ask the apiserver: %w", err)
+		return fmt.Errorf("call the API server: %w", err)
 	}
 	if r.StatusCode >= http.StatusBadRequest {
 		return fmt.Errorf("%s: %s: %s", path, r.Status, message(b))
@@ -62,7 +62,7 @@ func (a *api) call(ctx context.Context, path, body string, out any) error {
 		return nil
 	}
 	if err := json.Unmarshal(b, out); err != nil {
-		return fmt.Errorf("read the apiserver's answer: %w", err)
+		return fmt.Errorf("read the API server's response: %w", err)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (a *api) certManagerServes(ctx context.Context) error {
 		}
 		for _, w := range c.Webhooks {
 			if w.ClientConfig.CABundle == "" {
-				return fmt.Errorf("the %s webhook has no authority yet", kind)
+				return fmt.Errorf("the %s webhook has no CA bundle yet", kind)
 			}
 		}
 	}

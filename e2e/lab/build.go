@@ -30,7 +30,7 @@ func (l lab) buildOptions(say func(string, ...any)) build.Options {
 
 func buildCommand(ctx context.Context, l lab, args []string) error {
 	fs := flags("build")
-	refresh := fs.Bool("refresh-mysql", false, "take a newer MySQL if Debian has one")
+	refresh := fs.Bool("refresh-mysql", false, "use a newer MySQL if Debian has one")
 	prune := fs.Bool("prune", false, "then remove from the cache what this checkout does not use")
 	fetch := fs.Bool("download-only", false, "download packages and Go modules, and compile nothing")
 	if err := fs.Parse(args); err != nil {

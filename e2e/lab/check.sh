@@ -123,7 +123,7 @@ nodes() {
   ok "its pod is out of the endpoints" within 30 is 2 ready_endpoints db
   ok "its container runs on" has 'testapp.serve' ./lab exec "$n" ps -ef
   ok "its pod is marked for deletion" within 60 has T field pod/db-1 '{.metadata.deletionTimestamp}'
-  ok "status says so" has 'cut off' ./lab status
+  ok "status says so" has partitioned ./lab status
   ok "heal $n" ./lab heal "$n"
   ok "$n is Ready" within 60 is True condition "node/$n" Ready
   ok "its pod is made anew and Ready" within 90 is 3 ready_endpoints db

@@ -50,16 +50,16 @@ func (l lab) control(ctx context.Context, method, path string) ([]byte, error) {
 	}}
 	q, err := http.NewRequestWithContext(ctx, method, "http://lab"+path, nil)
 	if err != nil {
-		return nil, fmt.Errorf("ask the lab: %w", err)
+		return nil, fmt.Errorf("call the lab: %w", err)
 	}
 	r, err := c.Do(q)
 	if err != nil {
-		return nil, fmt.Errorf("ask the lab: %w", err)
+		return nil, fmt.Errorf("call the lab: %w", err)
 	}
 	defer r.Body.Close()
 	b, err := io.ReadAll(r.Body)
 	if err != nil {
-		return nil, fmt.Errorf("ask the lab: %w", err)
+		return nil, fmt.Errorf("call the lab: %w", err)
 	}
 	if r.StatusCode != http.StatusOK {
 		return nil, errors.New(strings.TrimSpace(string(b)))
@@ -89,7 +89,7 @@ func nodeCommand(verb string) func(context.Context, lab, []string) error {
 // cut is nodeCommand with the side to partition the node from.
 func cut(ctx context.Context, l lab, args []string) error {
 	fs := flags("cut")
-	from := fs.String("from", "", "api or peers; without it, everything")
+	from := fs.String("from", "", "api or peers; the default is everything")
 	if err := fs.Parse(args[1:]); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func status(ctx context.Context, l lab, _ []string) error {
 	if id, err := proc.ReadIdentity(l.dir.ForwarderID()); err == nil && id.Alive() {
 		fmt.Printf("forwarder  pid %d, kubeconfig %s\n", id.PID, l.dir.Kubeconfig())
 	} else {
-		fmt.Println("forwarder  DOWN: the kubeconfig does not work; lab down and lab up mend it")
+		fmt.Println("forwarder  DOWN: the kubeconfig does not work; run lab down and lab up")
 	}
 	for _, n := range s.Nodes {
 		fmt.Printf("%-10s %s\n", n.Name, describeNode(n))
@@ -136,9 +136,9 @@ func describeNode(n inside.NodeStatus) string {
 	case n.PID == 0:
 		return "not running; lab start " + n.Name + " starts it"
 	case n.Cut:
-		return "running, cut off; lab heal " + n.Name + " plugs it in"
+		return "running, partitioned; lab heal " + n.Name + " reconnects it"
 	case len(n.CutFrom) > 0:
-		return fmt.Sprintf("running, cut off from %v; lab heal %s undoes that", n.CutFrom, n.Name)
+		return fmt.Sprintf("running, partitioned from %v; lab heal %s reconnects it", n.CutFrom, n.Name)
 	}
 	return "running"
 }
@@ -167,7 +167,7 @@ func (l lab) enter(ctx context.Context, where string) ([]string, error) {
 			return append(into(root), into(n.PID)...), nil // the node's PID is in the root's namespace
 		}
 	}
-	return nil, fmt.Errorf("%q is no place in this lab: want cp or one of its %d nodes", where, len(s.Nodes))
+	return nil, fmt.Errorf("%q is not in this lab: use cp or one of its %d nodes", where, len(s.Nodes))
 }
 
 func execIn(ctx context.Context, l lab, args []string) error {

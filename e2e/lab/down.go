@@ -43,7 +43,7 @@ func (l lab) clean(say func(string, ...any)) error {
 	for _, p := range []struct{ name, file string }{{"forwarder", l.dir.ForwarderID()}, {"root", l.dir.RootID()}} {
 		id, err := proc.ReadIdentity(p.file)
 		if err != nil {
-			say("%s: %v; its processes are looked for in their cgroup", p.name, err)
+			say("%s: %v; searching the lab's cgroup for its processes", p.name, err)
 			continue
 		}
 		errs = append(errs, id.End(endLimit))
@@ -55,7 +55,7 @@ func (l lab) clean(say func(string, ...any)) error {
 	}
 	errs = append(errs, err, host.RemoveCgroup(config.Cgroup, 10*time.Second))
 	if err := errors.Join(append(errs, host.UnmountBelow(string(l.dir)))...); err != nil {
-		return fmt.Errorf("%w\nnot all of the lab could be ended, so %s stays", err, l.dir)
+		return fmt.Errorf("%w\nthe lab could not be stopped completely, so %s is kept", err, l.dir)
 	}
 	if err := os.RemoveAll(string(l.dir)); err != nil {
 		return fmt.Errorf("remove the state directory: %w", err)

@@ -117,10 +117,10 @@ func runForwarder(d state.Dir) error {
 	}
 	hold, err := net.Dial("unix", d.Socket()) //nolint:noctx // as long as the lab lives
 	if err != nil {
-		return fmt.Errorf("hold on to the lab: %w", err)
+		return fmt.Errorf("watch the lab: %w", err)
 	}
 	if _, err := io.WriteString(hold, "GET /hold HTTP/1.1\r\nHost: lab\r\n\r\n"); err != nil {
-		return fmt.Errorf("hold on to the lab: %w", err)
+		return fmt.Errorf("watch the lab: %w", err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {

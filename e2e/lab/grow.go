@@ -11,7 +11,7 @@ import (
 // grow adds the missing nodes to a running lab. They are configured like the existing ones.
 func (l lab) grow(ctx context.Context, o upOptions, say func(string, ...any)) error {
 	if o != (upOptions{nodes: o.nodes, certManager: true}) {
-		return errors.New("a lab is up already: it can be given more nodes, and nothing else; lab down ends it")
+		return errors.New("a lab is up already: only nodes can be added to it; lab down stops it")
 	}
 	if err := l.checkSettings(); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (l lab) grow(ctx context.Context, o upOptions, say func(string, ...any)) er
 	}
 	for range lack {
 		if _, err := l.control(ctx, http.MethodPost, "/add"); err != nil {
-			return fmt.Errorf("add a node: %w\nif another checkout started the lab: lab down ends it", err)
+			return fmt.Errorf("add a node: %w\nif another checkout started the lab: lab down stops it", err)
 		}
 	}
 	return w.all(ctx, l.nodeConditions(a, o.nodes))

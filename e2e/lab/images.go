@@ -116,7 +116,7 @@ func imageSpec(args []string) (out string, s image.Spec, err error) {
 		return "", s, fmt.Errorf("%w: lab image [flags] OUT.tar TAG ENTRYPOINT DEST=SRC [DEST=SRC...]", errUsage)
 	}
 	if !strings.Contains(a[1], ":") {
-		return "", s, fmt.Errorf("%w: %q has no tag behind a colon", errUsage, a[1])
+		return "", s, fmt.Errorf("%w: %q has no tag after a colon", errUsage, a[1])
 	}
 	s.Tags, s.Entrypoint = []string{a[1]}, strings.Fields(a[2])
 	for _, arg := range a[3:] {

@@ -80,7 +80,7 @@ func mayRun(name string, user int) error {
 	switch name {
 	case "build", "programs", "up", "down":
 		if user != 0 {
-			return fmt.Errorf("lab %s makes network namespaces, mounts and control groups and installs Debian packages: run it as root", name)
+			return fmt.Errorf("lab %s creates network namespaces, mounts and control groups and installs Debian packages: run it as root", name)
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func open() (lab, error) {
 	}
 	l := lab{dir: d, source: os.Getenv("LAB_SOURCE"), cache: os.Getenv("CNMSQL_CACHE")}
 	if l.source == "" || l.cache == "" {
-		return lab{}, errors.New("call the script e2e/lab/lab: it says where sources and cache are")
+		return lab{}, errors.New("use the script e2e/lab/lab, which sets the paths of the sources and the cache")
 	}
 	if l.settings, err = parseSettings(os.Getenv); err != nil {
 		return lab{}, err

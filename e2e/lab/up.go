@@ -45,10 +45,10 @@ func parseUp(args []string) (upOptions, error) {
 	fs := flags("up")
 	nodes := fs.Int("nodes", 1, fmt.Sprintf("number of nodes, 1 to %d", config.MaxNodes))
 	without := fs.Bool("without-cert-manager", false, "leave cert-manager out")
-	volumes := fs.Int64("volumes", 0, "`MiB` that the volumes of a node have room for together; 0 is as much as this machine has")
-	inMemory := fs.Bool("in-memory", false, "keep everything that the lab writes in memory: about 1 GiB for each node, and what the servers have in their volumes")
-	delay := fs.Duration("restart-delay", 0, "the longest `time` before a container that keeps ending is started again, from 1s to 300s; 0 is Kubernetes' own")
-	sync := fs.Duration("proxy-sync", 0, "the least `time` between two changes that a kube-proxy makes, up to 10s; 0 is Kubernetes' own second")
+	volumes := fs.Int64("volumes", 0, "total size of a node's volumes in `MiB`; 0 for no limit")
+	inMemory := fs.Bool("in-memory", false, "keep everything that the lab writes in memory: about 1 GiB per node, plus the data in the volumes")
+	delay := fs.Duration("restart-delay", 0, "the longest restart backoff `time` of a crashing container, from 1s to 300s; 0 for the Kubernetes default")
+	sync := fs.Duration("proxy-sync", 0, "the minimum `time` between two syncs of kube-proxy, up to 10s; 0 for the Kubernetes default of 1s")
 	bare := fs.Bool("without-addons", false, "leave out DNS, volumes and cert-manager")
 	built := fs.String("built", "", "build nothing: use bin and images in this `directory`")
 	if err := fs.Parse(args); err != nil {
@@ -195,7 +195,7 @@ func (l lab) limitVolumes(o upOptions) error {
 			return err
 		}
 		if out, err := exec.Command("mkfs.ext4", "-q", "-m", "0", image).CombinedOutput(); err != nil { //nolint:noctx // short
-			return fmt.Errorf("make a file system for the volumes of %s: %w: %s", n.Name(), err, out)
+			return fmt.Errorf("create a file system for the volumes of %s: %w: %s", n.Name(), err, out)
 		}
 	}
 	return nil

@@ -52,7 +52,7 @@ func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *ap
 		g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "200ms").Should(HaveLen(3))
 	})
 	if gap > 25*time.Second { // waiting for a replica that is still being cloned would take longer
-		t.Errorf("writes stood still for %s while replicas were made", gap)
+		t.Errorf("writes stalled for %s while replicas were created", gap)
 	}
 }
 
@@ -69,7 +69,7 @@ func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	}
 	names := []string{key.Name + "-1", key.Name + "-2", key.Name + "-3"}
 	if got := made(key.Name); !equal(got, names...) {
-		t.Errorf("the Pods %v were made, want each once", got)
+		t.Errorf("the Pods %v were created, want each once", got)
 	}
 	if got := claims(t, e, key); !equal(got, names...) {
 		t.Errorf("volume claims %v", got)

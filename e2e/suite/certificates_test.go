@@ -50,9 +50,9 @@ func renew(t *testing.T, e *framework.Environment, key client.ObjectKey, certifi
 	}
 	for _, name := range certificates {
 		g := NewWithT(t)
-		g.Eventually(func() string { return serial(t, e, key, name) }, readyWithin, "200ms").ShouldNot(Equal(before[name]), "cert-manager issues %s anew", name)
+		g.Eventually(func() string { return serial(t, e, key, name) }, readyWithin, "200ms").ShouldNot(Equal(before[name]), "cert-manager reissues %s", name)
 		// Until it finishes, cert-manager would recreate a deleted Secret with the same content.
-		g.Eventually(func() bool { return issuing(t, e, named(key, name)) }, readyWithin, "200ms").Should(BeFalse(), "cert-manager has done with %s", name)
+		g.Eventually(func() bool { return issuing(t, e, named(key, name)) }, readyWithin, "200ms").Should(BeFalse(), "cert-manager has finished with %s", name)
 	}
 }
 
@@ -144,15 +144,15 @@ func replaceAuthority(t *testing.T, e *framework.Environment, key client.ObjectK
 			return former, err
 		}
 		return serial(t, e, key, key.Name+"-ca"), nil
-	}, readyWithin, "200ms").ShouldNot(Equal(former), "cert-manager makes another key for the authority")
-	g.Eventually(trusts, "60s", "200ms").Should(BeNumerically(">", 1), "both authorities are trusted")
+	}, readyWithin, "200ms").ShouldNot(Equal(former), "cert-manager generates a new key for the CA")
+	g.Eventually(trusts, "60s", "200ms").Should(BeNumerically(">", 1), "both CAs are trusted")
 	for _, instance := range instances {
 		g.Eventually(func() string {
 			_, number := shown(t, e, key, instance)
 			return number
 		}, "5m", "1s").ShouldNot(Equal(since[instance]), "the server of %s uses its new certificate", instance)
 	}
-	g.Eventually(trusts, "3m", "1s").Should(Equal(1), "the former authority is trusted no longer")
+	g.Eventually(trusts, "3m", "1s").Should(Equal(1), "the former CA is no longer trusted")
 }
 
 // The CA is renewed, then its key is replaced, which reissues every certificate. No connection is lost, no instance is
@@ -192,7 +192,7 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 	}
 	after := status(t, e, key).Status
 	if after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration {
-		t.Errorf("somebody was promoted: generation %d, before %d", after.CurrentPrimaryGeneration, before.CurrentPrimaryGeneration)
+		t.Errorf("an instance was promoted: generation %d, before %d", after.CurrentPrimaryGeneration, before.CurrentPrimaryGeneration)
 	}
 	if len(after.Certificates.Expirations) != 5 {
 		t.Errorf("expirations: %s", fmt.Sprint(after.Certificates.Expirations))
@@ -201,7 +201,7 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 		t.Errorf("at the end: %s: %s", reason, message)
 	}
 	if gap.Seconds() > 10 {
-		t.Errorf("writes stood still for %s", gap)
+		t.Errorf("writes stalled for %s", gap)
 	}
 }
 
@@ -238,7 +238,7 @@ func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key clien
 		plugin(t, e, key, "restart", key.Name, "--yes", "--wait")
 		for _, instance := range status(t, e, key).Status.InstanceNames {
 			if got, _ := shown(t, e, key, instance); got != signer {
-				t.Errorf("the server of %s shows what %q signed, want %q", instance, got, signer)
+				t.Errorf("the certificate of %s is signed by %q, want %q", instance, got, signer)
 			}
 		}
 		g.Eventually(func() ([]string, error) {

@@ -30,7 +30,7 @@ func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.
 	must(t, err)
 	g.Expect(words).To(Equal([]string{name, "root@localhost"}))
 	_, err = asRoot(t, e, key, name, "SELECT nonsense")
-	g.Expect(err).To(MatchError(ContainSubstring("Unknown column")), "what the client says is not lost")
+	g.Expect(err).To(MatchError(ContainSubstring("Unknown column")), "the client's output is not lost")
 
 	logs := plugin(t, e, key, "logs", key.Name, "--tail", "3")
 	certificates := plugin(t, e, key, "certificates", key.Name)

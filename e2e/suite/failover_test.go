@@ -17,7 +17,7 @@ func hungServerOfThePrimaryIsReplacedAndLosesNothing(t *testing.T, e *framework.
 		must(t, err)
 	})
 	if gap > 60*time.Second {
-		t.Errorf("writes stood still for %s: a primary that does not serve is fenced after the 15 s of its lease", gap)
+		t.Errorf("writes stalled for %s: an unresponsive primary is fenced after the 15 s of its lease", gap)
 	}
 }
 
@@ -36,7 +36,7 @@ func aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce(t *testing.T, e *f
 	before := status(t, e, key).Status
 	gap := whileWriting(t, e, key, func() { must(t, e.KillServer(t.Context(), named(key, before.CurrentPrimary))) })
 	if gap > 40*time.Second { // the server's default retry interval would take a minute
-		t.Errorf("writes stood still for %s: the replica tries to connect every second", gap)
+		t.Errorf("writes stalled for %s: the replica tries to connect every second", gap)
 	}
 	if after := status(t, e, key).Status; after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration {
 		t.Errorf("the primary was changed: generation %d, before %d", after.CurrentPrimaryGeneration, before.CurrentPrimaryGeneration)

@@ -148,17 +148,17 @@ func aFencedPrimaryFailsOverAndKeepsItsPod(t *testing.T, e *framework.Environmen
 		_, err := e.AwaitPrimary(t.Context(), key, old, readyWithin)
 		must(t, err)
 		if !givenBack() {
-			t.Error("the lease was not given back: it had to expire")
+			t.Error("the lease was not released: it had to expire")
 		}
 		g.Eventually(func() bool { return halted(t, e, key, old) }, readyWithin, "200ms").Should(BeTrue(), "the server of %s has stopped", old)
 		if p := pod(t, e, key, old); p.UID != kept.UID || p.Status.ContainerStatuses[0].RestartCount != kept.Status.ContainerStatuses[0].RestartCount {
-			t.Errorf("its Pod is another one, or its container")
+			t.Errorf("its Pod or its container was replaced")
 		}
 		plugin(t, e, key, "fence", "off", key.Name, old, "--wait")
 		ready(t, e, key)
 	})
 	if gap > 60*time.Second {
-		t.Errorf("writes stood still for %s", gap)
+		t.Errorf("writes stalled for %s", gap)
 	}
 	after := status(t, e, key).Status
 	if after.CurrentPrimary == old || after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration+1 || len(after.DivergedInstances) > 0 {

@@ -80,9 +80,9 @@ func TestASteadyCluster(t *testing.T) {
 	extended(featureCluster).require(t)
 	e, key := shared(t)
 	for name, test := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey){
-		"writes nothing":                        writesNothing,
-		"is looked at with the plugin":          isLookedAtWithThePlugin,
-		"has a client that is like one at hand": hasAClientThatIsLikeOneAtHand,
+		"writes nothing":                             writesNothing,
+		"is inspected with the plugin":               isLookedAtWithThePlugin,
+		"has a client that behaves like a local one": hasAClientThatIsLikeOneAtHand,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +106,7 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 			what += "the Cluster was written\n"
 		}
 		if m.told != begin.told {
-			what += fmt.Sprintf("something was told of the Cluster: %s, before: %s\n", m.told, begin.told)
+			what += fmt.Sprintf("the Cluster has new events: %s, before: %s\n", m.told, begin.told)
 		}
 		switch still := time.Since(since); {
 		case what != "":
@@ -119,7 +119,7 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 		n, _ := grown(count(begin.metrics, leases), count(m.metrics, leases))
 		t.Logf("%v lease renewals in %s, those of nodes and controllers among them", n, steady)
 		return "", nil
-	}, 10*time.Minute+steady, "2s").Should(BeEmpty(), "no such time went by without a write")
+	}, 10*time.Minute+steady, "2s").Should(BeEmpty(), "no period of that length passed without a write")
 	clusters := &api.ClusterList{}
 	must(t, e.Client.List(t.Context(), clusters))
 	littleIsTaken(t, taken, processes(t, e, key), time.Since(since), len(clusters.Items))
@@ -165,14 +165,14 @@ func littleIsTaken(t *testing.T, before, after map[string]process, between time.
 		share := (p.seconds - before[name].seconds) / between.Seconds() * 100
 		t.Logf("%s: %.1f MiB resident, %.2f %% of a core", name, p.resident/(1<<20), share)
 		if most := operatorShare * float64(clusters); name == framework.OperatorName && (p.seconds == 0 || share > most) {
-			t.Errorf("%s takes %.2f %% of a core for %d Clusters at rest, at most %.1f are enough", name, share, clusters, most)
+			t.Errorf("%s uses %.2f %% of a core for %d idle Clusters, want at most %.1f", name, share, clusters, most)
 		}
 		most := managerAtRest
 		if name == framework.OperatorName {
 			most = operatorAtRest
 		}
 		if p.resident == 0 || p.resident > float64(most) {
-			t.Errorf("%s keeps %.1f MiB in memory, at most %d are enough", name, p.resident/(1<<20), most>>20)
+			t.Errorf("%s uses %.1f MiB of memory, want at most %d", name, p.resident/(1<<20), most>>20)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
 			worksAlone(t, e, l, both)
 		}
 		if c := status(t, e, client.ObjectKeyFromObject(left)); c.Status.Phase != "" || len(c.Status.Conditions) > 0 {
-			t.Errorf("one works in a namespace that it is not for: %s", framework.Describe(c))
+			t.Errorf("an operator acts in a namespace that it does not watch: %s", framework.Describe(c))
 		}
 		if after := podIDs(t, e, key); after != before {
 			t.Errorf("the Pods of %s were %s and are %s", key, before, after)
@@ -122,7 +122,7 @@ func copied(t *testing.T) string {
 func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited) {
 	t.Helper()
 	if _, err := e.Kubectl(t.Context(), "-n", l.namespaces[0], "patch", "mysql", "works", "--type=merge", "--dry-run=server", "-p", `{"spec":{"mysql":{"parameters":{"server_id":"7"}}}}`); err == nil {
-		t.Errorf("%s is not asked about Clusters of its namespaces", l.operator)
+		t.Errorf("%s does not validate the Clusters of its namespaces", l.operator)
 	}
 	log, err := e.Kubectl(t.Context(), "-n", l.operator, "logs", "deployment/"+framework.OperatorName)
 	must(t, err)

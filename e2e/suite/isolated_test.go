@@ -64,12 +64,12 @@ func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Env
 	must(t, err)
 	// A commit just before the partition may be recorded just after it. No new primary starts within a second.
 	last, first := time.UnixMicro(int64(at*1e6)), outside.Ledger.First(cut.Add(time.Second))
-	t.Logf("cut off, %s acknowledged writes for %.2f s; the first of the next primary came after %.2f s", old, last.Sub(cut).Seconds(), first.Sub(cut).Seconds())
+	t.Logf("while partitioned, %s acknowledged writes for %.2f s; the first of the next primary came after %.2f s", old, last.Sub(cut).Seconds(), first.Sub(cut).Seconds())
 	if last.Sub(cut) < time.Second {
-		t.Error("it took nothing when it was cut off, which shows nothing")
+		t.Error("it accepted no write while partitioned, so the test proves nothing")
 	}
 	if gap := first.Sub(cut); gap > 40*time.Second {
-		t.Errorf("writes stood still for %s: the lease lasts 15 s", gap)
+		t.Errorf("writes stalled for %s: the lease lasts 15 s", gap)
 	}
 	if !last.Before(first) {
 		t.Errorf("two servers accepted writes for %s", last.Sub(first))

@@ -61,7 +61,7 @@ func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *fram
 		g.Eventually(func() string { return probe(t, e, key, late) }, "60s", "200ms").Should(MatchRegexp(`^replication lag \d+s exceeds maxReadyLag 5s`))
 		g.Eventually(func() map[string]int64 { return status(t, e, key).Status.ReplicationLagByInstance }, readyWithin, "1s").Should(HaveKeyWithValue(late, BeNumerically(">=", 5000)))
 		g.Eventually(func() []string { return silent(t, e, key) }, "60s", "200ms").ShouldNot(ContainElement(late), "%s acknowledges", late)
-		g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("ro"))) }, "60s", "200ms").Should(HaveLen(1), "-ro leads to the other replica")
+		g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("ro"))) }, "60s", "200ms").Should(HaveLen(1), "-ro routes to the other replica")
 		must(t, resume())
 		ready(t, e, key)
 		for _, service := range []string{"ro", "r"} {

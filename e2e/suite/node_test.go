@@ -93,7 +93,7 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 		ready(t, e, key)
 	})
 	if gap > 60*time.Second {
-		t.Errorf("writes stood still for %s: nobody has to wait for a lease", gap)
+		t.Errorf("writes stalled for %s: a switchover does not wait for a lease", gap)
 	}
 }
 
@@ -177,7 +177,7 @@ func maintenance(t *testing.T, e *framework.Environment, key client.ObjectKey, i
 	window(`{"inProgress":true}`)
 	eventually(evict, readyWithin, "200ms").Should(Succeed())
 	if st := status(t, e, key).Status; !strings.Contains(st.PhaseReason, "node maintenance is in progress") {
-		t.Errorf("nobody is told: %s", st.PhaseReason)
+		t.Errorf("no event reports it: %s", st.PhaseReason)
 	}
 	window("null")
 	eventually(evict, readyWithin, "200ms").Should(MatchError(apierrors.IsTooManyRequests, "refused by the budget"))
@@ -250,14 +250,14 @@ func TestANodeThatIsCutOffLosesNothingAndIsNotReadFrom(t *testing.T) {
 			// The lab marks a node as lost after 16 s without a heartbeat. The Kubernetes default is 50 s.
 			readFrom(s, "30s", And(Not(ContainElement(lost)), Not(BeEmpty())))
 		}
-		t.Logf("%s was not read from %s after its node was cut off", lost, time.Since(cut).Round(time.Millisecond))
+		t.Logf("%s was removed from the read Services %s after its node was partitioned", lost, time.Since(cut).Round(time.Millisecond))
 		_, err := e.AwaitPrimary(t.Context(), key, primary, readyWithin)
 		must(t, err)
 		heal()
 	})
-	t.Logf("writes stood still for %s", gap)
+	t.Logf("writes stalled for %s", gap)
 	if gap > 40*time.Second {
-		t.Errorf("that is long: the primary's lease lasts 15 s, and the operator's, which expires meanwhile, as well")
+		t.Errorf("too long: the primary's lease lasts 15 s, and the operator's lease expires in the same 15 s")
 	}
 	ready(t, e, other)
 	for _, s := range services {

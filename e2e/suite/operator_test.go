@@ -93,7 +93,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 		must(t, err)
 		g.Eventually(func() (string, error) {
 			return e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "get", "lease", "operator.cnmsql.co", "-o", "jsonpath={.spec.holderIdentity}")
-		}, readyWithin, "500ms").Should(HavePrefix(operator+"_"), "the next operator looks at nothing until the lease of the killed one has expired")
+		}, readyWithin, "500ms").Should(HavePrefix(operator+"_"), "the next operator reconciles nothing until the killed one's lease has expired")
 		version := comesToRest(t, e, key, 3*time.Second)
 		pods, err := e.Pods(t.Context(), key)
 		must(t, err)

@@ -29,7 +29,7 @@ func theRoleOfTheManualIsEnoughForThePlugin(t *testing.T, e *framework.Environme
 		must(t, err)
 	}
 	if out, _ := e.Kubectl(t.Context(), "auth", "can-i", "list", "nodes", "--as=on-call"); strings.TrimSpace(out) == "yes" {
-		t.Fatal("this person has rights outside the namespace")
+		t.Fatal("this user has permissions outside the namespace")
 	}
 	name := replica(t, e, key)
 	c := status(t, e, key)

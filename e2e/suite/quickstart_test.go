@@ -98,7 +98,7 @@ func quickStartRunsAsItStands(t *testing.T) {
 			}
 		}
 		if !known {
-			t.Errorf("nothing is known of what %q shows", command)
+			t.Errorf("no expected output is defined for %q", command)
 		}
 		if strings.HasPrefix(command, "kubectl get secret") {
 			password = strings.TrimSpace(out)

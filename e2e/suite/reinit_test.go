@@ -73,13 +73,13 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 	c := status(t, e, key)
 	after := c.Status
 	if claimUID(t, e, key, name) == volume || claimUID(t, e, key, primary) != primarys {
-		t.Error("the volume of the replica is to be another, that of the primary the same")
+		t.Error("the replica's volume must be new, and the primary's unchanged")
 	}
 	if got := asked(t, e, key, name, "SELECT @@server_id"); got != serverID {
 		t.Errorf("server_id %s, before %s", got, serverID)
 	}
 	if err := e.SQL(t.Context(), named(key, name), key.Name, "USE errant"); err == nil || !strings.Contains(err.Error(), "Unknown database") {
-		t.Errorf("what was errant is still there, or cannot be asked for: %v", err)
+		t.Errorf("the errant data is still there, or the query failed: %v", err)
 	}
 	if !slices.Equal(after.InstanceNames, before.InstanceNames) || after.LatestGeneratedNode != before.LatestGeneratedNode || after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration {
 		t.Errorf("instances %v up to %d in generation %d, before %v up to %d in generation %d", after.InstanceNames, after.LatestGeneratedNode, after.CurrentPrimaryGeneration,
@@ -136,7 +136,7 @@ func aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew(t *testing
 		}, readyWithin, "200ms").Should(Succeed())
 		g.Eventually(func() string { return events(t, e, key) }, "60s", "200ms").Should(ContainSubstring(api.EventReplicationBroken + ": " + name + " is too far behind"))
 		if more := pod(t, e, key, name).Status.ContainerStatuses[0].RestartCount - restarts; more > 0 {
-			t.Errorf("its container was started %d times more, in vain", more)
+			t.Errorf("its container was restarted %d more times", more)
 		}
 		plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")
 		ready(t, e, key)

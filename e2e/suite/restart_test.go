@@ -23,7 +23,7 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 	set := func(parameters string) { patch(`{"spec":{"mysql":{"parameters":`+parameters+`}}}`)(t, e, key) }
 	// This setting stays after the test. It is harmless, and leaves no Pod outdated.
 	set(`{"max_connections":"123"}`)
-	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "60s", "200ms").ShouldNot(BeEmpty(), "it is said that a restart is needed")
+	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "60s", "200ms").ShouldNot(BeEmpty(), "the status reports that a restart is needed")
 	whileWritingInPeace(t, e, key, func() {
 		set(`{"no_such_variable":"1"}`)
 		plugin(t, e, key, "restart", key.Name, "--yes")
@@ -43,14 +43,14 @@ func aRestartWaitsForASpecificationThatServersStartWith(t *testing.T, e *framewo
 		g.Expect(now.FailedInstances).To(Equal(stopped))
 		g.Expect(now.CurrentPrimaryGeneration).To(Equal(generation))
 		g.Expect(restartReason(t, e, key)).To(Equal(api.ReasonRestartWaits))
-		g.Consistently(func() []string { return madeAgain(t, e, key, before) }, "3s", "500ms").Should(Equal(stopped), "no other Pod is made again")
+		g.Consistently(func() []string { return madeAgain(t, e, key, before) }, "3s", "500ms").Should(Equal(stopped), "no other Pod is recreated")
 
 		set(`{"` + bad.parameter + `":null}`)
 		g.Eventually(func() []string { return madeAgain(t, e, key, before) }, readyWithin, "200ms").Should(HaveLen(2), "it goes on with the next Pod")
 		g.Eventually(func() string { return restartReason(t, e, key) }, 2*readyWithin, "500ms").Should(Equal(api.ReasonRestarted))
 	})
 	ready(t, e, key)
-	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(generation+1), "the role moves once")
+	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(generation+1), "there is one switchover")
 	g.Expect(madeAgain(t, e, key, before)).To(HaveLen(len(before)))
 	for name := range before {
 		g.Expect(asked(t, e, key, name, "SELECT @@global.max_connections")).To(Equal("123"), name)

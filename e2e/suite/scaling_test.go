@@ -30,7 +30,7 @@ func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key cl
 			NewWithT(t).Eventually(func() (int, error) {
 				pods, err := e.Pods(t.Context(), key)
 				return len(pods), err
-			}, "40s", "200ms").Should(Equal(n), "a server that stops waits for nobody")
+			}, "40s", "200ms").Should(Equal(n), "a stopping server does not wait for sessions")
 		})
 	}
 	after := instances()
@@ -48,7 +48,7 @@ func itShrinksAndGrowsUnderWrites(t *testing.T, e *framework.Environment, key cl
 		}
 	}
 	g := NewWithT(t)
-	g.Eventually(of(removed[0]), readyWithin, "500ms").Should(BeEmpty(), "of the removed instance something is left")
+	g.Eventually(of(removed[0]), readyWithin, "500ms").Should(BeEmpty(), "objects of the removed instance remain")
 	// Control: the same query for an existing instance must find something.
 	names, err := of(added[0])()
 	must(t, err)

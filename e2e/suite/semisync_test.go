@@ -64,7 +64,7 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 		g.Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()))
 	})
 	if gap > 10*time.Second {
-		t.Errorf("writes stood still for %s", gap)
+		t.Errorf("writes stalled for %s", gap)
 	}
 }
 
@@ -92,7 +92,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 			}
 		})
 		if gap < 3*time.Second {
-			t.Errorf("while %s was fenced writes stood still for %s alone", group, gap)
+			t.Errorf("while %s was fenced, writes stalled for %s", group, gap)
 		}
 	}
 	if now := status(t, e, key).Status; now.CurrentPrimaryGeneration != c.Status.CurrentPrimaryGeneration {
@@ -124,7 +124,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 	}{
 		{"its server is killed", replicas, signal("KILL"), func(string) {}},
 		{"its server hangs", replicas, signal("STOP"), signal("CONT")},
-		{"the way to it is cut", replicas[:1], func(instance string) { part(t, e, key, c.Status.CurrentPrimary, instance) }, func(instance string) { join(t, e, key, instance) }},
+		{"it is partitioned from the primary", replicas[:1], func(instance string) { part(t, e, key, c.Status.CurrentPrimary, instance) }, func(instance string) { join(t, e, key, instance) }},
 	} {
 		for _, name := range way.instances {
 			gap := whileWriting(t, e, key, func() {
@@ -137,7 +137,7 @@ func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
 				NewWithT(t).Eventually(written, "60s", "100ms").ShouldNot(Equal(written()), "%s: %s; writes go on", name, way.name)
 			})
 			if gap > 30*time.Second {
-				t.Errorf("%s: %s; writes stood still for %s", name, way.name, gap)
+				t.Errorf("%s: %s; writes stalled for %s", name, way.name, gap)
 			}
 			NewWithT(t).Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()), "%s is back", name)
 		}

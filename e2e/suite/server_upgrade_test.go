@@ -165,7 +165,7 @@ func serverUpgradeByCatalog(t *testing.T, e *framework.Environment, key client.O
 	g.Expect(status(t, e, key).Status).To(And(HaveField("Image", framework.ServerImage), HaveField("CurrentPrimaryGeneration", before+1)))
 	g.Expect(tryPatch(t, e, key, `{"spec":{"imageCatalogRef":{"series":"8.4"}}}`)).To(MatchError(ContainSubstring("spec.imageCatalogRef.series")))
 
-	t.Log("PV-08: the accounts that 8.0 created can take a backup of 9.7")
+	t.Log("the accounts that 8.0 created can take a backup of 9.7")
 	plugin(t, e, key, "backup", key.Name, "--name", "after-9-7", "--wait")
 
 	patch(`{"spec":{"imageCatalogRef":null}}`)(t, e, key)

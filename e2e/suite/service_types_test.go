@@ -165,7 +165,7 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	s.user(fmt.Sprintf(`{"healthCheckNodePort":%d,`, another) + balancer + `["10.1.0.0/16"]}`)
 	s.Eventually(trouble, "10s", "50ms").Should(And(HavePrefix(api.ReasonApplyFailed), ContainSubstring("spec.healthCheckNodePort"), ContainSubstring("revert the named field")))
 	s.user(`{` + balancer + `["10.1.0.0/16"]}`)
-	s.Eventually(trouble, "10s", "50ms").Should(BeEmpty(), "it is taken back")
+	s.Eventually(trouble, "10s", "50ms").Should(BeEmpty(), "it is reverted")
 	s.Expect(s.ask(`{` + strings.Replace(balancer, "example.com/lab", "example.com/other", 1) + `["10.1.0.0/16"]}`)).To(MatchError(ContainSubstring("serviceTemplate.spec.loadBalancerClass: Forbidden")))
 
 	s.user(`{}`)
@@ -190,7 +190,7 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	patch(`{"spec":{"managed":null}}`)(t, e, key)
 	s.Eventually(func() bool {
 		return apierrors.IsNotFound(e.Client.Get(t.Context(), named(key, key.Name+"-edge"), &corev1.Service{}))
-	}, "10s", "100ms").Should(BeTrue(), "the Service that is not asked for any more")
+	}, "10s", "100ms").Should(BeTrue(), "the Service that was removed from the spec")
 }
 
 // applied counts the server-side applies to Services. Only the operator makes them; this suite and a cloud controller
@@ -208,12 +208,12 @@ func (s edge) cloudWritesTenTimes() {
 		seen, err := looked()
 		must(s.t, err)
 		written = s.cloud(call + 1)
-		s.Eventually(looked, "10s", "50ms").Should(BeNumerically(">", seen), "the operator looks at it")
+		s.Eventually(looked, "10s", "50ms").Should(BeNumerically(">", seen), "the operator reconciles it")
 	}
 	if now := s.now(); now.ResourceVersion != written.ResourceVersion {
-		s.t.Errorf("after the cloud's last write came another: %+v", now.ManagedFields)
+		s.t.Errorf("another write followed the cloud controller's last: %+v", now.ManagedFields)
 	}
 	if n, what := grown(before, count(metrics(s.t, s.e), applied)); n > 0 {
-		s.t.Errorf("the cloud's writes are answered:\n%s", what)
+		s.t.Errorf("the operator wrote in response to the cloud controller:\n%s", what)
 	}
 }

@@ -54,7 +54,7 @@ func servicesAreAddedDisabledAndTakenBack(t *testing.T, e *framework.Environment
 		}, "2m", "1s").Should(ContainSubstring("1"), "from %s", instance)
 	}
 	managed("null")
-	g.Eventually(exists("reporting"), "20s", "200ms").Should(BeFalse(), "the Service that is not asked for any more")
+	g.Eventually(exists("reporting"), "20s", "200ms").Should(BeFalse(), "the Service that was removed from the spec")
 	g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("r"))) }, "20s", "200ms").Should(HaveLen(3))
 }
 

@@ -25,7 +25,7 @@ func primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica(t *testing.T, e *
 		NewWithT(t).Eventually(func() bool {
 			claim := &corev1.PersistentVolumeClaim{}
 			return e.Client.Get(t.Context(), lost, claim) == nil && claim.UID != old.UID
-		}, "2m", "500ms").Should(BeTrue(), "the volume is not made anew")
+		}, "2m", "500ms").Should(BeTrue(), "the volume is not recreated")
 		ready(t, e, key)
 	})
 	after := status(t, e, key).Status

@@ -56,11 +56,11 @@ func writeUntil(t *testing.T, e *framework.Environment, key client.ObjectKey, we
 		missing, invented, err := w.Verdict(ctx, db, host, readyWithin)
 		must(t, err)
 		if len(missing) > 0 || len(invented) > 0 {
-			t.Errorf("%s: %d of %d acknowledged writes are missing: %v; nobody wrote: %v", host, len(missing), w.Ledger.Count(), missing, invented)
+			t.Errorf("%s: %d of %d acknowledged writes are missing: %v; never written: %v", host, len(missing), w.Ledger.Count(), missing, invented)
 		}
 	}
 	errs, _ := w.Ledger.Errors()
-	t.Logf("%d writes acknowledged, %d with an error; they stood still for %.2f s at most", w.Ledger.Count(), errs, gap.Seconds())
+	t.Logf("%d writes acknowledged, %d with an error; they stalled for at most %.2f s", w.Ledger.Count(), errs, gap.Seconds())
 	return gap
 }
 

@@ -154,12 +154,12 @@ func TestVariablesAreAskedForOnceAMinuteAndAnewWhenTheServerIsConfiguredOtherwis
 		for n, after := range []time.Duration{0, 59 * time.Second, 2 * time.Second, 59 * time.Second} {
 			time.Sleep(after)
 			if got, want := asked(), 1+n/2; got != want {
-				t.Errorf("after scrape %d the variables were asked for %d times, want %d", n+1, got, want)
+				t.Errorf("after scrape %d the variables were queried %d times, want %d", n+1, got, want)
 			}
 		}
 		configured++
 		if got := asked(); got != 3 {
-			t.Errorf("after a change the variables were asked for %d times, want 3", got)
+			t.Errorf("after a change the variables were queried %d times, want 3", got)
 		}
 	})
 }
@@ -172,20 +172,20 @@ func TestNoScrapeBeginsWhileThereIsSomethingLeftOfTheLast(t *testing.T) {
 		h := serve(f, logr.Discard())
 		scrape(t, h)
 		if len(f.asked) == 0 || f.ended != 0 {
-			t.Fatalf("the first scrape asked %v, and %d times something was ended", f.asked, f.ended)
+			t.Fatalf("the first scrape ran %v and called EndScrapes %d times", f.asked, f.ended)
 		}
 		before := len(f.asked)
 		for range 3 {
 			expectLines(t, scrape(t, h), "mysql_up 0", "cnmsql_instance_up 0")
 		}
 		if len(f.asked) != before || f.ended != 3 {
-			t.Errorf("asked %v, and %d times it was looked at what is left", f.asked[before:], f.ended)
+			t.Errorf("ran %v and called EndScrapes %d times", f.asked[before:], f.ended)
 		}
 		f.left, f.hangs = 0, false
 		expectLines(t, scrape(t, h), "mysql_up 1")
 		scrape(t, h)
 		if f.ended != 4 {
-			t.Errorf("%d times it was looked at what is left", f.ended)
+			t.Errorf("EndScrapes was called %d times", f.ended)
 		}
 	})
 }

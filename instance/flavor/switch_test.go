@@ -35,7 +35,7 @@ func TestOnlyZeroAndOffAreWritable(t *testing.T) {
 			got := writable
 			switch {
 			case err != nil && !is:
-				t.Errorf("%s %q: writable for whoever does not look at the error", name, tc.text)
+				t.Errorf("%s %q: writable for a caller that ignores the error", name, tc.text)
 			case err != nil:
 				got = unknown
 			case is:

@@ -189,7 +189,7 @@ func TestASourceIsTakenOut(t *testing.T) {
 	want(t, "without A", s.WithoutSource(strings.ToUpper(a)), "B:1-7")
 	want(t, "without B", s.WithoutSource(b), "A:1-5:x:3")
 	want(t, "without a stranger", s.WithoutSource("00000000-0000-0000-0000-000000000000"), "A:1-5:x:3,B:1-7")
-	want(t, "without what is no uuid", s.WithoutSource(""), "A:1-5:x:3,B:1-7")
+	want(t, "without text that is not a UUID", s.WithoutSource(""), "A:1-5:x:3,B:1-7")
 	want(t, "of a MariaDB position", parseMariaDB(t, "0-1-5").WithoutSource(a), "0-1-5")
 	if only := parse(t, "B:1-7").WithoutSource(b); !only.IsEmpty() || !only.Equal(gtid.Set{}) {
 		t.Errorf("without its only source: %s", only)
@@ -215,7 +215,7 @@ func TestTheNumbersOfASourceEndAndHaveGaps(t *testing.T) {
 		}
 	}
 	if s := parse(t, "A:1-5:9"); s.Last("") != 0 || s.FirstGap("no uuid") != 0 {
-		t.Error("what is no uuid numbers something")
+		t.Error("text that is not a UUID matches transactions")
 	}
 }
 
@@ -225,7 +225,7 @@ func TestBySourceFindsAllTagsOfOneServer(t *testing.T) {
 	want(t, "by A in upper case", s.BySource(strings.ToUpper(a)), "A:1-5:x:3")
 	want(t, "by B", s.BySource(b), "B:1-7")
 	want(t, "by a stranger", s.BySource("00000000-0000-0000-0000-000000000000"), "")
-	want(t, "by what is no uuid", s.BySource(""), "")
+	want(t, "by text that is not a UUID", s.BySource(""), "")
 	want(t, "of a MariaDB position", parseMariaDB(t, "0-1-5").BySource("1"), "")
 	want(t, "the set afterwards", s, "A:1-5:x:3,B:1-7")
 }

@@ -37,9 +37,9 @@ func TestTheTimesHoldAndWrongOnesDoNot(t *testing.T) {
 		"killed after it expires":    func(w *Times) { w.Kill = 15 * second },
 		"killed before the fence":    func(w *Times) { w.Kill = 9 * second },
 		"promise of 10 s":            func(w *Times) { w.Promise = 10 * second },
-		"forgotten at once":          func(w *Times) { w.Word = w.Promise },
-		"asked too late":             func(w *Times) { w.VouchFrom = 9 * second },
-		"asked too seldom":           func(w *Times) { w.VouchEvery = 9 * second },
+		"Word ends with the promise": func(w *Times) { w.Word = w.Promise },
+		"peers asked too late":       func(w *Times) { w.VouchFrom = 9 * second },
+		"peers asked too rarely":     func(w *Times) { w.VouchEvery = 9 * second },
 		"nothing at all":             func(w *Times) { *w = Times{} },
 	} {
 		wrong := d
@@ -69,7 +69,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 			d := s.Due(at)
 			if !d.Renew {
 				if d.Next <= at || d.Next > at+times.Renew {
-					t.Fatalf("looks again in %s", d.Next-at)
+					t.Fatalf("the next check is in %s", d.Next-at)
 				}
 				at = d.Next
 				continue
@@ -108,7 +108,7 @@ func TestWhatIsDueFollowsTheTimes(t *testing.T) {
 		{"nothing at first", s, 101 * second, Due{Next: 105 * second}},
 		{"a renewal after 5 s", s, 105 * second, Due{Renew: true, Next: 108 * second}},
 		{"after a failure a second later", s.NotRenewed(105 * second), 105 * second, Due{Next: 106 * second}},
-		{"the others from 8 s on", s.NotRenewed(108 * second), 108 * second, Due{Vouch: true, Next: 109 * second}},
+		{"the peers from 8 s on", s.NotRenewed(108 * second), 108 * second, Due{Vouch: true, Next: 109 * second}},
 		{"again soon after a refusal", s.NotRenewed(108 * second).Doubted(108 * second), 108 * second, Due{Next: 108500 * time.Millisecond}},
 		{"5 s after a unanimous round", s.NotRenewed(112 * second).Agreed(108 * second), 112 * second, Due{Next: 113 * second}},
 		{"asking again", s.NotRenewed(113 * second).Agreed(108 * second), 113 * second, Due{Vouch: true, Next: 114 * second}},
@@ -116,8 +116,8 @@ func TestWhatIsDueFollowsTheTimes(t *testing.T) {
 		{"a fence at 10 s", s.NotRenewed(109500 * time.Millisecond), 110 * second, Due{Fence: true, Why: MissedDeadline, Missed: true, Next: 110500 * time.Millisecond}},
 		{"then the kill", s.NotRenewed(109500 * time.Millisecond).FenceBegun(110 * second), 110 * second, Due{Next: 110500 * time.Millisecond}},
 		{"at 13 s", s.NotRenewed(113 * second).FenceBegun(110 * second), 113 * second, Due{Kill: true, Next: 114 * second}},
-		{"unless it is harmless", s.NotRenewed(113 * second).FenceBegun(110 * second).Harmless(), 113 * second, Due{Next: 114 * second}},
-		{"a renewal ends the vouching", s.Agreed(108 * second).Renewed(109 * second), 112 * second, Due{Next: 114 * second}},
+		{"unless the server is read-only", s.NotRenewed(113 * second).FenceBegun(110 * second).Harmless(), 113 * second, Due{Next: 114 * second}},
+		{"a renewal ends peer confirmation", s.Agreed(108 * second).Renewed(109 * second), 112 * second, Due{Next: 114 * second}},
 		{"a lost lease at once", s.Observe(101*second, held("3", theirs)), 101 * second, Due{Fence: true, Why: string(LostToAnother), Next: Never}},
 		{"a later generation at once", s.Displaced(), 101 * second, Due{Fence: true, Why: string(LostGeneration), Next: Never}},
 		{"and a kill 3 s later", s.Displaced().FenceBegun(101 * second), 101 * second, Due{Next: 104 * second}},
@@ -140,7 +140,7 @@ func TestTheLeaseIsInForceOnlyWhileItIsConfirmed(t *testing.T) {
 		t.Errorf("remaining %s", s.Remaining(104*second))
 	}
 	if v := s.Agreed(108 * second); v.Remaining(110*second) != 8*second || v.Vouched(109*second) || !v.Vouched(110*second) {
-		t.Errorf("with the others' word %s, by it alone %v", v.Remaining(110*second), v.Vouched(110*second))
+		t.Errorf("with peer confirmation %s, by it alone %v", v.Remaining(110*second), v.Vouched(110*second))
 	}
 	fenced := s.FenceBegun(110 * second)
 	if fenced.InForce(105*second) || fenced.Agreed(109*second).InForce(110*second) {
@@ -220,7 +220,7 @@ func TestTheLeaseIsTakenByTheRules(t *testing.T) {
 		{"with a shorter TTL", fresh.Observe(100*second, Record{Version: "1", Holder: theirs, TTL: second}), 101 * second, 14 * second},
 		{"expired and promised", promised(held("1", theirs)).Observe(100*second, held("1", theirs)), 114 * second, second},
 		{"promised and found free", promised(held("1", "")).Observe(101*second, held("2", "")), 110 * second, 5 * second},
-		{"promised, then given back", promised(held("1", theirs)).Observe(101*second, held("2", "")), 101 * second, 0},
+		{"promised, then released", promised(held("1", theirs)).Observe(101*second, held("2", "")), 101 * second, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := c.s.UntilAcquirable(c.now); got != c.want || c.s.MayAcquire(c.now) != (c.want == 0) {
@@ -251,9 +251,9 @@ func TestAnInstanceVouchesForWhomItKnowsNothingAgainst(t *testing.T) {
 		{"a later generation", seen, view(func(v *View) { v.Generation, v.Primary = 5, "c-3" }), false, true},
 		{"a later generation of the holder itself", seen, view(func(v *View) { v.Generation = 5 }), true, false},
 		{"an earlier one", seen, view(func(v *View) { v.Generation, v.Primary = 3, "c-3" }), true, false},
-		{"a person has fenced it", seen, view(func(v *View) { v.Fenced = []string{"c-2"} }), false, false},
+		{"the user has fenced it", seen, view(func(v *View) { v.Fenced = []string{"c-2"} }), false, false},
 		{"a change away from it", seen, view(func(v *View) { v.Target, v.TargetGeneration = "c-3", 5 }), false, false},
-		{"it is to stop, and nobody is elected yet", seen, view(func(v *View) { v.TargetGeneration = 5 }), false, false},
+		{"it must stop, and no replica is elected yet", seen, view(func(v *View) { v.TargetGeneration = 5 }), false, false},
 		{"a change to it", seen, view(func(v *View) { v.Primary, v.Target, v.TargetGeneration = "c-3", "c-2", 5 }), true, false},
 		{"a change that is over", seen, view(func(v *View) { v.Target, v.TargetGeneration = "c-3", 4 }), true, false},
 		{"another primary", seen, view(func(v *View) { v.Primary = "c-3" }), false, false},
@@ -298,10 +298,10 @@ func TestAnInstanceIsVouchingUntilNobodyCanWriteByItsWord(t *testing.T) {
 		{"the lease was renewed since", seen.Observe(110*second, held("2", theirs)), 116 * second},
 		{"it vouched", vouch(seen, 200*second), 216 * second},
 		{"again", vouch(vouch(seen, 200*second), 205*second), 221 * second},
-		{"it vouched, and the holder gave the lease back", vouch(seen, 200*second).Observe(201*second, held("2", "")), 116 * second},
+		{"it confirmed the lease, and the holder released it", vouch(seen, 200*second).Observe(201*second, held("2", "")), 116 * second},
 	} {
 		if !c.s.Vouching(100*second, c.till-1) || c.s.Vouching(100*second, c.till) {
-			t.Errorf("%s: until another moment than %s", c.name, c.till)
+			t.Errorf("%s: does not end at %s", c.name, c.till)
 		}
 	}
 }
@@ -318,16 +318,16 @@ func TestARoundIsUnanimousOnlyWhenEverybodyVouches(t *testing.T) {
 		ask             []string
 	}{
 		{"all vouch", all, nil, []Answer{yes("c-2"), yes("c-3")}, true, false, nil},
-		{"nobody was asked yet", all, nil, nil, false, false, []string{"c-2", "c-3"}},
-		{"one is silent", all, nil, []Answer{yes("c-2")}, false, false, []string{"c-3"}},
+		{"no peer has answered yet", all, nil, nil, false, false, []string{"c-2", "c-3"}},
+		{"one is unreachable", all, nil, []Answer{yes("c-2")}, false, false, []string{"c-3"}},
 		{"one refuses", all, nil, []Answer{yes("c-2"), {From: "c-3", Why: "x"}}, false, false, nil},
-		{"one knows more", all, nil, []Answer{{From: "c-2", Newer: true, Why: "x"}}, false, true, nil},
+		{"one knows a later generation", all, nil, []Answer{{From: "c-2", Newer: true, Why: "x"}}, false, true, nil},
 		{"one knows another instance", all, nil, []Answer{yes("c-2", "c-4"), yes("c-3")}, false, false, []string{"c-4"}},
-		{"that one vouches too", all, nil, []Answer{yes("c-2", "c-4"), yes("c-3"), yes("c-4")}, true, false, nil},
-		{"a replica that nobody knows", all, []string{"c-4"}, []Answer{yes("c-2"), yes("c-3"), yes("c-4")}, false, false, nil},
+		{"that one confirms too", all, nil, []Answer{yes("c-2", "c-4"), yes("c-3"), yes("c-4")}, true, false, nil},
+		{"a replica that no instance lists", all, []string{"c-4"}, []Answer{yes("c-2"), yes("c-3"), yes("c-4")}, false, false, nil},
 		{"a replica that knows itself", all, []string{"c-4"}, []Answer{yes("c-2"), yes("c-3"), yes("c-4", "c-4")}, true, false, nil},
-		{"an answer of somebody else", all, nil, []Answer{yes("c-2"), yes("c-7")}, false, false, []string{"c-3"}},
-		{"nobody else is there", []string{"c-1"}, nil, nil, true, false, nil},
+		{"an answer from a non-member", all, nil, []Answer{yes("c-2"), yes("c-7")}, false, false, []string{"c-3"}},
+		{"there is no peer", []string{"c-1"}, nil, nil, true, false, nil},
 		{"the list is not known", nil, nil, nil, false, false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

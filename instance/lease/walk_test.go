@@ -124,13 +124,13 @@ func (w *walk) faults() {
 	switch w.random.IntN(900) {
 	case 0:
 		n.cut = w.now + w.between(0, 60*time.Second)
-		w.say(n, "is cut off from the API server for %s", n.cut-w.now)
+		w.say(n, "is partitioned from the API server for %s", n.cut-w.now)
 	case 1:
 		n.alone = w.now + w.between(0, 30*time.Second)
-		w.say(n, "is cut off from the others for %s", n.alone-w.now)
+		w.say(n, "is partitioned from its peers for %s", n.alone-w.now)
 	case 2:
 		n.paused = w.now + w.between(0, 25*time.Second)
-		w.say(n, "stands still for %s", n.paused-w.now)
+		w.say(n, "stalls for %s", n.paused-w.now)
 	case 3:
 		w.say(n, "starts anew")
 		n.restart()
@@ -138,7 +138,7 @@ func (w *walk) faults() {
 		for _, m := range w.nodes {
 			m.cut = w.now + 40*time.Second
 		}
-		w.say(n, "and all others are cut off from the API server")
+		w.say(n, "and all others are partitioned from the API server")
 	}
 }
 
@@ -227,7 +227,7 @@ func (n *node) turn() {
 	}
 	if n.state.InForce(n.clock()) && !n.writable && w.oneIn(5) {
 		n.writable = true
-		w.say(n, "opens for writes")
+		w.say(n, "becomes writable")
 	}
 }
 
@@ -310,7 +310,7 @@ func (n *node) roundGoesOn() {
 	switch {
 	case v.Unanimous:
 		n.state, n.round = n.state.Agreed(r.started), nil
-		w.say(n, "has the word of all others")
+		w.say(n, "is confirmed by all peers")
 	case w.now >= r.gives || len(v.Ask) == 0:
 		n.state, n.round = n.state.Doubted(r.started), nil
 	}
@@ -372,12 +372,12 @@ func TestNobodyElseCanTakeTheLeaseWhileAServerMayBeWritable(t *testing.T) {
 			t.Fatalf("seed %d: %d writers:\n%s", seed, writers, w.tail())
 		}
 		took += w.told("has taken the lease")
-		words += w.told("has the word of all others")
+		words += w.told("is confirmed by all peers")
 		kills += w.told("is killed by the watchdog")
 	}
-	t.Logf("the lease was taken %d times, all vouched %d times, the watchdog killed %d servers", took, words, kills)
+	t.Logf("the lease was acquired %d times and confirmed by all peers %d times; the watchdog killed %d servers", took, words, kills)
 	if took < 300 || words < 1000 || kills < 200 {
-		t.Error("the walk does not go where it should")
+		t.Error("the walk does not reach the states that it should test")
 	}
 }
 
@@ -398,8 +398,8 @@ func TestTheWalkFindsEachRuleThatIsBroken(t *testing.T) {
 		"watched for too short a time":   {with(func(w *Times) { w.TTL = 9 * time.Second }), breakage{}},
 		"promised for too short a time":  {with(func(w *Times) { w.Promise = 6 * time.Second }), breakage{}},
 		"a promise is not kept":          {right, breakage{ignorePromise: true}},
-		"a silent instance counts":       {right, breakage{deafRound: true}},
-		"nobody watches the manager":     {right, breakage{noWatchdog: true}},
+		"an unreachable peer counts":     {right, breakage{deafRound: true}},
+		"there is no watchdog":           {right, breakage{noWatchdog: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(3000) {

@@ -91,7 +91,7 @@ func TestServing(t *testing.T) {
 			},
 			steps: steps{RefuseClients, AdmitClients},
 		},
-		"a writable server outside the group is closed before the Cluster is read": {
+		"a writable server outside the group is made read-only before the Cluster is read": {
 			given: given{outside, writable, func(w *world) { w.intent = Intent{} }}, steps: steps{MakeReadOnly},
 		},
 		"a secondary may be writable for a moment": {given: given{writable}, within: time.Second},
@@ -234,10 +234,10 @@ func TestLeaving(t *testing.T) {
 	full := func(w *world) { w.facts.NoRoom = true }
 	leaves, handsOver := steps{Leave, RefuseClients}, steps{HandOver, Leave, RefuseClients}
 	check(t, map[string]situation{
-		"a switchover serves on first": {given: given{primary, switchover}, within: pace.ServeOn, role: Primary},
-		"then hands over":              {given: given{primary, switchover}, steps: steps{HandOver, RefuseClients, AdmitClients}},
-		"only once":                    {given: given{primary, switchover, failing(HandOver)}, within: time.Minute, steps: steps{HandOver}, role: Primary},
-		"not after an election":        {given: given{switchover}},
+		"a switchover keeps serving at first": {given: given{primary, switchover}, within: pace.ServeOn, role: Primary},
+		"then hands over":                     {given: given{primary, switchover}, steps: steps{HandOver, RefuseClients, AdmitClients}},
+		"only once":                           {given: given{primary, switchover, failing(HandOver)}, within: time.Minute, steps: steps{HandOver}, role: Primary},
+		"not after an election":               {given: given{switchover}},
 		"the target calls for an unrouted primary": {
 			given: given{func(w *world) {
 				w.intent.Switchover = &api.PrimaryTransition{Attempt: "s", From: second, To: me, Cause: api.CauseUnreachable}

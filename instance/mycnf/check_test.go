@@ -162,7 +162,7 @@ func TestKeysAndValuesThatDoNotFitALineAreRefused(t *testing.T) {
 			continue
 		}
 		if text := problems[0].Error(); len(text) > 400 || strings.ContainsAny(text, "\n\x00") {
-			t.Errorf("%.40q: the message is not fit to be shown: %.500q", key, text)
+			t.Errorf("%.40q: the message is not printable: %.500q", key, text)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func TestAdditionalFilesAreHeldToTheSameRules(t *testing.T) {
 		{"bounds behind quotes and comments", "max_connections = \"200\" # x\nreplica_net_timeout='10'", ""},
 		{"clients' sections", "[client]\nsocket = /x\nport=1\n[mysql]\nuser = x\n[mysqldump]\nuser = x\n", ""},
 		{"sections of what starts servers", "[mysqld_safe]\nlog-error = /x\n[mysqld_multi]\nuser = x\n", ""},
-		{"sections of another maker's server", "[client-server]\nsocket = /x\n[mariadbd-11.8]\nread_only=0\n[galera]\nbind-address=::", ""},
+		{"sections of another vendor's server", "[client-server]\nsocket = /x\n[mariadbd-11.8]\nread_only=0\n[galera]\nbind-address=::", ""},
 		{"no section", "super_read_only = OFF", "x.cnf:1: super_read_only"},
 		{"a section", "[mysqld]\n\n  super-read-only=0", "x.cnf:3: super-read-only"},
 		{"the section of a version", "[mysqld-8.4]\nread_only=0", "x.cnf:2: read_only"},
@@ -242,10 +242,10 @@ func TestAdditionalFilesAreHeldToTheSameRules(t *testing.T) {
 		{"an include", "!include /etc/x.cnf", "x.cnf:1"},
 		{"an include of a folder", "  !includedir /etc/x", "x.cnf:1"},
 		{"an open section", "[mysqld\nmax_connections=200", "x.cnf:1"},
-		{"a name that is none", "[mysqld]\nmax connections = 5", "x.cnf:2: max connections"},
+		{"an invalid name", "[mysqld]\nmax connections = 5", "x.cnf:2: max connections"},
 		{"a control character", "[client]\nx=\x00", "x.cnf:2"},
 		{"a carriage return inside", "x=1\rsuper_read_only=0", "x.cnf:1"},
-		{"a blank that is none", "\u00a0super_read_only=0", "x.cnf:1"},
+		{"an unusual white space character", "\u00a0super_read_only=0", "x.cnf:1"},
 		{"a byte order mark", "\ufeff[mysqld]\nx=1", "x.cnf:1"},
 		{"a long line", "x=" + strings.Repeat("y", 4000), "x.cnf:1"},
 		{"a bound", "max_connections = 1", "x.cnf:1: max_connections"},
@@ -279,22 +279,22 @@ func TestWhatDataWereInitialisedWithStays(t *testing.T) {
 		before, after map[string]string
 		key           string
 	}{
-		"the system tablespace":   {nil, systemFile("ibdata1:1G"), "innodb_data_file_path"},
-		"a larger one that grows": {nil, systemFile("ibdata1:1G:autoextend"), "innodb_data_file_path"},
-		"a smaller one":           {nil, systemFile("ibdata1:10M"), "innodb_data_file_path"},
-		"another file":            {nil, systemFile("ibdata2:12M:autoextend"), "innodb_data_file_path"},
-		"a file less":             {systemFile("ibdata1:12M;ibdata2:50M:autoextend"), nil, "innodb_data_file_path"},
-		"room to grow":            {systemFile("ibdata1:12M:autoextend:max:5G"), systemFile("ibdata1:12M:autoextend:max:20G"), ""},
-		"no bound any more":       {systemFile("ibdata1:12M:autoextend:max:5G"), nil, ""},
-		"one that did not grow":   {systemFile("ibdata1:1G"), systemFile("ibdata1:1024M:autoextend"), ""},
-		"what never started":      {systemFile("ibdata1:1G:autoextend"), nil, ""},
-		"nothing said of it":      {nil, map[string]string{"max_connections": "5"}, ""},
-		"the default, said":       {nil, map[string]string{"lower_case_table_names": "0"}, ""},
-		"another spelling":        {map[string]string{"lower-case-table-names": "1"}, map[string]string{"loose_lower_case_table_names": "1"}, ""},
-		"added":                   {nil, map[string]string{"loose-innodb-page-size": "8k"}, "loose-innodb-page-size"},
-		"changed":                 {map[string]string{"innodb_page_size": "8k"}, map[string]string{"innodb_page_size": "32k"}, "innodb_page_size"},
-		"taken away":              {map[string]string{"lower_case_table_names": "1"}, nil, "lower_case_table_names"},
-		"the default, taken away": {map[string]string{"innodb_page_size": "16384"}, nil, ""},
+		"the system tablespace":       {nil, systemFile("ibdata1:1G"), "innodb_data_file_path"},
+		"a larger one that grows":     {nil, systemFile("ibdata1:1G:autoextend"), "innodb_data_file_path"},
+		"a smaller one":               {nil, systemFile("ibdata1:10M"), "innodb_data_file_path"},
+		"another file":                {nil, systemFile("ibdata2:12M:autoextend"), "innodb_data_file_path"},
+		"a file less":                 {systemFile("ibdata1:12M;ibdata2:50M:autoextend"), nil, "innodb_data_file_path"},
+		"room to grow":                {systemFile("ibdata1:12M:autoextend:max:5G"), systemFile("ibdata1:12M:autoextend:max:20G"), ""},
+		"no maximum any more":         {systemFile("ibdata1:12M:autoextend:max:5G"), nil, ""},
+		"one that did not grow":       {systemFile("ibdata1:1G"), systemFile("ibdata1:1024M:autoextend"), ""},
+		"what never started":          {systemFile("ibdata1:1G:autoextend"), nil, ""},
+		"not set":                     {nil, map[string]string{"max_connections": "5"}, ""},
+		"the default, set explicitly": {nil, map[string]string{"lower_case_table_names": "0"}, ""},
+		"another spelling":            {map[string]string{"lower-case-table-names": "1"}, map[string]string{"loose_lower_case_table_names": "1"}, ""},
+		"added":                       {nil, map[string]string{"loose-innodb-page-size": "8k"}, "loose-innodb-page-size"},
+		"changed":                     {map[string]string{"innodb_page_size": "8k"}, map[string]string{"innodb_page_size": "32k"}, "innodb_page_size"},
+		"taken away":                  {map[string]string{"lower_case_table_names": "1"}, nil, "lower_case_table_names"},
+		"the default, removed":        {map[string]string{"innodb_page_size": "16384"}, nil, ""},
 	} {
 		for where, settings := range map[string]func(map[string]string) mycnf.Input{"parameters": parameters, "a file": file} {
 			problems := mycnf.CheckChange(parameters(tc.before), settings(tc.after))

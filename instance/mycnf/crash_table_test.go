@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-var crashRuns = flag.Int("crashes", 0, "how often to run each combination of settings for docs/benchmarks.md, which takes half an hour for five; 0 leaves them out")
+var crashRuns = flag.Int("crashes", 0, "how often to run each combination of settings for docs/benchmarks.md; five runs take half an hour, and 0 skips them")
 
 // TestEveryCombinationOfSettingsIsCrashed prints the crash results for docs/benchmarks.md. It only checks that each
 // trial measured something.
 func TestEveryCombinationOfSettingsIsCrashed(t *testing.T) {
 	if *crashRuns == 0 {
-		t.Skip("asked for with -crashes=5")
+		t.Skip("enable with -crashes=5")
 	}
 	t.Run("replica", func(t *testing.T) {
 		p := newPair(t, func(p *pair) *realServer { return p.replica })
@@ -85,7 +85,7 @@ func (p *pair) repeat(t *testing.T, who string, tr trial, run func(*testing.T, t
 // TestWhatItCostsToFlushTheRelayLogIsMeasured prints how many small transactions a semi-sync source commits per second.
 func TestWhatItCostsToFlushTheRelayLogIsMeasured(t *testing.T) {
 	if *crashRuns == 0 {
-		t.Skip("asked for with -crashes=5")
+		t.Skip("enable with -crashes=5")
 	}
 	p := newPair(t, func(*pair) *realServer { return nil })
 	p.source.start(t)

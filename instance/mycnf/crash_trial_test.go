@@ -137,7 +137,7 @@ func awaitStopped(t *testing.T, pid int) {
 	}
 	for deadline := time.Now().Add(time.Minute); !still(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("the server does not stand still")
+			t.Fatal("the server is not frozen")
 		}
 	}
 }
@@ -173,7 +173,7 @@ func (p *pair) applyAll(t *testing.T, set gtid.Set) (trouble string) {
 		}
 	}
 	if !time.Now().Before(deadline) {
-		return "does not get on: " + p.replica.query(t, "SHOW REPLICA STATUS")
+		return "makes no progress: " + p.replica.query(t, "SHOW REPLICA STATUS")
 	}
 	// As a promotion does. An applier that waits for the rest of a transaction takes a minute.
 	begin := time.Now()

@@ -111,7 +111,7 @@ func TestValuesArriveAsTheyWereGivenOrAreRefused(t *testing.T) {
 		}
 	})
 	if refused == 0 {
-		t.Error("no value was refused: the generator is too kind")
+		t.Error("no value was refused: the generator covers too little")
 	}
 }
 

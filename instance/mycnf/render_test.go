@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 // healthy returns a complete input for a version, modified by changes.
 func healthy(t testing.TB, version string, changes ...func(*mycnf.Input)) mycnf.Input {
@@ -144,7 +144,7 @@ func TestAServerStartsWithoutARole(t *testing.T) {
 
 func TestNoManagedOptionIsLoose(t *testing.T) {
 	if text := render(t, healthy(t, "9.7.4", semiSync)); strings.Contains(text, "loose") {
-		t.Errorf("an option may be missing unseen:\n%s", text)
+		t.Errorf("an option may be missing unnoticed:\n%s", text)
 	}
 }
 

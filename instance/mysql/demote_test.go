@@ -149,22 +149,22 @@ func TestAPrimaryWithoutWorkStepsDownAtOnceAndEndsItsClients(t *testing.T) {
 	}
 	refused := byFlavor(t, "3032", "1203")
 	if err := s.Client(t, "client", "x").PingContext(t.Context()); err == nil || !strings.Contains(err.Error(), refused) {
-		t.Errorf("a client that comes back meets: %v, want error %s", err, refused)
+		t.Errorf("a client that reconnects gets: %v, want error %s", err, refused)
 	}
 	// If no commit was waiting, the source side stays enabled. A later step disables it.
 	if !read(t, s).SemiSync.SourceEnabled {
-		t.Error("semi-sync was switched off for nothing")
+		t.Error("semi-sync was disabled needlessly")
 	}
 	must(t, s.SQL.Demote(t.Context(), demoteNow)) // idempotent
 	if !read(t, s).Offline {
-		t.Error("clients are let in")
+		t.Error("clients are admitted")
 	}
 	must(t, s.SQL.AdmitClients(t.Context()))
 	must(t, s.Client(t, "client", "x").PingContext(t.Context()))
 	must(t, s.SQL.Demote(t.Context(), demoteNow))
 	must(t, s.SQL.OpenWrites(t.Context()))
 	if read(t, s).Offline {
-		t.Error("an opened server refuses clients")
+		t.Error("a writable server refuses clients")
 	}
 }
 
@@ -224,7 +224,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 		t.Error("the waiting commit was answered OK")
 	}
 	if !m.SemiSync.SourceEnabled {
-		t.Error("commits wait for no acknowledgement any more")
+		t.Error("commits no longer wait for acknowledgements")
 	}
 	must(t, s.SQL.SetSemiSync(ctx, false, false, 0))
 	if err := <-held; err != nil && !strings.Contains(err.Error(), "killed") {

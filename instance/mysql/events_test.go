@@ -24,10 +24,10 @@ func TestScheduledEvents(t *testing.T) {
 		name string
 		test func(*testing.T, *pair)
 	}{
-		{"without any nothing is written", withoutEventsNothingIsWritten},
+		{"without events nothing is written", withoutEventsNothingIsWritten},
 		{"they run on the new primary as they were", eventsRunOnTheNewPrimary},
-		{"and on the former one when it has the role again", eventsRunWhereTheyRanBefore},
-		{"a step-down ends the enabling", aStepDownEndsTheEnabling},
+		{"and on the former one when it is promoted again", eventsRunWhereTheyRanBefore},
+		{"a step-down aborts enabling them", aStepDownEndsTheEnabling},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return
@@ -195,7 +195,7 @@ func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
 	select {
 	case err := <-ended:
 		if err == nil {
-			t.Error("all events were enabled, and nobody has acknowledged that")
+			t.Error("all events were enabled without an acknowledgement")
 		}
 	case <-time.After(patience):
 		t.Error("it still waits")

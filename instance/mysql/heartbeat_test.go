@@ -71,12 +71,12 @@ func TestTheHeartbeat(t *testing.T) {
 		name string
 		test func(*testing.T, *pair)
 	}{
-		{"a stamp reaches the replica and is in no set", aStampReachesTheReplica},
-		{"stamps are in UTC", stampsAreInUTC},
+		{"a heartbeat reaches the replica and is in no GTID set", aStampReachesTheReplica},
+		{"heartbeats are in UTC", stampsAreInUTC},
 		{"the tools read the table", theToolsReadTheTable},
-		{"a stamp that waits is ended by a step-down", aWaitingStampIsEndedByAStepDown},
-		{"no stamp is begun without a replica", noStampIsBegunWithoutAReplica},
-		{"stamps that nobody else has do not part two servers", strayStampsDoNotPart},
+		{"a step-down kills a waiting heartbeat write", aWaitingStampIsEndedByAStepDown},
+		{"no heartbeat write starts without a replica", noStampIsBegunWithoutAReplica},
+		{"unreplicated heartbeats do not make servers diverge", strayStampsDoNotPart},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return
@@ -86,7 +86,7 @@ func TestTheHeartbeat(t *testing.T) {
 
 func aStampReachesTheReplica(t *testing.T, p *pair) {
 	if found, err := p.a.SQL.Stamps(t.Context()); err != nil || len(found) > 0 {
-		t.Errorf("stamps before the first one: %v, %v", found, err)
+		t.Errorf("heartbeats before the first write: %v, %v", found, err)
 	}
 	begin := time.Now()
 	stamp(t, p.a, 1) // creates the table
@@ -94,7 +94,7 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 	stamp(t, p.a, 1)
 	stamp(t, p.a, 1)
 	if now := read(t, p.a); !now.Executed.Equal(before.Executed) {
-		t.Errorf("stamps are in the executed set: %s, before: %s", now.Executed, before.Executed)
+		t.Errorf("heartbeats are in the executed set: %s, before: %s", now.Executed, before.Executed)
 	}
 	if got, want := stamps(t, p.a).String(), flavor.HeartbeatSource+":1-3"; got != want {
 		t.Errorf("stamps %s, want %s", got, want)
@@ -103,22 +103,22 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 	m := read(t, p.b)
 	for name, set := range map[string]gtid.Set{"executed": m.Executed, "held": m.Held(), "purged": m.Purged} {
 		if !set.BySource(flavor.HeartbeatSource).IsEmpty() {
-			t.Errorf("stamps are in the %s set: %s", name, set)
+			t.Errorf("heartbeats are in the %s set: %s", name, set)
 		}
 	}
 	at := stampOf(t, p.a, p.b)
 	if at.Before(begin.Add(-time.Millisecond)) || at.After(time.Now()) || !at.Equal(stampOf(t, p.a, p.a)) {
-		t.Errorf("the replica has the stamp %s; written from %s on, last %s", at, begin, stampOf(t, p.a, p.a))
+		t.Errorf("the replica has the heartbeat %s; written from %s on, last %s", at, begin, stampOf(t, p.a, p.a))
 	}
 	if err := p.b.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrReadOnly) {
-		t.Errorf("a stamp on a read-only server: %v", err)
+		t.Errorf("a heartbeat write on a read-only server: %v", err)
 	}
 	// A refused write leaves nothing half done.
 	if err := p.b.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrReadOnly) {
 		t.Errorf("another one: %v", err)
 	}
 	if got := p.b.Query(t, "SELECT @@global.gtid_owned"); got != "" {
-		t.Errorf("the read-only server keeps %s for a stamp", got)
+		t.Errorf("the read-only server still owns %s for a heartbeat", got)
 	}
 }
 
@@ -147,10 +147,10 @@ func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
 	select {
 	case err := <-ended:
 		if err == nil {
-			t.Error("the stamp was acknowledged, by nobody")
+			t.Error("the heartbeat write returned without an acknowledgement")
 		}
 	case <-time.After(patience):
-		t.Error("the stamp still waits")
+		t.Error("the heartbeat write still waits")
 	}
 	// b may have received part of the write, and would wait for the rest when it is stopped.
 	resume()
@@ -163,7 +163,7 @@ func noStampIsBegunWithoutAReplica(t *testing.T, p *pair) {
 	must(t, p.b.SQL.StopReplicaIO(t.Context()))
 	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(0))
 	if err := p.a.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrUnacknowledged) {
-		t.Errorf("a stamp that nobody would acknowledge: %v", err)
+		t.Errorf("a heartbeat write without an acker: %v", err)
 	}
 	if n := read(t, p.a).SemiSync.Waiting; n != 0 {
 		t.Errorf("%d sessions wait", n)
@@ -232,7 +232,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	}
 	p.sameStamps(t)
 	if gap := stamps(t, p.b).FirstGap(flavor.HeartbeatSource); gap != 0 {
-		t.Errorf("number %d is missing still", gap)
+		t.Errorf("number %d is still missing", gap)
 	}
 	if got, want := stampOf(t, p.b, p.a), stampOf(t, p.b, p.b); !got.Equal(want) || want.IsZero() {
 		t.Errorf("a has b's stamp %s, b %s", got, want)
@@ -250,7 +250,7 @@ func TestATableOfSomebodyElse(t *testing.T) {
 	must(t, s.SQL.OpenWrites(t.Context()))
 	s.Exec(t, "CREATE DATABASE heartbeat", "CREATE TABLE heartbeat.heartbeat (server_id INT PRIMARY KEY, ts TIMESTAMP)")
 	if err := s.SQL.Stamp(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "rename it") {
-		t.Errorf("a stamp into another table: %v", err)
+		t.Errorf("a heartbeat write to a foreign table: %v", err)
 	}
 	if got := s.Query(t, "SELECT COUNT(*) FROM information_schema.columns WHERE table_name = 'heartbeat'"); got != "2" {
 		t.Errorf("it has %s columns now", got)
@@ -259,6 +259,6 @@ func TestATableOfSomebodyElse(t *testing.T) {
 		file varchar(255) DEFAULT NULL, position bigint unsigned DEFAULT NULL, relay_master_log_file varchar(255) DEFAULT NULL, exec_master_log_pos bigint unsigned DEFAULT NULL)`)
 	stamp(t, s, 1)
 	if stampOf(t, s, s).IsZero() {
-		t.Error("there is no stamp")
+		t.Error("there is no heartbeat")
 	}
 }

@@ -40,7 +40,7 @@ func theToolsReadTheTable(t *testing.T, p *pair) {
 	rightly := func(t *testing.T, who string, age, corrected time.Duration) {
 		t.Helper()
 		if real := time.Since(stamped); age < stampedAgo-corrected || age > real {
-			t.Errorf("%s: the stamp of %s ago is %s old", who, real, age)
+			t.Errorf("%s: the heartbeat of %s ago is %s old", who, real, age)
 		}
 	}
 	t.Run("the statements of pt-heartbeat", func(t *testing.T) { statementsOfPTHeartbeat(t, p.b, id, rightly) })

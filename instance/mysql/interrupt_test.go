@@ -52,7 +52,7 @@ func TestAReceiverThatWaitsForASourceWhichIsGoneIsInterrupted(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- s.SQL.InterruptConnecting(ctx) }()
 	g.Eventually(func() any { return read(t, s).Replication.IOErrno }).WithTimeout(patience).
-		Should(gomega.BeEquivalentTo(2003), "it gives this attempt up")
+		Should(gomega.BeEquivalentTo(2003), "it abandons this attempt")
 	cancel()
 	<-ended
 	g.Expect(read(t, s).Replication.IORunning).To(gomega.BeTrue(), "nothing but the statement stops it")

@@ -40,7 +40,7 @@ func TestAPasswordThatWorkedIsKeptWhateverTheSecretSaysLater(t *testing.T) {
 	unreadable, present, known = nil, "two", "two"
 	attempt("changed in both places", "two")
 	present = "one"
-	attempt("the one of before", "two")
+	attempt("the previous one", "two")
 	known = "three"
 	if _, err := login(); err == nil || err.Error() != "Error 1045: denied with one" {
 		t.Errorf("the error is not about the present password: %v", err)

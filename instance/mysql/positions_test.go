@@ -24,7 +24,7 @@ func TestTwoServersWithGTIDPositions(t *testing.T) {
 		{"the source is unknown until it has answered", theSourceIsUnknownUntilItHasAnswered},
 		{"a former primary resumes behind its own transactions", aFormerPrimaryResumesBehindItsOwnTransactions},
 		{"semi-sync waits for exactly one replica", semiSyncWaitsForExactlyOne},
-		{"a forked replica is told from a purged one", aForkedReplicaIsSeen},
+		{"a forked replica is distinguished from a purged one", aForkedReplicaIsSeen},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return

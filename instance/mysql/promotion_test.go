@@ -38,7 +38,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 	}
 	soon("Stamp", func(ctx context.Context) error {
 		if err := p.a.SQL.Stamp(ctx, 9); !errors.Is(err, byFlavor(t, mysql.ErrUnacknowledged, errors.ErrUnsupported)) {
-			return errors.Join(errors.New("a stamp was begun"), err)
+			return errors.Join(errors.New("a heartbeat write was started"), err)
 		}
 		return nil
 	})
@@ -48,7 +48,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 	p.Eventually(func() int { return read(t, p.a).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.Equal(1))
 	soon("SetSemiSync to fewer", func(ctx context.Context) error { return p.a.SQL.SetSemiSync(ctx, true, false, 1) })
 	if n := read(t, p.a).SemiSync.Waiting; n != 1 {
-		t.Errorf("%d commits wait: nobody has acknowledged", n)
+		t.Errorf("%d commits wait without an acknowledgement", n)
 	}
 	if p.a.SQL.Dialect().KillEndsAckWait {
 		demoteByKilling(t, p.a)
@@ -56,7 +56,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 		soon("Demote", func(ctx context.Context) error { return p.a.SQL.Demote(ctx, mysql.DemoteOptions{}) })
 	}
 	if err := <-commit; err == nil {
-		t.Error("the commit was answered OK, and nobody had acknowledged it")
+		t.Error("the commit succeeded without an acknowledgement")
 	}
 	if m := read(t, p.a); m.Writable() || !m.SuperReadOnly {
 		t.Errorf("after it has stepped down: %+v", m)

@@ -19,7 +19,7 @@ func TestAReplicaThatItsSourcesBinaryLogsNoLongerReachIsSeen(t *testing.T) {
 		return read(t, p.b).Executed.Contains(read(t, p.a).Purged)
 	}).WithTimeout(patience).Should(gomega.BeFalse())
 	if read(t, p.b).Replication.SourcePurged() {
-		t.Error("it is said before anybody was asked")
+		t.Error("it is reported before the receiver has connected")
 	}
 	must(t, p.b.SQL.StartReplica(ctx))
 	p.Eventually(func() bool { return read(t, p.b).Replication.SourcePurged() }).WithTimeout(patience).Should(gomega.BeTrue())

@@ -123,11 +123,11 @@ func TestWritesOpenOnlyWhileTheyMay(t *testing.T) {
 func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 	t.Parallel()
 	for name, closed := range map[string]func(*mysql.Server) error{
-		"it is closed": func(s *mysql.Server) error { return s.Demote(t.Context(), demoteNow) },
-		"it is found closed": func(s *mysql.Server) error {
+		"it is read-only": func(s *mysql.Server) error { return s.Demote(t.Context(), demoteNow) },
+		"it is found read-only": func(s *mysql.Server) error {
 			m, err := s.Read(t.Context())
 			if err == nil && !m.Closed() {
-				err = errors.New("it is open")
+				err = errors.New("it is writable")
 			}
 			return err
 		},
@@ -266,7 +266,7 @@ func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 	before := read(t, s)
 	t.Logf("while the statement runs: read_only %t, super_read_only %t", before.ReadOnly, before.SuperReadOnly)
 	if before.Closed() {
-		t.Error("the server is taken for closed, and a commit is still to come")
+		t.Error("the server counts as read-only with a commit in flight")
 	}
 	must(t, <-later(holder, "DO RELEASE_LOCK('held')"))
 	must(t, <-writes)
@@ -308,7 +308,7 @@ func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 	stranger := source.Source(pki.Issue(t, "stranger"))
 	stranger.Password = awkward[len(awkward)-1]
 	g.Eventually(func() error { return replica.Follow(t.Context(), stranger) }).WithTimeout(patience).Should(gomega.Succeed())
-	g.Eventually(func() int { return read(t, replica).Replication.IOErrno }).WithTimeout(patience).Should(gomega.Equal(1045), "a certificate of somebody else")
+	g.Eventually(func() int { return read(t, replica).Replication.IOErrno }).WithTimeout(patience).Should(gomega.Equal(1045), "a certificate with another subject")
 	for _, password := range []string{"a\n", "a\x00b", strings.Repeat("x", 33), ""} {
 		to := source.Source(client)
 		to.Password = password

@@ -63,13 +63,13 @@ func TestTwoServers(t *testing.T) {
 		name string
 		test func(*testing.T, *pair)
 	}{
-		{"a replica tells how it stands", aReplicaTellsHowItStands},
+		{"a replica reports its state", aReplicaTellsHowItStands},
 		{"semi-sync is switched only where it differs", semiSyncIsSwitchedOnlyWhereItDiffers},
-		{"what semi-sync goes by reaches a server that runs", whatSemiSyncGoesByReachesAServerThatRuns},
-		{"only clients whose write was refused are sent away", onlyClientsWhoseWriteWasRefusedAreSentAway},
-		{"a stop leaves nobody connected", aStopLeavesNobodyConnected},
-		{"the role moves by hand", theRoleMovesByHand},
-		{"a clean stop waits for nobody", aCleanStopWaitsForNobody},
+		{"semi-sync settings reach a running server", whatSemiSyncGoesByReachesAServerThatRuns},
+		{"only clients whose write was refused are disconnected", onlyClientsWhoseWriteWasRefusedAreSentAway},
+		{"a stop leaves no session connected", aStopLeavesNobodyConnected},
+		{"a manual switchover", theRoleMovesByHand},
+		{"a clean stop waits for no session", aCleanStopWaitsForNobody},
 		{"no step on a replica writes a transaction", noStepOnAReplicaWritesATransaction},
 		{"no step of a promotion waits for acknowledgements", noStepOfAPromotionWaitsForAcknowledgements},
 	} {
@@ -90,10 +90,10 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			t.Errorf("%+v", r)
 		}
 		if r.HeartbeatAgeMillis > 5000 {
-			t.Errorf("the last sign of life is %d ms old with a heartbeat every 2 s", r.HeartbeatAgeMillis)
+			t.Errorf("the last replication heartbeat is %d ms old with one every 2 s", r.HeartbeatAgeMillis)
 		}
 	})
-	t.Run("what its source sent is known as that, whoever numbered it", func(t *testing.T) {
+	t.Run("received transactions are attributed to the source, whatever their UUID", func(t *testing.T) {
 		mysqltest.OnlyMySQL(t, "received set that survives a restart")
 		before := read(t, p.a)
 		p.a.Exec(t, "SET gtid_next = 'ffffffff-0000-4000-8000-000000000009:1'", "INSERT INTO app.t (v) VALUES (1)", "SET gtid_next = AUTOMATIC")
@@ -126,10 +126,10 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		p.Eventually(func() ([]string, error) { return p.a.SQL.ReplicaHosts(ctx) }).WithTimeout(patience).
 			Should(gomega.ConsistOf(gomega.And(gomega.Not(gomega.BeEmpty()), gomega.Equal(p.b.Query(t, "SELECT @@report_host")))))
 		if hosts, err := p.b.SQL.ReplicaHosts(ctx); err != nil || len(hosts) != 0 {
-			t.Errorf("nobody follows it: %q, %v", hosts, err)
+			t.Errorf("no replica follows it: %q, %v", hosts, err)
 		}
 	})
-	t.Run("idle for longer than a heartbeat it still hears its source", func(t *testing.T) {
+	t.Run("an idle replica receives heartbeats", func(t *testing.T) {
 		beats := func() string {
 			return p.b.Query(t, byFlavor(t, "SELECT COUNT_RECEIVED_HEARTBEATS FROM performance_schema.replication_connection_status",
 				"SELECT VARIABLE_VALUE FROM information_schema.global_status WHERE VARIABLE_NAME = 'Slave_received_heartbeats'"))
@@ -161,7 +161,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			t.Errorf("with the receiver stopped: %+v", r)
 		}
 	})
-	t.Run("what is to be applied late is applied at once", func(t *testing.T) { whatIsToBeAppliedLateIsAppliedAtOnce(t, p) })
+	t.Run("the replication delay is removed", func(t *testing.T) { whatIsToBeAppliedLateIsAppliedAtOnce(t, p) })
 	t.Run("another source is followed with something still to apply", func(t *testing.T) { anotherSourceIsFollowedWithSomethingStillToApply(t, p) })
 	t.Run("a row that a client has locked is seen", func(t *testing.T) { aRowThatAClientHasLockedIsSeen(t, p) })
 	t.Run("what the applier stopped at", func(t *testing.T) {
@@ -208,14 +208,14 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			t.Errorf("followed: %v", err)
 		}
 	})
-	t.Run("a part of a transaction holds nobody up", func(t *testing.T) {
+	t.Run("a partial transaction does not block a change of source", func(t *testing.T) {
 		onlyAPartArrives(t, p)
 		known := read(t, p.b).Held()
 		// STOP REPLICA would wait here for a minute.
 		must(t, timed(t, "Follow", func() error { return p.b.SQL.Follow(ctx, p.a.Source(p.client), known) }))
 		p.caughtUp(t, p.a, p.b)
 	})
-	t.Run("stopped as a whole, a replica still gets the rest of a transaction", func(t *testing.T) {
+	t.Run("STOP REPLICA still receives the rest of a transaction", func(t *testing.T) {
 		mysqltest.OnlyMySQL(t, "applier that waits for the rest of a transaction")
 		aPartArrives(t, p, func() {
 			const begun = `SELECT EXISTS (SELECT 1 FROM performance_schema.replication_applier_status_by_worker WHERE APPLYING_TRANSACTION <> '')
@@ -300,7 +300,7 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	before := receiver()
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, true, 0))
 	if now := receiver(); now != before {
-		t.Errorf("the receiver was restarted for nothing: %s, then %s", before, now)
+		t.Errorf("the receiver was restarted needlessly: %s, then %s", before, now)
 	}
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, false, 0))
 	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.Equal(before))

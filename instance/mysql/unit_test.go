@@ -51,10 +51,10 @@ func TestASilentSourceAgesEvenWhenTheClockIsSetBack(t *testing.T) {
 	at(0, "1000000", "beat 7")
 	// The clock goes back an hour: the last heartbeat now lies in the future.
 	if got := at(10*time.Second, "-3590000000", "beat 7"); got != 10_000 {
-		t.Errorf("a source silent for 10 s has age %d ms", got)
+		t.Errorf("a source without a heartbeat for 10 s has age %d ms", got)
 	}
 	if got := at(11*time.Second, "-3600000000", "beat 8"); got != 0 {
-		t.Errorf("a source that was just heard has age %d ms", got)
+		t.Errorf("a source that just sent a heartbeat has age %d ms", got)
 	}
 }
 

@@ -52,7 +52,7 @@ func TestTheLastErrorIsTheOneThatSaysWhy(t *testing.T) {
 		t.Fatalf("logged %q", logged)
 	}
 	if !strings.Contains(logged[1], `"error"=`) || strings.Contains(logged[2], `"error"=`) {
-		t.Errorf("what replication meets is an error, and that the server gives up is none of its own: %q", logged)
+		t.Errorf("neither a replication error nor the abort message must count as the last error: %q", logged)
 	}
 }
 

@@ -50,7 +50,7 @@ func TestTheEndOfAKilledProcessIsNoticedWithinMilliseconds(t *testing.T) {
 			return
 		}
 	}
-	t.Error("never were 4 of 20 noticed within 50 ms")
+	t.Error("no batch of 20 had 4 exits noticed within 50 ms")
 }
 
 func TestAProcessThatObeysIsStoppedCleanly(t *testing.T) {

@@ -102,9 +102,9 @@ func TestAServerThatKeepsEndingWakesTheOperatorSomeTimesAMinute(t *testing.T) {
 		changes++
 	}
 	perMinute := float64(changes) / ends * float64(time.Minute/pace.LastRestart)
-	t.Logf("%d changes in %d ends: %.0f a minute with pauses of %s", changes, ends, perMinute, pace.LastRestart)
+	t.Logf("%d changes in %d exits: %.0f a minute with delays of %s", changes, ends, perMinute, pace.LastRestart)
 	if perMinute > 30 {
-		t.Error("that is more than some")
+		t.Error("too many changes a minute")
 	}
 }
 
@@ -113,7 +113,7 @@ func TestThePausesBeginAnewAfterASteadyRun(t *testing.T) {
 		"exit:1", "exit:1", "exit-after:150ms", "serve")
 	st := await(t, s, func(st mysqld.State) bool { return running(st) && st.Restarts == 3 })
 	if st.InARow != 1 {
-		t.Errorf("%d ends in a row after a steady run, state %+v", st.InARow, st)
+		t.Errorf("%d exits in a row after a steady run, state %+v", st.InARow, st)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestAServerThatAsksForARestartGetsItAtOnceAndUncounted(t *testing.T) {
 	<-ready
 	st := await(t, s, func(st mysqld.State) bool { return running(st) && st.LastExit == "exit code 16" })
 	if st.Restarts != 0 {
-		t.Errorf("a wanted restart was counted: %+v", st)
+		t.Errorf("a requested restart was counted: %+v", st)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestOnlyAServerThatNeverAnsweredFailedToStart(t *testing.T) {
 	await(t, s, running)
 	s.Hold(time.Second)
 	if st = await(t, s, func(st mysqld.State) bool { return st.Server == protocol.ServerFenced }); st.InARow != 0 {
-		t.Errorf("one that was ended on purpose: %+v", st)
+		t.Errorf("one that was stopped on purpose: %+v", st)
 	}
 	s.Release()
 	await(t, s, running)
@@ -302,7 +302,7 @@ func TestTheServerIsToldItsParent(t *testing.T) {
 	}
 	told, parent, _ := strings.Cut(out.next(t), " ")
 	if told != parent || told != fmt.Sprint(os.Getpid()) {
-		t.Errorf("the server is told %s, its parent is %s", told, parent)
+		t.Errorf("the server is given %s, its parent is %s", told, parent)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestTheSameCertificatesGiveTheSameTextInWhateverOrder(t *testing.T) {
 		t.Errorf("%d certificates came back: %v", len(back), err)
 	}
 	if pki.Fingerprint(text) == pki.Fingerprint(pki.Encode(all[:2])) || pki.Fingerprint(nil) != "" {
-		t.Error("fingerprints do not tell texts apart")
+		t.Error("different texts have the same fingerprint")
 	}
 }
 

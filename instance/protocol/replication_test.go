@@ -8,13 +8,13 @@ func TestWhyAReplicaHasNoConnectionIsSaidWithoutTheNumberOfAttempts(t *testing.T
 		r    *Replication
 		want string
 	}{
-		"nothing is configured":       {nil, ""},
-		"it tries":                    {&Replication{IORunning: true, IOErrno: 2003, IOError: "Error connecting to source 'r@c1-1:3306'. This was attempt 7/100000000, with a delay of 1 seconds between attempts. Message: Can't connect"}, "Can't connect"},
-		"it tries, in older words":    {&Replication{IORunning: true, IOErrno: 1045, IOError: "error connecting to source 'r@c1-1:3306' - retry-time: 1 retries: 7 message: Access denied"}, "Access denied"},
-		"it tries for another reason": {&Replication{IORunning: true, IOErrno: 13120, IOError: "Source command COM_REGISTER_REPLICA failed"}, "Source command COM_REGISTER_REPLICA failed"},
-		"it has only begun":           {&Replication{IORunning: true}, ""},
-		"it is connected":             {&Replication{IORunning: true, Connected: true, IOErrno: 2003, IOError: "Can't connect"}, ""},
-		"it has given up":             {&Replication{IOErrno: 13114, IOError: "fatal"}, ""},
+		"nothing is configured":              {nil, ""},
+		"it tries":                           {&Replication{IORunning: true, IOErrno: 2003, IOError: "Error connecting to source 'r@c1-1:3306'. This was attempt 7/100000000, with a delay of 1 seconds between attempts. Message: Can't connect"}, "Can't connect"},
+		"it retries, with the older message": {&Replication{IORunning: true, IOErrno: 1045, IOError: "error connecting to source 'r@c1-1:3306' - retry-time: 1 retries: 7 message: Access denied"}, "Access denied"},
+		"it tries for another reason":        {&Replication{IORunning: true, IOErrno: 13120, IOError: "Source command COM_REGISTER_REPLICA failed"}, "Source command COM_REGISTER_REPLICA failed"},
+		"it has only begun":                  {&Replication{IORunning: true}, ""},
+		"it is connected":                    {&Replication{IORunning: true, Connected: true, IOErrno: 2003, IOError: "Can't connect"}, ""},
+		"it has given up":                    {&Replication{IOErrno: 13114, IOError: "fatal"}, ""},
 	} {
 		if got := tc.r.Unconnected(); got != tc.want {
 			t.Errorf("%s: %q", name, got)
@@ -32,13 +32,13 @@ func TestASourceThatHasPurgedWhatAReplicaNeedsIsToldFromOtherFaults(t *testing.T
 		r    *Replication
 		want bool
 	}{
-		"nothing is configured":     {nil, false},
-		"it works":                  {&Replication{IORunning: true, Connected: true}, false},
-		"purged":                    {&Replication{IOErrno: 13114, IOError: now}, true},
-		"purged, in older words":    {&Replication{IOErrno: 1236, IOError: before}, true},
-		"it is tried again":         {&Replication{IORunning: true, IOErrno: 13114, IOError: now}, false},
-		"the replica has more":      {&Replication{IOErrno: 13114, IOError: "Got fatal error 1236 from source when reading data from binary log: 'Replica has more GTIDs than the source has'"}, false},
-		"the source is unreachable": {&Replication{IOErrno: 2003, IOError: "Can't connect to server, whose logs are purged"}, false},
+		"nothing is configured":          {nil, false},
+		"it works":                       {&Replication{IORunning: true, Connected: true}, false},
+		"purged":                         {&Replication{IOErrno: 13114, IOError: now}, true},
+		"purged, with the older message": {&Replication{IOErrno: 1236, IOError: before}, true},
+		"it is tried again":              {&Replication{IORunning: true, IOErrno: 13114, IOError: now}, false},
+		"the replica has more":           {&Replication{IOErrno: 13114, IOError: "Got fatal error 1236 from source when reading data from binary log: 'Replica has more GTIDs than the source has'"}, false},
+		"the source is unreachable":      {&Replication{IOErrno: 2003, IOError: "Can't connect to server, whose logs are purged"}, false},
 	} {
 		if got := tc.r.SourcePurged(); got != tc.want {
 			t.Errorf("%s: %t", name, got)

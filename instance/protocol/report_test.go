@@ -15,7 +15,7 @@ func TestAcknowledgementsAreMissedOnlyWhenTheyDoNotComeForLong(t *testing.T) {
 		{"none comes", 1, 1, 5000, true},
 		{"the replicas of a new primary are about to connect", 0, 0, 900, false},
 		{"none does", 0, 0, 5000, true},
-		{"one has, and the next stamp is not due yet", 1, 0, 20_000, false},
+		{"one has, and the next heartbeat is not due yet", 1, 0, 20_000, false},
 	} {
 		r := Report{
 			MySQL:     &MySQL{SemiSync: SemiSync{SourceEnabled: true, SourceActive: true, WaitFor: 1, Clients: tc.clients, Waiting: tc.waiting}},

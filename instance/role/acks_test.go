@@ -21,7 +21,7 @@ func TestAPrimaryWaitsForNoFewerReplicasThanEachCommitIsSaidToHave(t *testing.T)
 		"fewer":           {"a", true, func(_ *role.Intent, s *protocol.SemiSyncSettings) { s.WaitFor = 1 }, "reaching 2 replicas"},
 		"only announced":  {"a", true, func(i *role.Intent, s *protocol.SemiSyncSettings) { i.AcksBeginWith, s.WaitFor = 2, 1 }, "reaching 2 replicas"},
 		"a replica":       {"b", true, func(*role.Intent, *protocol.SemiSyncSettings) {}, "b is not the primary"},
-		"asked too late":  {"a", true, func(_ *role.Intent, s *protocol.SemiSyncSettings) { s.Generation = 2 }, "the current generation is 3, not 2"},
+		"a stale request": {"a", true, func(_ *role.Intent, s *protocol.SemiSyncSettings) { s.Generation = 2 }, "the current generation is 3, not 2"},
 		"nothing waits":   {"a", false, func(*role.Intent, *protocol.SemiSyncSettings) {}, "not configured"},
 		"nothing is seen": {"a", true, func(i *role.Intent, _ *protocol.SemiSyncSettings) { *i = role.Intent{} }, "not the primary"},
 	} {

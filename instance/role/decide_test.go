@@ -13,15 +13,15 @@ func TestNobodyWritesWhoMayNot(t *testing.T) {
 		{"a writable server that does not know the Lease is demoted", healthyPrimary, func(s *scenario) { s.f.Lease = role.LeaseFacts{} }, role.Demote, nil},
 		{"a read-only server that knows nothing waits", healthyReplica, func(s *scenario) { s.i = role.Intent{} }, role.Wait, nil},
 		{"a writable server is demoted when another is the primary", healthyPrimary, func(s *scenario) { s.i.CurrentPrimary = "a" }, role.Demote, nil},
-		{"a writable server is demoted when nobody is the primary", healthyPrimary, func(s *scenario) { s.i.CurrentPrimary = "" }, role.Demote, nil},
+		{"a writable server is demoted when there is no primary", healthyPrimary, func(s *scenario) { s.i.CurrentPrimary = "" }, role.Demote, nil},
 		{"a writable primary without the lease is demoted", healthyPrimary, func(s *scenario) { s.f.Lease.Holder, s.f.Lease.Mine, s.f.Lease.InForce = "c/1", false, false }, role.Demote, nil},
-		{"a writable primary whose lease is not in force is demoted", healthyPrimary, func(s *scenario) { s.f.Lease.InForce = false }, role.Demote, nil},
+		{"a writable primary whose lease is not valid is demoted", healthyPrimary, func(s *scenario) { s.f.Lease.InForce = false }, role.Demote, nil},
 		{"a writable primary is demoted when its Pod stops and its time is over", healthyPrimary, func(s *scenario) { s.f.ShuttingDown, s.f.StepDownDue = true, true }, role.Demote, nil},
-		{"a writable primary goes on while its Pod stops and the operator has time", healthyPrimary, func(s *scenario) { s.f.ShuttingDown = true }, role.Rest, nil},
+		{"a writable primary keeps serving while its Pod stops and the operator has time", healthyPrimary, func(s *scenario) { s.f.ShuttingDown = true }, role.Rest, nil},
 		{"a replica that is writable for root only is demoted", healthyReplica, func(s *scenario) { s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
 		{"a target that is writable for root only is demoted first", promotable, func(s *scenario) { s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
 		{"a target whose server is still being made read-only is demoted first", promotable, func(s *scenario) { s.f.MySQL.ReadOnly = false }, role.Demote, nil},
-		{"a primary that is writable for root only is demoted before it is opened", promoted, func(s *scenario) { s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
+		{"a primary that is writable for root only is demoted before it is made writable", promoted, func(s *scenario) { s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
 	})
 }
 
@@ -33,18 +33,18 @@ func TestTheLeaseIsGivenBackByThoseWhoDoNotNeedIt(t *testing.T) {
 				t.Error("a replica has recorded a handoff")
 			}
 		}},
-		{"by a primary whose server has ended", healthyPrimary, func(s *scenario) { s.f.ServerGone, s.f.ServerRunning, s.f.MySQL = true, false, nil }, role.ReleaseLease, func(t *testing.T, _ *scenario, d role.Decision) {
+		{"by a primary whose server has exited", healthyPrimary, func(s *scenario) { s.f.ServerGone, s.f.ServerRunning, s.f.MySQL = true, false, nil }, role.ReleaseLease, func(t *testing.T, _ *scenario, d role.Decision) {
 			if d.Step.Executed != nil {
 				t.Error("a handoff without a server to read it from")
 			}
 		}},
-		{"by one whose server was killed and does not end", healthyPrimary, func(s *scenario) { s.f.ServerKilled, s.f.ServerRunning, s.f.MySQL = true, false, nil }, role.ReleaseLease, nil},
+		{"by one whose server was killed and does not exit", healthyPrimary, func(s *scenario) { s.f.ServerKilled, s.f.ServerRunning, s.f.MySQL = true, false, nil }, role.ReleaseLease, nil},
 		{"not while a server hangs", healthyPrimary, func(s *scenario) { s.f.ServerRunning, s.f.MySQL = false, nil }, role.Wait, nil},
 		{"not by a replica that may be writable for root", healthyReplica, func(s *scenario) {
 			holding(s)
 			s.f.MySQL.SuperReadOnly = false
 		}, role.Demote, nil},
-		{"not while statements run that somebody's SET GLOBAL super_read_only waits for", steppingDown, func(s *scenario) {
+		{"not while an external SET GLOBAL super_read_only waits for statements", steppingDown, func(s *scenario) {
 			s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = false, true
 		}, role.Demote, nil},
 		{"with the executed set by a primary whose Pod stops", healthyPrimary, func(s *scenario) {
@@ -101,7 +101,7 @@ func TestBystandersKeepWhatTheyHaveWhileThePrimaryChanges(t *testing.T) {
 			s.f.MySQL.Replication.SQLErrno = 1062
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-120")
 		}, role.Wait, nil},
-		{"one that is writable for root only is closed", healthyReplica, func(s *scenario) { pending(s); s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
+		{"one that is writable for root only is demoted", healthyReplica, func(s *scenario) { pending(s); s.f.MySQL.SuperReadOnly = false }, role.Demote, nil},
 		{"without a primary it waits", healthyReplica, func(s *scenario) { s.i.CurrentPrimary, s.i.Generation = "", 0 }, role.Wait, nil},
 	})
 }

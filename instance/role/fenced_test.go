@@ -26,7 +26,7 @@ func gaveBack(t testing.TB) *scenario {
 func TestAFencedPrimaryGivesEverythingBackAndThenStopsItsServer(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"nobody writes", fencedPrimary, nil, role.Demote, nil},
-		{"then the lease goes, with what it has executed", fencedPrimary, func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
+		{"then it releases the lease with its executed set", fencedPrimary, func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			if d.Step.Executed == nil || !d.Step.Executed.Equal(s.f.MySQL.Executed) || d.Step.Attempt != "" {
 				t.Errorf("handoff %+v", d.Step)
 			}
@@ -46,14 +46,14 @@ func TestAFencedPrimaryGivesEverythingBackAndThenStopsItsServer(t *testing.T) {
 		{"and for one that can take over", gaveBack, func(s *scenario) {
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed, Errant: s.set(uuidA + ":999")}}}
 		}, role.Wait, nil},
-		{"and waits while nobody answers", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{Silent: []string{"a", "c"}} }, role.Wait, nil},
+		{"and waits while no peer answers", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{Silent: []string{"a", "c"}} }, role.Wait, nil},
 		{"but not for ever", gaveBack, func(s *scenario) {
 			s.f.HandoverOverdue, s.f.Peers = true, &role.Peers{Silent: []string{"a", "c"}}
 		}, role.StopServer, nil},
 		{"it stops when one has it all", gaveBack, func(s *scenario) {
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed}}, Silent: []string{"c"}}
 		}, role.StopServer, nil},
-		{"it waits for nobody when it is the only one", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{} }, role.StopServer, nil},
+		{"it does not wait if it is the only instance", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{} }, role.StopServer, nil},
 	})
 }
 
@@ -65,13 +65,13 @@ func TestAFencedInstanceKeepsItsServerStopped(t *testing.T) {
 		{"a server that starts is stopped", fencedReplica, func(s *scenario) { s.f.ServerRunning, s.f.ServerStarting, s.f.MySQL = false, true, nil }, role.StopServer, nil},
 		{"one that is down is not started again", fencedReplica, gone, role.StopServer, nil},
 		{"it rests once that is so", fencedReplica, func(s *scenario) { gone(s); s.f.ServerHeld = true }, role.Rest, nil},
-		{"it waits while the server ends", fencedReplica, func(s *scenario) { s.f.ServerHeld = true }, role.Wait, nil},
+		{"it waits while the server shuts down", fencedReplica, func(s *scenario) { s.f.ServerHeld = true }, role.Wait, nil},
 		{"it waits for the answer of a server that may be writable", fencedPrimary, func(s *scenario) { s.f.ServerRunning, s.f.MySQL = false, nil }, role.Wait, nil},
-		{"one that hangs is killed, and never asked to end: it would answer its clients", fencedPrimary, func(s *scenario) {
+		{"one that hangs is killed, because a shutdown would answer its clients", fencedPrimary, func(s *scenario) {
 			s.f.ServerRunning, s.f.ServerStuck, s.f.MySQL = false, true, nil
 		}, role.KillServer, nil},
 		{"one that does not become read-only is killed, too", fencedPrimary, func(s *scenario) { s.f.ServerStuck = true }, role.KillServer, nil},
-		{"a lease without a server goes", fencedPrimary, func(s *scenario) { gone(s); s.f.ServerHeld = true }, role.ReleaseLease, nil},
+		{"a lease without a server is released", fencedPrimary, func(s *scenario) { gone(s); s.f.ServerHeld = true }, role.ReleaseLease, nil},
 		{"the server starts when the fence ends", healthyReplica, func(s *scenario) { gone(s); s.f.ServerHeld = true }, role.StartServer, nil},
 		{"not while the annotation names it: the status may have been lost, or the instance be about to be removed", healthyReplica, func(s *scenario) { gone(s); s.f.ServerHeld, s.i.FenceAsked = true, true }, role.Wait, nil},
 		{"not in a Pod that is being stopped", healthyReplica, func(s *scenario) { gone(s); s.f.ServerHeld, s.f.ShuttingDown = true, true }, role.Wait, nil},
@@ -80,8 +80,8 @@ func TestAFencedInstanceKeepsItsServerStopped(t *testing.T) {
 
 func TestAFencedInstanceTakesNoRole(t *testing.T) {
 	runCases(t, []ruleCase{
-		{"the target of a transition gives the lease back", promotable, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
-		{"a primary that was to resume does not open", promoted, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
+		{"the target of a transition releases the lease", promotable, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
+		{"a primary that was to resume stays read-only", promoted, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
 	})
 	s := promotable(t)
 	now := s.i

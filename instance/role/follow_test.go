@@ -40,7 +40,7 @@ func TestAReplicaFollowsThePrimary(t *testing.T) {
 			s.f.SemiSync, s.f.MySQL.Replication = true, nil
 			s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, ReplicaEnabled: true}
 		}, role.Follow, nil},
-		{"at the latest when it is led elsewhere before it has applied everything", healthyReplica, func(s *scenario) {
+		{"at the latest when it changes source before it has applied everything", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Replication.SQLRunning = true
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
@@ -65,13 +65,13 @@ func TestAReplicaFollowsThePrimary(t *testing.T) {
 				t.Errorf("follows %q", d.Step.Source)
 			}
 		}},
-		{"it lets clients in that its server refused at its start", healthyReplica, func(s *scenario) { s.f.MySQL.Offline = true }, role.AdmitClients, nil},
-		{"not while clients of the primary may be led here", healthyReplica, func(s *scenario) { s.f.MySQL.Offline, s.f.LatelyPrimary = true, true }, role.Wait, nil},
-		{"who is led here to write even later is sent away", healthyReplica, func(s *scenario) {
+		{"it admits the clients that its server refused at startup", healthyReplica, func(s *scenario) { s.f.MySQL.Offline = true }, role.AdmitClients, nil},
+		{"not while clients of the primary may be routed here", healthyReplica, func(s *scenario) { s.f.MySQL.Offline, s.f.LatelyPrimary = true, true }, role.Wait, nil},
+		{"a client that is routed here to write even later is disconnected", healthyReplica, func(s *scenario) {
 			s.f.Misled, s.f.MySQL.Executed = true, s.f.MySQL.Executed.Union(s.set(s.f.MySQL.ServerUUID+":1"))
 		}, role.EndMisled, nil},
 		{"but not by one that never was the primary", healthyReplica, func(s *scenario) { s.f.Misled = true }, role.Rest, nil},
-		{"it lets nobody in before it follows", healthyReplica, func(s *scenario) {
+		{"it admits no client before it follows", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Offline = true
 			s.f.Peers.Answers = nil
@@ -132,7 +132,7 @@ func TestAReplicaLeavesTheFormerPrimaryWithAllThatItSent(t *testing.T) {
 				t.Errorf("compared %v", d.Step.Executed)
 			}
 		}},
-		{"an applier that stands still is started first", healthyReplica, func(s *scenario) {
+		{"a stopped applier is started first", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
 		}, role.StartApplier, nil},
@@ -146,7 +146,7 @@ func TestAReplicaLeavesTheFormerPrimaryWithAllThatItSent(t *testing.T) {
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
 			s.f.MySQL.Replication.SQLErrno, s.f.RetryDue = 1114, true
 		}, role.StartApplier, nil},
-		{"also when nobody is there to follow", healthyReplica, func(s *scenario) {
+		{"also when there is no primary to follow", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
 			s.f.MySQL.Replication.IORunning, s.f.MySQL.Replication.Connected, s.f.MySQL.Replication.SQLRunning = false, false, false
@@ -178,7 +178,7 @@ func TestAReceiverWhoseSourceHasPurgedWhatItNeedsIsNotStartedInVain(t *testing.T
 		s.f.RetryDue = true
 	}
 	runCases(t, []ruleCase{
-		{"it waits to be re-initialised", healthyReplica, purged, role.Wait, func(t *testing.T, _ *scenario, d role.Decision) {
+		{"it waits to be re-cloned", healthyReplica, purged, role.Wait, func(t *testing.T, _ *scenario, d role.Decision) {
 			if !strings.Contains(d.Why, "kubectl cnmsql reinit") {
 				t.Error(d.Why)
 			}
@@ -211,17 +211,17 @@ func TestWhoHoldsMoreThanThePrimaryStaysOut(t *testing.T) {
 			s.f.MySQL.Replication.SourceHost = "c.ns.svc"
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-111")
 		}, role.Wait, errant},
-		{"when the operator has found it out", healthyReplica, func(s *scenario) {
+		{"when the operator has marked it", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.i.Diverged = true
 			s.f.MySQL.Executed = s.set(uuidA + ":1-111")
 		}, role.Wait, errant},
 		{"also when it still replicates", healthyReplica, func(s *scenario) { s.i.Diverged = true }, role.StopReplica, nil},
-		{"but what the primary itself committed meanwhile is no excess", healthyReplica, func(s *scenario) {
+		{"but what the primary itself committed meanwhile is not errant", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Executed = s.set(uuidA + ":1-100,cccccccc-0000-0000-0000-000000000003:1-7")
 		}, role.Follow, nil},
-		{"nor is what it sent meanwhile, whoever committed that", healthyReplica, func(s *scenario) {
+		{"nor is what it sent meanwhile, under any UUID", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			r := s.f.MySQL.Replication
 			r.SourceHost, r.SourceUUID = "c.ns.svc", "cccccccc-0000-0000-0000-000000000003"
@@ -261,7 +261,7 @@ func TestAnInstanceThatIsRemovedReceivesNothingMore(t *testing.T) {
 	}
 	runCases(t, []ruleCase{
 		{"its applier stops while it is still sent the rest of a transaction, and then its receiver", healthyReplica, leaving(nil), role.StopReplica, told},
-		{"where nothing comes its receiver stops alone", healthyReplica, leaving(func(s *scenario) { s.f.MySQL.Replication.Connected = false }), role.StopReceiver, told},
+		{"without a connection only its receiver stops", healthyReplica, leaving(func(s *scenario) { s.f.MySQL.Replication.Connected = false }), role.StopReceiver, told},
 		{"and where its applier is busy for long", healthyReplica, leaving(func(s *scenario) { s.f.LeavingOverdue = true }), role.StopReceiver, told},
 		{"and neither is started again", healthyReplica, leaving(func(s *scenario) {
 			stopped(s)

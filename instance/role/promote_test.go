@@ -10,7 +10,7 @@ import (
 func refused(t *testing.T, _ *scenario, d role.Decision) {
 	t.Helper()
 	if d.PromotionRefused == "" || d.PromotionRefusedAttempt != "x1" {
-		t.Errorf("the refusal is not said: %+v", d)
+		t.Errorf("the refusal is not reported: %+v", d)
 	}
 }
 
@@ -30,25 +30,25 @@ func TestThePromotionGoesInOrder(t *testing.T) {
 			s.f.MySQL.Replication.SQLRunning, s.f.ApplierLocked = true, true
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-120")
 		}, role.EndSessions, nil},
-		{"at once, though somebody wanted it late", promotable, func(s *scenario) {
+		{"at once, despite a replication delay", promotable, func(s *scenario) {
 			s.f.MySQL.Replication.SQLRunning, s.f.MySQL.Replication.DelaySeconds = true, 3600
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-120")
 		}, role.ApplyAtOnce, nil},
-		{"then the others are asked", promotable, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
-		{"again when they were asked before the lease was taken", promotable, func(s *scenario) { s.f.Peers.SinceLease = false }, role.AskPeers, nil},
-		{"nobody waits for an applier with nothing to apply to stop", promotable, func(s *scenario) { s.f.MySQL.Replication.SQLRunning = true }, role.Claim, nil},
+		{"then the peers are queried", promotable, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
+		{"again if they were queried before the lease was acquired", promotable, func(s *scenario) { s.f.Peers.SinceLease = false }, role.AskPeers, nil},
+		{"an idle applier is not stopped first", promotable, func(s *scenario) { s.f.MySQL.Replication.SQLRunning = true }, role.Claim, nil},
 		{"then the role is claimed", promotable, nil, role.Claim, func(t *testing.T, s *scenario, d role.Decision) {
 			if d.Step.Attempt != "x1" || d.Step.Executed == nil || !d.Step.Executed.Equal(s.f.MySQL.Executed) {
 				t.Errorf("claim %+v", d.Step)
 			}
 		}},
-		{"the first primary claims without anybody to compare with", promotable, func(s *scenario) {
+		{"the first primary claims without peers to compare with", promotable, func(s *scenario) {
 			s.i = role.Intent{Known: true, AckCount: 1, Transition: &role.Transition{Attempt: "x1", Kind: role.Bootstrap, To: "b", Generation: 1}}
 			s.f.MySQL.Replication = nil
 			s.f.Peers.Answers = nil
 		}, role.Claim, nil},
-		{"nobody who does not answer is waited for", promotable, func(s *scenario) { s.f.Peers.Answers = nil }, role.Claim, nil},
-		{"what another holds that no primary had is no measure", promotable, func(s *scenario) {
+		{"an unreachable peer is not waited for", promotable, func(s *scenario) { s.f.Peers.Answers = nil }, role.Claim, nil},
+		{"a peer's marked errant transactions do not count", promotable, func(s *scenario) {
 			s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-99,cccccccc-0000-0000-0000-000000000003:1")
 			s.f.Peers.Answers[0].Errant = s.set("cccccccc-0000-0000-0000-000000000003:1")
 		}, role.Claim, nil},
@@ -79,7 +79,7 @@ func TestAPromotionIsRefusedAndTheLeaseGivenBack(t *testing.T) {
 		{"when the instance has diverged", promotable, func(s *scenario) { s.i.Diverged = true }, role.ReleaseLease, refused},
 		{"when the applier has stopped with an error", promotable, func(s *scenario) { s.f.MySQL.Replication.SQLErrno = 1062 }, role.ReleaseLease, refused},
 		{"for as long as it is the same attempt", promotable, func(s *scenario) { s.f.Refusal = &role.Refusal{Attempt: "x1", Why: "c holds more"} }, role.ReleaseLease, refused},
-		{"without a lease to give back", promotable, func(s *scenario) {
+		{"without a lease to release", promotable, func(s *scenario) {
 			s.f.ShuttingDown = true
 			s.f.Lease = role.LeaseFacts{Known: true}
 		}, role.Wait, refused},
@@ -95,7 +95,7 @@ func TestASwitchoverWaitsForTheHandoff(t *testing.T) {
 		return s
 	}
 	runCases(t, []ruleCase{
-		{"a lease that seems to be free is looked at once more", start, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.Confirm, nil},
+		{"a lease that seems to be free is reread", start, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.Confirm, nil},
 		{"one that is held is enough", start, nil, role.Claim, nil},
 		{"connected to the API server by then", start, func(s *scenario) {
 			s.f.Lease = role.LeaseFacts{Known: true, Holder: "a/1"}
@@ -106,8 +106,8 @@ func TestASwitchoverWaitsForTheHandoff(t *testing.T) {
 		{"but not for one that died", live, func(s *scenario) {
 			s.f.Lease = role.LeaseFacts{Known: true, Holder: "a/1", Expired: true}
 		}, role.Wait, refused},
-		{"nor for one that gave up its lease without", live, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.Wait, refused},
-		{"a lease that was taken without is given back", live, func(s *scenario) { s.f.Lease.Handoff = nil }, role.ReleaseLease, refused},
+		{"nor for one that released its lease without a handoff", live, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.Wait, refused},
+		{"a lease that was acquired without a handoff is released", live, func(s *scenario) { s.f.Lease.Handoff = nil }, role.ReleaseLease, refused},
 		{"one of another attempt does not count", live, func(s *scenario) { s.f.Lease.HandoffAttempt = "x0" }, role.ReleaseLease, refused},
 		{"what is missing is received, by a receiver that runs", start, func(s *scenario) {
 			handoff := s.set(uuidA + ":1-110")
@@ -128,13 +128,13 @@ func TestASwitchoverWaitsForTheHandoff(t *testing.T) {
 			s.f.Lease.Handoff = &handoff
 			s.f.MySQL.Replication.IOErrno, s.f.RetryDue = 2003, true
 		}, role.StartReplica, nil},
-		{"who holds what the old primary never had does not take over", start, func(s *scenario) {
+		{"a target with transactions that the old primary never had is refused", start, func(s *scenario) {
 			s.f.MySQL.Executed = s.set(uuidA + ":1-100,cccccccc-0000-0000-0000-000000000003:1")
 		}, role.ReleaseLease, refused},
 		{"what another holds beyond the handoff was never the old primary's", start, func(s *scenario) {
 			s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-100,cccccccc-0000-0000-0000-000000000003:1")
 		}, role.Claim, nil},
-		{"nobody is asked, and so nobody who is silent is waited for", start, func(s *scenario) { s.f.Peers = nil }, role.Claim, nil},
+		{"peers are not queried, so an unreachable one causes no wait", start, func(s *scenario) { s.f.Peers = nil }, role.Claim, nil},
 		{"what is received is applied before the claim", start, func(s *scenario) {
 			handoff := s.set(uuidA + ":1-110")
 			s.f.Lease.Handoff = &handoff

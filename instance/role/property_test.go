@@ -142,7 +142,7 @@ func anyFacts(t *rapid.T) role.Facts {
 	f.TransitionKnown = time.Duration(rapid.IntRange(0, 10).Draw(t, "transition known")) * pace.ServeOn / 8
 	f.ShuttingDown = rapid.IntRange(0, 4).Draw(t, "shutting down") == 0
 	f.StepDownDue = f.ShuttingDown && flag("step-down due")
-	if rapid.IntRange(0, 3).Draw(t, "closed by another") == 0 {
+	if rapid.IntRange(0, 3).Draw(t, "externally read-only") == 0 {
 		f.Closed = &role.Closed{Recorded: flag("recorded"), Wait: time.Duration(rapid.IntRange(0, 1).Draw(t, "wait"))}
 	}
 	switch rapid.IntRange(0, 5).Draw(t, "refusal") {
@@ -228,21 +228,21 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		case !holds(f):
 			return "the lease is not in force"
 		case f.Lease.Unwatched:
-			return "nobody watches the manager"
+			return "there is no watchdog"
 		case f.Closed != nil && !f.Closed.Recorded:
-			return "it is opened against somebody else without a record"
+			return "an external read-only is reverted without a record"
 		case f.Closed != nil && (len(f.Peers.Silent) > 0 || slices.ContainsFunc(f.Peers.Answers, func(p role.Peer) bool {
 			return !p.ReadOnly || !f.MySQL.Executed.Contains(p.Held)
 		})):
-			return "it is opened against somebody else without a look at all others"
+			return "an external read-only is reverted without checking all peers"
 		case i.Diverged || f.ShuttingDown || i.PromotionUnreadable || (i.PromotionExecuted == nil && i.Generation > 1):
-			return "it may not be opened"
+			return "it may not become writable"
 		case i.PromotionExecuted != nil && !f.MySQL.Executed.Contains(*i.PromotionExecuted):
 			return "it lost what it had at its promotion"
 		case receives(f) || unapplied(f) && !fromElsewhere(f):
 			return "it still replicates"
 		case !comparedSinceLease(f):
-			return "nobody was compared with since the lease was taken"
+			return "the peers were not compared since the lease was acquired"
 		case f.SemiSync != f.MySQL.SemiSync.SourceEnabled:
 			return "semi-sync is not as configured"
 		}
@@ -272,7 +272,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 			}
 			return ""
 		case !comparedSinceLease(f):
-			return "nobody was compared with since the lease was taken"
+			return "the peers were not compared since the lease was acquired"
 		}
 		for _, p := range f.Peers.Answers {
 			if !f.MySQL.Executed.Contains(p.Held.Minus(p.Errant)) {
@@ -288,7 +288,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		case !readOnly(f):
 			return "the server may be writable"
 		case d.Step.Executed != nil && (f.ServerGone || i.CurrentPrimary != f.Instance && !f.StepDownDue && !i.Fenced):
-			return "a handoff from somebody who is not the primary"
+			return "a handoff from an instance that is not the primary"
 		}
 		return ""
 	},
@@ -297,7 +297,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		case f.Lease.PromisedTo != "":
 			return "it has promised not to take it"
 		case f.Lease.Unwatched:
-			return "nobody watches the manager"
+			return "there is no watchdog"
 		case f.Lease.Holder != "" && !f.Lease.Mine && !f.Lease.Expired:
 			return "the lease is another's"
 		case i.CurrentPrimary != f.Instance && !target(f, i):
@@ -327,7 +327,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		case unapplied(f):
 			return "what was received is not applied and would be thrown away"
 		case i.CurrentPrimary != f.Instance || !holds(f) || pending(i) != nil || !f.MySQL.Writable() || receives(f):
-			return "only an open primary needs this"
+			return "only a writable primary needs this"
 		}
 		return ""
 	},
@@ -367,19 +367,19 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 	},
 	role.EndSessions: func(f role.Facts, i role.Intent, _ role.Decision) string {
 		if !(target(f, i) && holds(f) || role.BacklogDelaysFollow(f, i) || i.Awaited) || !f.ApplierLocked || !unapplied(f) {
-			return "nobody waits for that"
+			return "nothing waits for that"
 		}
 		return ""
 	},
 	role.EndMisled: func(f role.Facts, i role.Intent, _ role.Decision) string {
 		if !f.Misled || i.CurrentPrimary == f.Instance || !f.MySQL.Closed() {
-			return "nobody writes to the wrong server"
+			return "no client writes to the wrong server"
 		}
 		return ""
 	},
 	role.ApplyAtOnce: func(f role.Facts, i role.Intent, _ role.Decision) string {
 		if !target(f, i) || !holds(f) || receives(f) || f.MySQL.Replication.DelaySeconds == 0 {
-			return "nobody waits for what is applied late"
+			return "nothing waits for the delayed applier"
 		}
 		return ""
 	},
@@ -394,7 +394,7 @@ var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) st
 		case !f.MySQL.Offline:
 			return "clients are admitted"
 		case pending(i) != nil || i.CurrentPrimary == "":
-			return "nobody knows who will be the primary"
+			return "the next primary is unknown"
 		case f.MySQL.Writable():
 			if !holds(f) || i.CurrentPrimary != f.Instance {
 				return "it is not the primary"

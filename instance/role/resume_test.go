@@ -11,7 +11,7 @@ import (
 func resumeRefused(t *testing.T, _ *scenario, d role.Decision) {
 	t.Helper()
 	if d.ResumeRefused == "" {
-		t.Errorf("the refusal is not said: %+v", d)
+		t.Errorf("the refusal is not reported: %+v", d)
 	}
 }
 
@@ -33,7 +33,7 @@ func TestAPrimaryThatSomebodyElseClosedIsOpenedWithCare(t *testing.T) {
 		{"then opened", promoted, closed(func(s *scenario) { s.f.Closed.Recorded = true }), role.OpenWrites, nil},
 		{"even while the next one must wait", promoted, closed(func(s *scenario) { s.f.Closed.Recorded, s.f.Closed.Wait = true, time.Minute }), role.OpenWrites, nil},
 		{"not when the last one was a moment ago", promoted, closed(func(s *scenario) { s.f.Closed.Wait = time.Minute }), role.Wait, nil},
-		{"not when another is silent", promoted, closed(func(s *scenario) { s.f.Peers.Silent = []string{"c"} }), role.Wait, nil},
+		{"not when a peer is unreachable", promoted, closed(func(s *scenario) { s.f.Peers.Silent = []string{"c"} }), role.Wait, nil},
 		{"not when another takes writes", promoted, closed(func(s *scenario) { s.f.Peers.Answers[1].ReadOnly = false }), role.Wait, nil},
 		{"not when another holds more", promoted, closed(func(s *scenario) { s.f.Peers.Answers[1].Held = s.set(uuidA + ":1-999") }), role.Wait, nil},
 		{"not without having asked", promoted, closed(func(s *scenario) { s.f.Peers = nil }), role.AskPeers, nil},
@@ -44,8 +44,8 @@ func TestAPrimaryThatSomebodyElseClosedIsOpenedWithCare(t *testing.T) {
 func TestAServerWithoutAWatchdogIsNotWritable(t *testing.T) {
 	unwatched := func(s *scenario) { s.f.Lease.Unwatched = true }
 	runCases(t, []ruleCase{
-		{"a writable one is closed", healthyPrimary, unwatched, role.Demote, nil},
-		{"it gives the role up rather than open", promoted, unwatched, role.ReleaseLease, resumeRefused},
+		{"a writable one is demoted", healthyPrimary, unwatched, role.Demote, nil},
+		{"it releases the lease rather than become writable", promoted, unwatched, role.ReleaseLease, resumeRefused},
 		{"a target does not take it", promotable, unwatched, role.ReleaseLease, nil},
 		{"a replica goes on", healthyReplica, unwatched, role.Rest, nil},
 	})
@@ -69,21 +69,21 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 		{"the lease of its predecessor is not its own", promoted, func(s *scenario) {
 			s.f.Lease = role.LeaseFacts{Known: true, Holder: "b/0"}
 		}, role.Wait, nil},
-		{"then the others are asked", promoted, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
-		{"again when they were asked before the lease was taken", promoted, func(s *scenario) { s.f.Peers.SinceLease = false }, role.AskPeers, nil},
+		{"then the peers are queried", promoted, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
+		{"again if they were queried before the lease was acquired", promoted, func(s *scenario) { s.f.Peers.SinceLease = false }, role.AskPeers, nil},
 		{"then replication ends", promoted, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "a.ns.svc", IORunning: true, Received: s.set(uuidA + ":50-100")}
 		}, role.StopReceiver, nil},
 		{"its files are left for later", promoted, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "a.ns.svc", Received: s.set(uuidA + ":50-100")}
 		}, role.OpenWrites, nil},
-		{"what a person replicates from elsewhere is left alone", healthyPrimary, func(s *scenario) {
+		{"the user's replication from an external source is left alone", healthyPrimary, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "legacy-db.example.com"}
 		}, role.Rest, nil},
 		{"also where that has not applied everything", promoted, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "legacy-db.example.com", Received: s.set(uuidA + ":50-999")}
 		}, role.OpenWrites, nil},
-		{"until the primary is open", healthyPrimary, func(s *scenario) {
+		{"until the primary is writable", healthyPrimary, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "b1.ns.svc", Received: s.set(uuidA + ":50-100")}
 		}, role.ResetReplica, nil},
 		{"then semi-sync is switched on", promoted, func(s *scenario) {
@@ -100,22 +100,22 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 		}, role.SourceSemiSync, nil},
 		{"and off when it is not configured any more", promoted, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled = true }, role.SourceSemiSync, nil},
 		{"then the API server is asked once more", promoted, func(s *scenario) { s.i.Live = false }, role.Confirm, nil},
-		{"then it opens", promoted, nil, role.OpenWrites, nil},
-		{"and lets clients in", healthyPrimary, func(s *scenario) { s.f.MySQL.Offline = true }, role.AdmitClients, nil},
-		{"commits that nobody can acknowledge wait", healthyPrimary, nobodyAcknowledges, role.Rest, nil},
-		{"until the operator asks to let them go", healthyPrimary, func(s *scenario) {
+		{"then it becomes writable", promoted, nil, role.OpenWrites, nil},
+		{"and admits clients", healthyPrimary, func(s *scenario) { s.f.MySQL.Offline = true }, role.AdmitClients, nil},
+		{"commits without an acker wait", healthyPrimary, nobodyAcknowledges, role.Rest, nil},
+		{"until the operator asks to release them", healthyPrimary, func(s *scenario) {
 			nobodyAcknowledges(s)
 			s.f.LetGo = true
 		}, role.Demote, nil},
-		{"which is nothing to do when none waits", healthyPrimary, func(s *scenario) {
+		{"which does nothing if none waits", healthyPrimary, func(s *scenario) {
 			nobodyAcknowledges(s)
 			s.f.LetGo, s.f.MySQL.SemiSync.Waiting = true, 0
 		}, role.Rest, nil},
 		{"also with semi-sync", promoted, semiSync, role.OpenWrites, nil},
 		{"not when its Pod is being stopped", promoted, func(s *scenario) { s.f.ShuttingDown = true }, role.Wait, nil},
-		{"an open primary switches semi-sync on when it is configured", healthyPrimary, func(s *scenario) { s.f.SemiSync = true }, role.SourceSemiSync, nil},
-		{"an open primary switches semi-sync off when it is not", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, true }, role.SourceSemiSync, nil},
-		{"but not on the word of a watch", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, false }, role.Confirm, nil},
+		{"a writable primary enables semi-sync when it is configured", healthyPrimary, func(s *scenario) { s.f.SemiSync = true }, role.SourceSemiSync, nil},
+		{"a writable primary disables semi-sync when it is not", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, true }, role.SourceSemiSync, nil},
+		{"but not on a cached intent", healthyPrimary, func(s *scenario) { s.f.MySQL.SemiSync.SourceEnabled, s.i.Live = true, false }, role.Confirm, nil},
 		{"unless commits have waited for too long anyway", healthyPrimary, func(s *scenario) {
 			s.f.MySQL.SemiSync.SourceEnabled, s.f.MySQL.SemiSync.Waiting, s.f.AcksOverdue, s.i.Live = true, 1, true, false
 		}, role.EndWait, nil},
@@ -129,7 +129,7 @@ func TestAPrimaryThatLostSomethingDoesNotOpen(t *testing.T) {
 			s.f.MySQL.Executed = s.set(uuidA + ":1-100," + uuidB + ":1-5")
 			s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-100," + uuidB + ":1-6")
 		}, role.ReleaseLease, resumeRefused},
-		{"of what somebody else committed, and it had sent to a replica", promoted, func(s *scenario) {
+		{"of another server's transactions that it had sent to a replica", promoted, func(s *scenario) {
 			p := &s.f.Peers.Answers[0]
 			p.Received, p.SourceUUID = s.set("dddddddd-0000-0000-0000-000000000004:1-9"), uuidB
 			p.Held = p.Held.Union(p.Received)
@@ -149,12 +149,12 @@ func TestAPrimaryThatLostSomethingDoesNotOpen(t *testing.T) {
 			s.i.PromotionExecuted, s.i.Generation, s.i.Transition = nil, 1, nil
 		}, role.OpenWrites, nil},
 		{"but a refusal in an earlier generation is over", promoted, func(s *scenario) { s.f.Refusal = &role.Refusal{Generation: 3, Why: "it lost something"} }, role.OpenWrites, nil},
-		{"but a person may have given that up", promoted, func(s *scenario) {
+		{"but the user may have accepted that loss", promoted, func(s *scenario) {
 			p := &s.f.Peers.Answers[0]
 			p.Received, p.SourceUUID = s.set("dddddddd-0000-0000-0000-000000000004:1-9"), uuidB
 			p.Held, p.Errant = p.Held.Union(p.Received), p.Received
 		}, role.OpenWrites, nil},
-		{"but others may hold what somebody else committed", promoted, func(s *scenario) {
+		{"but peers may hold another server's transactions", promoted, func(s *scenario) {
 			s.f.Peers.Answers[0].Held = s.set("cccccccc-0000-0000-0000-000000000003:1-9")
 		}, role.OpenWrites, nil},
 	})

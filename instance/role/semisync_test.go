@@ -23,11 +23,11 @@ func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 	on := func(s *scenario) { s.f.SemiSync = true }
 	runCases(t, []ruleCase{
 		{"the primary waits for acknowledgements from now on", healthyPrimary, on, role.SourceSemiSync, nil},
-		{"once somebody can acknowledge", healthyPrimary, func(s *scenario) {
+		{"once a replica can acknowledge", healthyPrimary, func(s *scenario) {
 			on(s)
 			s.i.AcksBeginWith = 1
 		}, role.Rest, nil},
-		{"who is asked what it holds", healthyPrimary, func(s *scenario) {
+		{"which is queried for its GTID sets", healthyPrimary, func(s *scenario) {
 			on(s)
 			s.i.AcksBeginWith, s.f.MySQL.SemiSync.Clients = 1, 1
 		}, role.AskPeers, nil},
@@ -53,7 +53,7 @@ func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 			newPrimary(s)
 			s.f.MySQL.Replication = nil
 		}, role.Acknowledge, nil},
-		{"and the winner waits for it before it opens", promoted, on, role.SourceSemiSync, nil},
+		{"and the winner waits for it before it becomes writable", promoted, on, role.SourceSemiSync, nil},
 	})
 }
 
@@ -91,7 +91,7 @@ func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
 			s.f.SemiSync, s.f.AcksOverdue, s.i.AckTimeoutMillis = true, true, 1000
 			s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, SourceActive: true, TimeoutMillis: 1000, Waiting: 1}
 		}, role.EndWait, nil},
-		{"nobody's concern without semi-sync", healthyPrimary, func(s *scenario) {
+		{"irrelevant without semi-sync", healthyPrimary, func(s *scenario) {
 			longer(s)
 			unsynced(s)
 			s.f.SemiSync = false
@@ -126,7 +126,7 @@ func TestAPluginThatIsNotLoadedIsSaidAndNotWaitedFor(t *testing.T) {
 	}
 	runCases(t, []ruleCase{
 		{"a replica goes on", healthyReplica, without, role.Rest, says("semisync_replica")},
-		{"lets clients in", healthyReplica, func(s *scenario) {
+		{"admits clients", healthyReplica, func(s *scenario) {
 			without(s)
 			s.f.MySQL.Offline = true
 		}, role.AdmitClients, nil},
@@ -139,12 +139,12 @@ func TestAPluginThatIsNotLoadedIsSaidAndNotWaitedFor(t *testing.T) {
 			s.f.SemiSync = true
 			s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, ReplicaMissing: true}
 		}, role.ReplicaSemiSync, nil},
-		{"an open primary stays open", healthyPrimary, without, role.Rest, says("semisync_source")},
-		{"and lets clients in", healthyPrimary, func(s *scenario) {
+		{"a writable primary stays writable", healthyPrimary, without, role.Rest, says("semisync_source")},
+		{"and admits clients", healthyPrimary, func(s *scenario) {
 			without(s)
 			s.f.MySQL.Offline = true
 		}, role.AdmitClients, nil},
-		{"one that is not open leaves the role to another", promoted, without, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
+		{"a read-only one leaves the role to another", promoted, without, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			resumeRefused(t, s, d)
 			says("semisync_source")(t, s, d)
 		}},
@@ -152,7 +152,7 @@ func TestAPluginThatIsNotLoadedIsSaidAndNotWaitedFor(t *testing.T) {
 			refused(t, s, d)
 			says("semisync_source")(t, s, d)
 		}},
-		{"which is nobody's concern without semi-sync", promotable, func(s *scenario) {
+		{"which is irrelevant without semi-sync", promotable, func(s *scenario) {
 			without(s)
 			s.f.SemiSync = false
 		}, role.Claim, nil},

@@ -28,15 +28,15 @@ func TestAPrimaryStepsDownAtOnceWhereNobodyGainsByWaiting(t *testing.T) {
 		{"the moment is over", servingOn, func(s *scenario) { s.f.TransitionKnown = pace.ServeOn }, role.Demote, nil},
 		{"it has long been over", servingOn, func(s *scenario) { s.f.TransitionKnown = time.Hour }, role.Demote, nil},
 		{"it is a failover", servingOn, func(s *scenario) { s.i.Transition.Kind = role.Failover }, role.Demote, nil},
-		{"clients are not led here any more", servingOn, func(s *scenario) { s.i.Transition.Unserved = true }, role.Demote, nil},
+		{"clients are no longer routed here", servingOn, func(s *scenario) { s.i.Transition.Unserved = true }, role.Demote, nil},
 		{"the Pod is being stopped", servingOn, func(s *scenario) { s.f.ShuttingDown = true }, role.Demote, nil},
 		{"it is fenced", servingOn, func(s *scenario) { s.i.Fenced = true }, role.Demote, nil},
 		{"a fence is asked for", servingOn, func(s *scenario) { s.i.FenceAsked = true }, role.Demote, nil},
-		{"commits are to be let go", servingOn, func(s *scenario) { s.f.LetGo = true }, role.Demote, nil},
+		{"commits are to be released", servingOn, func(s *scenario) { s.f.LetGo = true }, role.Demote, nil},
 		{"commits wait for replicas that are not there", servingOn, func(s *scenario) {
 			s.f.MySQL.SemiSync.SourceEnabled, s.f.MySQL.SemiSync.SourceActive, s.f.MySQL.SemiSync.WaitFor = true, true, 1
 		}, role.Demote, nil},
-		{"the volume has no room", servingOn, func(s *scenario) { s.f.NoRoom = true }, role.Demote, nil},
+		{"the volume is full", servingOn, func(s *scenario) { s.f.NoRoom = true }, role.Demote, nil},
 		{"clients are refused", servingOn, func(s *scenario) { s.f.MySQL.Offline = true }, role.Demote, nil},
 		{"the lease would end before the handoff", servingOn, func(s *scenario) { s.f.Lease.Left = pace.ServeOn }, role.Demote, nil},
 		{"the server is read-only already, as after a restart", servingOn, func(s *scenario) {

@@ -217,7 +217,7 @@ func TestAnInstanceAsksForItselfOnly(t *testing.T) {
 func TestAStrangersCertificateIsRefusedByTLS(t *testing.T) {
 	c := newControl(t)
 	stranger := &control{t: t, pki: mysqltest.NewPKI(t)}
-	for name, certificates := range map[string][]tls.Certificate{"none": nil, "of another authority": {stranger.pair("cnmsql-control")}} {
+	for name, certificates := range map[string][]tls.Certificate{"none": nil, "of another CA": {stranger.pair("cnmsql-control")}} {
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{
 			MinVersion: tls.VersionTLS13, RootCAs: c.pool(), Certificates: certificates,
 		}}}
@@ -254,7 +254,7 @@ func TestWhatIsWrongIsSaidInAProblem(t *testing.T) {
 	}{
 		{"an unknown path", http.MethodGet, "/v2/status", "", nil, 404},
 		{"another method", http.MethodDelete, protocol.PathStatus, "", nil, 404},
-		{"a body that is no JSON", http.MethodPut, protocol.PathSemiSync, "waitFor", nil, 400},
+		{"a body that is not JSON", http.MethodPut, protocol.PathSemiSync, "waitFor", nil, 400},
 		{"a body without end", http.MethodPut, protocol.PathSemiSync, `{"waitFor":` + string(bytes.Repeat([]byte("1"), 1<<17)), nil, 400},
 		{"a wrong generation", http.MethodPut, protocol.PathSemiSync, `{"waitFor":1}`, fmt.Errorf("%w: generation 3", errRefused), 409},
 		{"a server that fails", http.MethodPut, protocol.PathSemiSync, `{"waitFor":1}`, errors.New("no connection"), 500},

@@ -49,7 +49,7 @@ func TestReadinessSaysWhyNot(t *testing.T) {
 		{"a replica that refuses clients", replica, func(r *protocol.Report) {
 			r.MySQL.Offline, r.Role.Doing = true, "following c-1"
 		}, "clients are not admitted yet (offline_mode): following c-1"},
-		{"a replica that follows nobody", replica, func(r *protocol.Report) { r.MySQL.Replication = nil }, "not replicating"},
+		{"a replica without a source", replica, func(r *protocol.Report) { r.MySQL.Replication = nil }, "not replicating"},
 		{"a writable server that is not the primary", replica, func(r *protocol.Report) { r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = false, false }, "but not the primary"},
 		{"a primary that is not writable", primary, func(r *protocol.Report) {
 			r.MySQL.ReadOnly, r.Role.Doing = true, "taking the primary lease"
@@ -63,12 +63,12 @@ func TestReadinessSaysWhyNot(t *testing.T) {
 		{"a server that does not start", replica, func(r *protocol.Report) {
 			r.Server, r.MySQL = protocol.Server{State: protocol.ServerDown, LastError: "unknown variable"}, nil
 		}, "unknown variable"},
-		{"an instance that is being made", replica, func(r *protocol.Report) {
+		{"an instance that is being provisioned", replica, func(r *protocol.Report) {
 			r.Server.State, r.MySQL = protocol.ServerProvisioning, nil
 			r.Provision = &protocol.Provision{Step: "cloning", LastError: "refused"}
 		}, "cloning: refused"},
 		{"a server that does not answer", replica, func(r *protocol.Report) { r.MySQL = nil }, "does not respond"},
-		{"facts of long ago", replica, func(r *protocol.Report) { r.ReadAt = time.Now().Add(-time.Minute) }, "has not responded"},
+		{"stale facts", replica, func(r *protocol.Report) { r.ReadAt = time.Now().Add(-time.Minute) }, "has not responded"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestABoundOfTheLagHoldsReplicasBack(t *testing.T) {
 		{"no heartbeat", replica, func(*protocol.Report) {}, bound, "is unknown"},
 		{"no reading without a bound", replica, func(*protocol.Report) {}, 0, ""},
 		{"a primary", primary, func(*protocol.Report) {}, bound, ""},
-		{"an applier that stopped is told first", replica, func(r *protocol.Report) {
+		{"a stopped applier is reported first", replica, func(r *protocol.Report) {
 			behind(time.Hour)(r)
 			r.MySQL.Replication.SQLRunning = false
 		}, bound, "applier"},
@@ -135,10 +135,10 @@ func TestLivenessDependsOnNothingButAFenceThatLasts(t *testing.T) {
 	for name, alter := range map[string]func(*protocol.Report){
 		"a server that is down":          func(r *protocol.Report) { r.Server.State, r.MySQL = protocol.ServerDown, nil },
 		"replication that does not work": func(r *protocol.Report) { r.MySQL.Replication.IORunning = false },
-		"an intent of long ago":          func(r *protocol.Report) { r.Role.IntentAgeMillis = 3_600_000 },
-		"an instance that is being made": func(r *protocol.Report) {
+		"a stale intent":                 func(r *protocol.Report) { r.Role.IntentAgeMillis = 3_600_000 },
+		"an instance that is being provisioned": func(r *protocol.Report) {
 			r.Server.State, r.MySQL = protocol.ServerProvisioning, nil
-			r.Provision = &protocol.Provision{Step: protocol.StepCloning, Percent: 3, LastError: "it has stood still"}
+			r.Provision = &protocol.Provision{Step: protocol.StepCloning, Percent: 3, LastError: "it has stalled"}
 		},
 		"an empty report": func(r *protocol.Report) { *r = protocol.Report{} },
 	} {

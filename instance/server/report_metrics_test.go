@@ -42,7 +42,7 @@ func TestVolumesAreInTheMetricsAlsoWithoutAServer(t *testing.T) {
 		}
 	}
 	if text := scrape(t, replica()); strings.Contains(text, "cnmsql_instance_volume_") {
-		t.Error("a volume is told of that could not be read")
+		t.Error("an unreadable volume is exported")
 	}
 }
 

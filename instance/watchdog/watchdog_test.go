@@ -241,7 +241,7 @@ func TestWhenAllStoodStillTheWatchdogActsAsSoonAsItWakes(t *testing.T) {
 		}
 		time.Sleep(2 * life) // the fault itself; there is no event to wait for
 		if !alive(f.server) {
-			t.Fatal("killed by nobody")
+			t.Fatal("the server was killed while every process was stopped")
 		}
 		f.signal(watchdog, syscall.SIGCONT)
 		took := f.serverEnds()
@@ -291,7 +291,7 @@ func start(t *testing.T, r *mysqld.Reaper) *mysqld.Process {
 func looks(t *testing.T, b *Board, n int64) {
 	t.Helper()
 	from := b.beats()
-	await(t, "the watchdog looks", func() bool { return b.beats() >= from+n })
+	await(t, "the watchdog checks", func() bool { return b.beats() >= from+n })
 }
 
 func TestOnlyTheServerThatRanWhenTheDeadlinePassedIsKilled(t *testing.T) {
@@ -318,7 +318,7 @@ func TestAStrangerWithTheServersProcessIDIsLeftAlone(t *testing.T) {
 	b.Arm(1)
 	looks(t, b, 5)
 	if !alive(p.Pid()) {
-		t.Fatal("a stranger was killed")
+		t.Fatal("an unrelated process was killed")
 	}
 	b.SetServer(0)
 	looks(t, b, 5)

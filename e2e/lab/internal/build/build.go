@@ -162,7 +162,7 @@ func open(ctx context.Context, o Options) (*builder, func(), error) {
 	c.Dir = filepath.Join(o.Source, "components", "kubernetes")
 	out, err := c.Output()
 	if err != nil {
-		return nil, nil, fmt.Errorf("ask go for its version: %w", err)
+		return nil, nil, fmt.Errorf("read the Go version: %w", err)
 	}
 	b.goVer = strings.TrimSpace(string(out))
 	unlock, err := b.cache.lock(o.Say)
@@ -240,7 +240,7 @@ func (b *builder) mysql(ctx context.Context) (Result, error) {
 		err := b.cache.put("mysql", k, func(dir string) error {
 			return b.timed("MySQL from Debian's packages", func() error {
 				if out, err := exec.CommandContext(ctx, filepath.Join(src, "rootfs.sh"), dir).CombinedOutput(); err != nil {
-					return fmt.Errorf("make the MySQL root filesystem: %w\n%s", err, out)
+					return fmt.Errorf("create the MySQL root filesystem: %w\n%s", err, out)
 				}
 				return nil
 			})
@@ -276,7 +276,7 @@ func (b *builder) assemble(res Result, outputs []output) (Result, error) {
 	return res, b.cache.put("lab", k, func(dir string) error {
 		bin, imgs := filepath.Join(dir, "bin"), filepath.Join(dir, "images")
 		if err := os.Mkdir(imgs, 0o755); err != nil {
-			return fmt.Errorf("make the lab's directory: %w", err)
+			return fmt.Errorf("create the lab's directory: %w", err)
 		}
 		for _, o := range outputs {
 			for name, file := range o.files {

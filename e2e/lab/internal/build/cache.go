@@ -19,7 +19,7 @@ type cache struct{ dir string }
 // the latest when the process exits.
 func (c cache) lock(say func(string, ...any)) (unlock func(), err error) {
 	if err := os.MkdirAll(c.dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make the cache: %w", err)
+		return nil, fmt.Errorf("create the cache: %w", err)
 	}
 	f, err := os.OpenFile(filepath.Join(c.dir, ".lock"), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c cache) lock(say func(string, ...any)) (unlock func(), err error) {
 	for _, d := range append(old, older...) {
 		if err := os.RemoveAll(d); err != nil {
 			f.Close()
-			return nil, fmt.Errorf("clear a build that was cut short: %w", err)
+			return nil, fmt.Errorf("remove an interrupted build: %w", err)
 		}
 	}
 	return func() { f.Close() }, nil
@@ -55,16 +55,16 @@ func (c cache) has(kind, key string) bool {
 // name.
 func (c cache) put(kind, key string, fill func(dir string) error) (err error) {
 	if err := os.MkdirAll(filepath.Join(c.dir, kind), 0o755); err != nil {
-		return fmt.Errorf("make the cache: %w", err)
+		return fmt.Errorf("create the cache: %w", err)
 	}
 	tmp, err := os.MkdirTemp(filepath.Join(c.dir, kind), partial)
 	if err != nil {
-		return fmt.Errorf("make the cache: %w", err)
+		return fmt.Errorf("create the cache: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	full := filepath.Join(tmp, "result")
 	if err := os.Mkdir(full, 0o755); err != nil {
-		return fmt.Errorf("make the cache: %w", err)
+		return fmt.Errorf("create the cache: %w", err)
 	}
 	if err := fill(full); err != nil {
 		return err

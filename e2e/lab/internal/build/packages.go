@@ -44,7 +44,7 @@ func missing(ctx context.Context, names []string) ([]string, error) {
 	out, err := exec.CommandContext(ctx, "dpkg-query", append([]string{"-W", "-f", "${Package} ${db:Status-Status}\n"}, names...)...).Output()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) { // it exits 1 when it does not know one of them
-		return nil, fmt.Errorf("ask for Debian packages: %w; the lab is made for Debian", err)
+		return nil, fmt.Errorf("query the Debian packages: %w; the lab requires Debian", err)
 	}
 	return notInstalled(names, string(out)), nil
 }

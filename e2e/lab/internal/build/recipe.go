@@ -77,7 +77,7 @@ func (p program) what(part string) string {
 	if p.minutes == 0 {
 		return part + ": " + p.out
 	}
-	return fmt.Sprintf("%s: %s (%d min or so from nothing)", part, p.out, p.minutes)
+	return fmt.Sprintf("%s: %s (about %d min without a build cache)", part, p.out, p.minutes)
 }
 
 // args are the arguments of go for one program.

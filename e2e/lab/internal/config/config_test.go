@@ -98,7 +98,7 @@ func TestACutDropsBothDirectionsAndLeavesTheRest(t *testing.T) {
 		}
 	}
 	if rules, err := CutRules("moon"); err == nil {
-		t.Errorf("the moon is cut off by %s", rules)
+		t.Errorf("an unknown side gives the rules %s", rules)
 	}
 }
 

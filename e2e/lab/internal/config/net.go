@@ -42,7 +42,7 @@ func ParseNode(name string) (Node, error) {
 	digits, ok := strings.CutPrefix(name, "n")
 	i, err := strconv.Atoi(digits)
 	if !ok || err != nil || i < 1 || i > MaxNodes {
-		return 0, fmt.Errorf("%q is no node: they are called n1 to n%d", name, MaxNodes)
+		return 0, fmt.Errorf("%q is not a node: nodes are named n1 to n%d", name, MaxNodes)
 	}
 	return Node(i), nil
 }

@@ -88,7 +88,7 @@ func delegate(dir string) error {
 	}
 	for c := range strings.FieldsSeq(string(b)) {
 		if err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+c), 0o644); err != nil {
-			return fmt.Errorf("hand down controller %s: %w", c, err)
+			return fmt.Errorf("delegate controller %s: %w", c, err)
 		}
 	}
 	return nil
@@ -138,7 +138,7 @@ func KillAll(limit time.Duration) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("processes %v of the lab do not end", pids)
+			return fmt.Errorf("processes %v of the lab do not exit", pids)
 		}
 		for _, pid := range pids {
 			if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

@@ -159,7 +159,7 @@ func Tags(path string) ([]string, error) {
 	for tr := tar.NewReader(f); ; {
 		h, err := tr.Next()
 		if errors.Is(err, io.EOF) {
-			return nil, fmt.Errorf("%s is no docker archive: it has no manifest.json", path)
+			return nil, fmt.Errorf("%s is not a docker archive: it has no manifest.json", path)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read image %s: %w", path, err)

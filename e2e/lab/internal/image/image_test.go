@@ -143,7 +143,7 @@ func TestAFileThatIsNoImageIsRefused(t *testing.T) {
 	if err := os.WriteFile(p, make([]byte, 1024), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Tags(p); err == nil || !strings.Contains(err.Error(), "no docker archive") {
+	if _, err := Tags(p); err == nil || !strings.Contains(err.Error(), "not a docker archive") {
 		t.Errorf("error is %v", err)
 	}
 }

@@ -68,7 +68,7 @@ func TestControlRefusesNodesThatDoNotExistOrDoNotRun(t *testing.T) {
 		text string
 	}{
 		"/cut?name=n2":     {http.StatusNotFound, "this lab has no n2"},
-		"/cut?name=../etc": {http.StatusNotFound, "is no node"},
+		"/cut?name=../etc": {http.StatusNotFound, "is not a node"},
 		"/kill?name=n1":    {http.StatusConflict, "n1 is not running"},
 		"/heal?name=n1":    {http.StatusConflict, "n1 is not running"},
 		"/cut?name=n1":     {http.StatusConflict, "n1 is not running"},

@@ -40,7 +40,7 @@ func nodeMounts(dir string) error {
 	for _, kept := range []string{"/var/lib/kubelet", "/var/lib/containerd", "/var/lib/local-path", "/var/log/pods"} {
 		src := filepath.Join(dir, filepath.Base(kept))
 		if err := os.MkdirAll(src, 0o755); err != nil {
-			return fmt.Errorf("make the node's directory: %w", err)
+			return fmt.Errorf("create the node's directory: %w", err)
 		}
 		ms = append(ms, mount{source: src, target: kept, flags: syscall.MS_BIND})
 	}
@@ -73,7 +73,7 @@ func mountVolumes(dir string) error {
 func mountAll(ms ...mount) error {
 	for _, m := range ms {
 		if err := os.MkdirAll(m.target, 0o755); err != nil {
-			return fmt.Errorf("make mount point: %w", err)
+			return fmt.Errorf("create mount point: %w", err)
 		}
 		if err := syscall.Mount(m.source, m.target, m.kind, m.flags, m.data); err != nil {
 			return fmt.Errorf("mount %s on %s: %w", m.source, m.target, err)

@@ -114,7 +114,7 @@ func (w *worker) run() error {
 		return err
 	}
 	if err := os.WriteFile(w.path(ImagesDone), nil, 0o644); err != nil {
-		return fmt.Errorf("say that the images are there: %w", err)
+		return fmt.Errorf("mark the images as imported: %w", err)
 	}
 	select {}
 }

@@ -48,7 +48,7 @@ type machine struct {
 func Root(dir state.Dir, nodes int) error {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find our own program: %w", err)
+		return fmt.Errorf("find the launcher's executable: %w", err)
 	}
 	c := &root{dir: dir, self: self}
 	for n := config.Node(1); int(n) <= nodes; n++ {
@@ -88,7 +88,7 @@ func (c *root) settle() error {
 		"ip addr add "+config.ControlPlaneIP+"/24 dev br0", "ip link set br0 up",
 		// Service addresses need some route, or a connection fails before kube-proxy's rules can rewrite it.
 		"ip route add "+config.ServiceCIDR+" dev br0"); err != nil {
-		return fmt.Errorf("make the bridge: %w", err)
+		return fmt.Errorf("create the bridge: %w", err)
 	}
 	return sysctl("net/ipv4/ip_forward", "1")
 }

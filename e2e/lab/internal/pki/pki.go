@@ -47,7 +47,7 @@ type Authority struct {
 func NewAuthority(now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's key: %w", err)
+		return nil, fmt.Errorf("generate the CA's key: %w", err)
 	}
 	a := &Authority{now: now, key: key}
 	t, err := a.template(Request{CommonName: "lab-ca"})
@@ -63,7 +63,7 @@ func NewAuthority(now time.Time) (*Authority, error) {
 	}
 	block, _ := pem.Decode(a.Cert)
 	if a.cert, err = x509.ParseCertificate(block.Bytes); err != nil {
-		return nil, fmt.Errorf("read back the authority's certificate: %w", err)
+		return nil, fmt.Errorf("parse the CA's certificate: %w", err)
 	}
 	return a, nil
 }
@@ -72,7 +72,7 @@ func NewAuthority(now time.Time) (*Authority, error) {
 func (a *Authority) Issue(r Request) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make the key of %s: %w", r.CommonName, err)
+		return Pair{}, fmt.Errorf("generate the key of %s: %w", r.CommonName, err)
 	}
 	t, err := a.template(r)
 	if err != nil {
@@ -84,7 +84,7 @@ func (a *Authority) Issue(r Request) (Pair, error) {
 func (a *Authority) template(r Request) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
-		return nil, fmt.Errorf("make a serial number: %w", err)
+		return nil, fmt.Errorf("generate a serial number: %w", err)
 	}
 	t := &x509.Certificate{
 		SerialNumber: serial,
@@ -128,7 +128,7 @@ func keyPEM(key *ecdsa.PrivateKey) ([]byte, error) {
 func SigningKey() (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make the service account key: %w", err)
+		return Pair{}, fmt.Errorf("generate the service account key: %w", err)
 	}
 	k, err := keyPEM(key)
 	if err != nil {

@@ -47,11 +47,11 @@ func ReadIdentity(path string) (Identity, error) {
 func ParseIdentity(s string) (Identity, error) {
 	f := strings.Fields(s)
 	if len(f) != 2 {
-		return Identity{}, fmt.Errorf("%q is no process identity", s)
+		return Identity{}, fmt.Errorf("%q is not a process identity", s)
 	}
 	pid, err := strconv.Atoi(f[0])
 	if err != nil || pid <= 1 {
-		return Identity{}, fmt.Errorf("%q is no process identity", s)
+		return Identity{}, fmt.Errorf("%q is not a process identity", s)
 	}
 	return Identity{PID: pid, Start: f[1]}, nil
 }

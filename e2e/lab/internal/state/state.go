@@ -31,7 +31,7 @@ func Open(path string) (Dir, error) {
 		return "", fmt.Errorf("find the state directory: %w", err)
 	}
 	if len(p) > maxLen {
-		return "", fmt.Errorf("state directory %s: longer than %d bytes, its sockets could not be opened", p, maxLen)
+		return "", fmt.Errorf("state directory %s: longer than %d bytes, which is too long for its sockets", p, maxLen)
 	}
 	if strings.ContainsAny(p, " '\"\n@") {
 		return "", fmt.Errorf("state directory %s: blanks, quotes and @ are not allowed in it", p)
@@ -42,7 +42,7 @@ func Open(path string) (Dir, error) {
 		}
 	}
 	if p == "/" || filepath.Dir(p) == "/" {
-		return "", fmt.Errorf("state directory %s: it is removed whole by down, name one of its own", p)
+		return "", fmt.Errorf("state directory %s: down removes it entirely, so choose a dedicated directory", p)
 	}
 	return Dir(p), nil
 }
@@ -85,7 +85,7 @@ func (d Dir) Log(name string) string { return d.Path("log", name+".log") }
 // Write writes a file and makes the directories above it.
 func Write(path string, content []byte, mode os.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("make the directory of %s: %w", path, err)
+		return fmt.Errorf("create the directory of %s: %w", path, err)
 	}
 	if err := os.WriteFile(path, content, mode); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
